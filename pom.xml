@@ -122,6 +122,11 @@
       </dependency>
       <dependency>
         <groupId>dev.pagetwin</groupId>
+        <artifactId>pagetwin-litmus</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.pagetwin</groupId>
         <artifactId>pagetwin-model</artifactId>
         <version>${project.version}</version>
       </dependency>
@@ -138,6 +143,11 @@
       <dependency>
         <groupId>dev.pagetwin</groupId>
         <artifactId>pagetwin-linux</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.pagetwin</groupId>
+        <artifactId>pagetwin-reviews</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

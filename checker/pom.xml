@@ -16,10 +16,12 @@
 
   <modules>
     <module>common</module>
+    <module>litmus</module>
     <module>model</module>
     <module>jqwik</module>
     <module>csource</module>
     <module>linux</module>
+    <module>reviews</module>
     <module>cli</module>
     <module>bench</module>
   </modules>

@@ -9,7 +9,7 @@ bounds=${1:-3,2,3,3,3}
 checker=$(cd "$(dirname "$0")/.." && pwd)
 spark=$checker/spark/target
 classes=$spark/pagetwin-spark.jar:$spark/test-classes:$checker/model/target/test-classes
-peers=dev.pagetwin.checker.model.engine.peers
+peers=dev.pagetwin.checker.model.explore.engine.peers
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 

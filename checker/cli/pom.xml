@@ -24,11 +24,19 @@
     </dependency>
     <dependency>
       <groupId>dev.pagetwin</groupId>
+      <artifactId>pagetwin-litmus</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>dev.pagetwin</groupId>
       <artifactId>pagetwin-model</artifactId>
     </dependency>
     <dependency>
       <groupId>dev.pagetwin</groupId>
       <artifactId>pagetwin-csource</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>dev.pagetwin</groupId>
+      <artifactId>pagetwin-reviews</artifactId>
     </dependency>
     <dependency>
       <groupId>dev.pagetwin</groupId>

@@ -28,6 +28,10 @@
     </dependency>
     <dependency>
       <groupId>dev.pagetwin</groupId>
+      <artifactId>pagetwin-litmus</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>dev.pagetwin</groupId>
       <artifactId>pagetwin-model</artifactId>
     </dependency>
     <dependency>
@@ -119,6 +123,7 @@
                 <publish id="pagetwin-impl" from="../../impl"/>
                 <publish id="pagetwin-checker" from=".."/>
                 <publish id="pagetwin-common" from="../common"/>
+                <publish id="pagetwin-litmus" from="../litmus"/>
                 <publish id="pagetwin-model" from="../model"/>
                 <publish id="pagetwin-jqwik" from="."/>
                 <checksum algorithm="SHA-1" fileext=".sha1">

@@ -11,7 +11,7 @@
 
   <artifactId>pagetwin-model</artifactId>
   <name>pagetwin model</name>
-  <description>Lockstep execution, search, shrinking, counterexamples, designs, seeded bugs and reviews.</description>
+  <description>Lockstep execution, search, shrinking, counterexamples, designs, seeded bugs and checks.</description>
 
   <properties>
     <!-- The factories of Eclipse Collections have annotations whose classes are not on the class path. -->
@@ -30,6 +30,10 @@
     <dependency>
       <groupId>dev.pagetwin</groupId>
       <artifactId>pagetwin-common</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>dev.pagetwin</groupId>
+      <artifactId>pagetwin-litmus</artifactId>
     </dependency>
     <dependency>
       <groupId>com.google.code.gson</groupId>

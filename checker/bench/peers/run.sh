@@ -10,7 +10,7 @@ tlatools=de.hhu.stups:tlatools:1.1.0
 bounds=${1:-3,2,3,3,2}
 here=$(cd "$(dirname "$0")" && pwd)
 classes=${CLASSES:-$here/../../common/target/classes:$here/../../model/target/classes:$here/../../model/target/test-classes}
-ours=(java -XX:+UseSerialGC -Xmx400m -cp "$classes" dev.pagetwin.checker.model.engine.peers.PeerMain)
+ours=(java -XX:+UseSerialGC -Xmx400m -cp "$classes" dev.pagetwin.checker.model.explore.engine.peers.PeerMain)
 
 die() {
   echo "run.sh: $2" >&2

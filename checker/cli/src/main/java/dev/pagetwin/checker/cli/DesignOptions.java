@@ -1,8 +1,6 @@
 package dev.pagetwin.checker.cli;
 
 import dev.pagetwin.checker.cli.options.Names;
-import dev.pagetwin.checker.cli.run.LitmusDesigns;
-import dev.pagetwin.checker.cli.run.Remote;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.result.Output;
 import dev.pagetwin.checker.common.stop.Unsupported;
@@ -10,12 +8,14 @@ import dev.pagetwin.checker.csource.SourceDesign;
 import dev.pagetwin.checker.csource.wasm.SourceException;
 import dev.pagetwin.checker.linux.series.patch.Series;
 import dev.pagetwin.checker.linux.series.patch.SeriesReader;
+import dev.pagetwin.checker.model.bug.input.DesignName;
+import dev.pagetwin.checker.model.check.LitmusDesigns;
+import dev.pagetwin.checker.model.check.Remote;
 import dev.pagetwin.checker.model.design.ClassPath;
 import dev.pagetwin.checker.model.design.DesignException;
 import dev.pagetwin.checker.model.design.Designs;
 import dev.pagetwin.checker.model.design.UserDesign;
-import dev.pagetwin.checker.model.search.DesignName;
-import dev.pagetwin.checker.model.search.cluster.SearchCluster;
+import dev.pagetwin.checker.model.random.cluster.SearchCluster;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
 import java.io.PrintWriter;

@@ -2,8 +2,8 @@ package dev.pagetwin.checker.cli;
 
 import dev.pagetwin.checker.cli.options.Converters;
 import dev.pagetwin.checker.common.result.BadInput;
-import dev.pagetwin.checker.model.review.BlockReservation;
-import dev.pagetwin.checker.model.review.policy.Size;
+import dev.pagetwin.checker.reviews.BlockReservation;
+import dev.pagetwin.checker.reviews.policy.Size;
 import picocli.CommandLine.Option;
 
 /** The options for comparing tag storage allocation policies. */

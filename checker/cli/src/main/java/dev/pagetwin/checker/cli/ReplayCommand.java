@@ -2,12 +2,12 @@ package dev.pagetwin.checker.cli;
 
 import dev.pagetwin.checker.cli.options.Command;
 import dev.pagetwin.checker.cli.options.Reports;
-import dev.pagetwin.checker.cli.run.RandomCheck;
-import dev.pagetwin.checker.cli.run.StepFileRunner;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.result.Budget;
 import dev.pagetwin.checker.linux.run.DebugRequest;
-import dev.pagetwin.checker.model.input.CexFiles;
+import dev.pagetwin.checker.model.bug.input.CexFiles;
+import dev.pagetwin.checker.model.check.RandomCheck;
+import dev.pagetwin.checker.model.check.StepFileRunner;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;

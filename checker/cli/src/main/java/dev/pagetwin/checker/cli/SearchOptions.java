@@ -2,11 +2,11 @@ package dev.pagetwin.checker.cli;
 
 import dev.pagetwin.checker.cli.options.Converters;
 import dev.pagetwin.checker.cli.options.EngineOptions;
-import dev.pagetwin.checker.cli.run.Explorer;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.result.Output;
-import dev.pagetwin.checker.model.engine.Options;
-import dev.pagetwin.checker.model.search.cluster.SearchCluster;
+import dev.pagetwin.checker.model.check.Explorer;
+import dev.pagetwin.checker.model.explore.engine.Options;
+import dev.pagetwin.checker.model.random.cluster.SearchCluster;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -8,7 +8,7 @@ import dev.pagetwin.checker.common.host.Directories;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.result.ExitCode;
 import dev.pagetwin.checker.common.result.Output;
-import dev.pagetwin.checker.model.diagram.ArrowTraces;
+import dev.pagetwin.checker.model.report.diagram.ArrowTraces;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -27,7 +27,7 @@ import picocli.CommandLine.Parameters;
         footer = {"", "Example:", "  pagetwin spec site"})
 final class SpecCommand extends Command {
     private static final String ARROWS =
-            "checker/model/src/main/resources/dev/pagetwin/checker/model/diagram/" + ArrowTraces.FILE;
+            "checker/model/src/main/resources/dev/pagetwin/checker/model/report/diagram/" + ArrowTraces.FILE;
 
     @Parameters(paramLabel = "DIR", arity = "0..1", description = "The directory for the pages.")
     private @Nullable Path directory;

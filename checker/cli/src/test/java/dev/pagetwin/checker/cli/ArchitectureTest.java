@@ -59,7 +59,8 @@ class ArchitectureTest {
     /** The checker's sources, tests included, relative to its directory. Unlike classes they cover every profile. */
     private static List<Path> checkerSources() throws IOException {
         List<Path> sources = new ArrayList<>();
-        for (String module : List.of("common", "model", "jqwik", "csource", "linux", "cli", "spark", "bench")) {
+        for (String module :
+                List.of("common", "litmus", "model", "jqwik", "csource", "linux", "reviews", "cli", "spark", "bench")) {
             try (Stream<Path> files = Files.walk(CHECKER.resolve(module).resolve("src"))) {
                 files.map(CHECKER::relativize)
                         .filter(file -> file.toString().matches(".*/java/dev/.*/[A-Z]\\w*\\.java"))
@@ -120,13 +121,23 @@ class ArchitectureTest {
     }
 
     @Test
+    void eachGroupOfTheModelUsesOnlyEarlierGroups() {
+        assertLayered(
+                "model", "twin", "design", "cex", "bug", "explore", "random", "script", "explain", "report", "check");
+    }
+
+    @Test
     void eachGroupOfTheKernelCheckerUsesOnlyEarlierGroups() {
-        List<String> groups = Stream.of("guest", "series", "oracle", "search", "triage", "verdict", "report", "run")
-                .map(group -> "dev.pagetwin.checker.linux." + group + "..")
-                .toList();
+        assertLayered("linux", "guest", "series", "oracle", "search", "triage", "verdict", "report", "run");
+    }
+
+    private static void assertLayered(String module, String... groupNames) {
+        String root = "dev.pagetwin.checker." + module;
+        List<String> groups =
+                Stream.of(groupNames).map(group -> root + "." + group + "..").toList();
         classes()
                 .that()
-                .resideInAPackage("dev.pagetwin.checker.linux..")
+                .resideInAPackage(root + "..")
                 .should()
                 .resideInAnyPackage(groups.toArray(String[]::new))
                 .check(CLASSES);
@@ -184,31 +195,14 @@ class ArchitectureTest {
     void engineDoesNotDependOnTheMemoryModel() {
         classes()
                 .that()
-                .resideInAPackage("dev.pagetwin.checker.model.engine..")
+                .resideInAPackage("dev.pagetwin.checker.model.explore.engine..")
                 .should()
                 .onlyDependOnClassesThat()
                 .resideInAnyPackage(
-                        "dev.pagetwin.checker.model.engine..",
+                        "dev.pagetwin.checker.model.explore.engine..",
                         "dev.pagetwin.checker.common.stop",
                         "java..",
                         "org.checkerframework..")
-                .check(CLASSES);
-    }
-
-    @Test
-    void twinDoesNotDependOnHigherLayers() {
-        noClasses()
-                .that()
-                .resideInAPackage("dev.pagetwin.checker.model.twin..")
-                .should()
-                .dependOnClassesThat()
-                .resideInAnyPackage(
-                        "dev.pagetwin.checker.cli..",
-                        "dev.pagetwin.checker.model.search..",
-                        "dev.pagetwin.checker.model.shrink..",
-                        "dev.pagetwin.checker.model.cex..",
-                        "dev.pagetwin.checker.model.report..")
-                .allowEmptyShould(true)
                 .check(CLASSES);
     }
 

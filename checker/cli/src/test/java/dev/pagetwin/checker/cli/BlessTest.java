@@ -3,7 +3,7 @@ package dev.pagetwin.checker.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.pagetwin.checker.common.result.ExitCode;
-import dev.pagetwin.checker.model.input.CexFiles;
+import dev.pagetwin.checker.model.bug.input.CexFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -3,10 +3,10 @@ package dev.pagetwin.checker.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.pagetwin.checker.common.result.ExitCode;
-import dev.pagetwin.checker.model.cex.StepFile;
+import dev.pagetwin.checker.model.bug.input.CexFiles;
 import dev.pagetwin.checker.model.design.ClassPath;
 import dev.pagetwin.checker.model.design.UserDesign;
-import dev.pagetwin.checker.model.input.CexFiles;
+import dev.pagetwin.checker.model.script.steps.StepFile;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.Divergence;

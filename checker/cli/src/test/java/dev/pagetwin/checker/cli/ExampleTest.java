@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.pagetwin.checker.common.result.ExitCode;
 import dev.pagetwin.checker.jqwik.Jqwik;
 import dev.pagetwin.checker.jqwik.LockstepContract;
-import dev.pagetwin.checker.model.input.CexFiles;
+import dev.pagetwin.checker.model.bug.input.CexFiles;
 import dev.pagetwin.impl.arch.ArchHooks;
 import example.SlotTags;
 import example.StaticCounter;

@@ -15,7 +15,7 @@ import dev.pagetwin.checker.linux.oracle.Outcome;
 import dev.pagetwin.checker.linux.oracle.Runner;
 import dev.pagetwin.checker.linux.oracle.finding.Finding;
 import dev.pagetwin.checker.linux.search.replay.KernelCex;
-import dev.pagetwin.checker.model.diagram.SeenOnLinux;
+import dev.pagetwin.checker.model.report.diagram.SeenOnLinux;
 import dev.pagetwin.spec.syscall.Program;
 import java.io.IOException;
 import java.nio.ByteBuffer;

@@ -2,10 +2,10 @@ package dev.pagetwin.checker.jqwik;
 
 import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.model.design.UserDesign;
-import dev.pagetwin.checker.model.search.Coverage;
-import dev.pagetwin.checker.model.search.RunSchedule;
+import dev.pagetwin.checker.model.random.RunSchedule;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.Observer;
+import dev.pagetwin.checker.model.twin.coverage.Coverage;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.Result;
 import dev.pagetwin.spec.op.Op;

@@ -1,12 +1,12 @@
 package dev.pagetwin.checker.jqwik;
 
 import dev.pagetwin.checker.model.cex.Counterexample;
+import dev.pagetwin.checker.model.cex.shrink.FailureIdentity;
 import dev.pagetwin.checker.model.design.DesignException;
 import dev.pagetwin.checker.model.design.ReferenceBug;
 import dev.pagetwin.checker.model.design.UserDesign;
-import dev.pagetwin.checker.model.search.Hunt;
-import dev.pagetwin.checker.model.search.RandomSearch;
-import dev.pagetwin.checker.model.shrink.FailureIdentity;
+import dev.pagetwin.checker.model.explain.Hunt;
+import dev.pagetwin.checker.model.random.RandomSearch;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.Twin;
 import dev.pagetwin.spec.op.Op;

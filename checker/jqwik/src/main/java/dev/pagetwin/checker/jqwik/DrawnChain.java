@@ -1,12 +1,12 @@
 package dev.pagetwin.checker.jqwik;
 
 import dev.pagetwin.checker.common.stop.Unsupported;
-import dev.pagetwin.checker.model.generate.LiveRun;
-import dev.pagetwin.checker.model.search.Hunt;
-import dev.pagetwin.checker.model.search.PlannedRun;
-import dev.pagetwin.checker.model.search.RandomSearch;
-import dev.pagetwin.checker.model.search.RunSchedule;
-import dev.pagetwin.checker.model.shrink.SizeShrinker;
+import dev.pagetwin.checker.model.cex.shrink.SizeShrinker;
+import dev.pagetwin.checker.model.explain.Hunt;
+import dev.pagetwin.checker.model.random.PlannedRun;
+import dev.pagetwin.checker.model.random.RandomSearch;
+import dev.pagetwin.checker.model.random.RunSchedule;
+import dev.pagetwin.checker.model.random.generate.LiveRun;
 import dev.pagetwin.checker.model.twin.ModelSize;
 import dev.pagetwin.checker.model.twin.Observer;
 import dev.pagetwin.checker.model.twin.Twin;

@@ -2,7 +2,7 @@ package dev.pagetwin.checker.jqwik;
 
 import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.model.cex.OpText;
-import dev.pagetwin.checker.model.shrink.FailureIdentity;
+import dev.pagetwin.checker.model.cex.shrink.FailureIdentity;
 import dev.pagetwin.checker.model.twin.Divergence;
 import dev.pagetwin.checker.model.twin.Twin;
 import dev.pagetwin.spec.op.Op;

@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.jqwik;
 
-import dev.pagetwin.checker.model.review.Review;
 import dev.pagetwin.checker.model.twin.Twin;
+import dev.pagetwin.checker.reviews.Review;
 import net.jqwik.api.Arbitrary;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Group;

@@ -1,6 +1,6 @@
 package dev.pagetwin.checker.spark;
 
-import dev.pagetwin.checker.model.engine.ShuffleMessage;
+import dev.pagetwin.checker.model.explore.engine.ShuffleMessage;
 import org.apache.spark.Partitioner;
 import org.checkerframework.checker.nullness.qual.Nullable;
 

@@ -2,8 +2,8 @@ package dev.pagetwin.checker.spark;
 
 import dev.pagetwin.checker.common.cluster.ClusterException;
 import dev.pagetwin.checker.common.cluster.ClusterOptions;
-import dev.pagetwin.checker.model.search.cluster.ClusterProvider;
-import dev.pagetwin.checker.model.search.cluster.SearchCluster;
+import dev.pagetwin.checker.model.random.cluster.ClusterProvider;
+import dev.pagetwin.checker.model.random.cluster.SearchCluster;
 import java.io.File;
 import java.io.IOException;
 import java.net.InetSocketAddress;

@@ -1,11 +1,11 @@
 package dev.pagetwin.checker.spark;
 
-import dev.pagetwin.checker.model.engine.Origins;
-import dev.pagetwin.checker.model.engine.ProgressListener;
-import dev.pagetwin.checker.model.engine.SearchResult;
-import dev.pagetwin.checker.model.engine.Slice;
-import dev.pagetwin.checker.model.engine.SliceWork;
-import dev.pagetwin.checker.model.engine.SlicedSearch;
+import dev.pagetwin.checker.model.explore.engine.Origins;
+import dev.pagetwin.checker.model.explore.engine.ProgressListener;
+import dev.pagetwin.checker.model.explore.engine.SearchResult;
+import dev.pagetwin.checker.model.explore.engine.Slice;
+import dev.pagetwin.checker.model.explore.engine.SliceWork;
+import dev.pagetwin.checker.model.explore.engine.SlicedSearch;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -1,9 +1,9 @@
 package dev.pagetwin.checker.spark;
 
-import dev.pagetwin.checker.model.engine.SentKeys;
-import dev.pagetwin.checker.model.engine.ShuffleMessage;
-import dev.pagetwin.checker.model.engine.Slice;
-import dev.pagetwin.checker.model.engine.SliceWork;
+import dev.pagetwin.checker.model.explore.engine.SentKeys;
+import dev.pagetwin.checker.model.explore.engine.ShuffleMessage;
+import dev.pagetwin.checker.model.explore.engine.Slice;
+import dev.pagetwin.checker.model.explore.engine.SliceWork;
 import java.util.Iterator;
 import java.util.List;
 import org.apache.spark.api.java.function.FlatMapFunction2;

@@ -4,7 +4,7 @@ import com.esotericsoftware.kryo.Kryo;
 import com.esotericsoftware.kryo.Serializer;
 import com.esotericsoftware.kryo.io.Input;
 import com.esotericsoftware.kryo.io.Output;
-import dev.pagetwin.checker.model.engine.Slice;
+import dev.pagetwin.checker.model.explore.engine.Slice;
 import org.apache.spark.serializer.KryoRegistrator;
 
 /** Serialises long arrays verbatim: state keys are hashes and do not compress. */

@@ -1,9 +1,9 @@
 package dev.pagetwin.checker.spark;
 
-import dev.pagetwin.checker.model.engine.Model;
-import dev.pagetwin.checker.model.engine.ModelSource;
-import dev.pagetwin.checker.model.engine.SentKeys;
-import dev.pagetwin.checker.model.engine.SliceWork;
+import dev.pagetwin.checker.model.explore.engine.Model;
+import dev.pagetwin.checker.model.explore.engine.ModelSource;
+import dev.pagetwin.checker.model.explore.engine.SentKeys;
+import dev.pagetwin.checker.model.explore.engine.SliceWork;
 import java.io.Serializable;
 import java.util.ArrayDeque;
 import java.util.Deque;

@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.spark;
 
 import dev.pagetwin.checker.common.cluster.ClusterOptions;
-import dev.pagetwin.checker.model.search.cluster.SearchCluster;
+import dev.pagetwin.checker.model.random.cluster.SearchCluster;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -1,10 +1,10 @@
 package dev.pagetwin.checker.spark;
 
 import dev.pagetwin.checker.common.cluster.ClusterOptions;
-import dev.pagetwin.checker.model.engine.ProgressListener;
-import dev.pagetwin.checker.model.engine.SearchResult;
-import dev.pagetwin.checker.model.engine.peers.MteSwap;
-import dev.pagetwin.checker.model.search.cluster.SearchCluster;
+import dev.pagetwin.checker.model.explore.engine.ProgressListener;
+import dev.pagetwin.checker.model.explore.engine.SearchResult;
+import dev.pagetwin.checker.model.explore.engine.peers.MteSwap;
+import dev.pagetwin.checker.model.random.cluster.SearchCluster;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Map;

@@ -1,9 +1,9 @@
 package dev.pagetwin.checker.spark;
 
-import dev.pagetwin.checker.model.engine.Model;
-import dev.pagetwin.checker.model.engine.ModelSource;
-import dev.pagetwin.checker.model.engine.peers.MteBounds;
-import dev.pagetwin.checker.model.engine.peers.MteSwap;
+import dev.pagetwin.checker.model.explore.engine.Model;
+import dev.pagetwin.checker.model.explore.engine.ModelSource;
+import dev.pagetwin.checker.model.explore.engine.peers.MteBounds;
+import dev.pagetwin.checker.model.explore.engine.peers.MteSwap;
 
 /** A serialisable factory for the model shared with TLC and SPIN. */
 record PeerSource(String bounds, int bug, MteSwap.Symmetry symmetry) implements ModelSource {

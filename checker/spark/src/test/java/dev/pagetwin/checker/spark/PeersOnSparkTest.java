@@ -1,9 +1,9 @@
 package dev.pagetwin.checker.spark;
 
-import dev.pagetwin.checker.model.engine.ProgressListener;
-import dev.pagetwin.checker.model.engine.SearchResult;
-import dev.pagetwin.checker.model.engine.peers.MteSwap.Symmetry;
-import dev.pagetwin.checker.model.engine.peers.MteSwapTest;
+import dev.pagetwin.checker.model.explore.engine.ProgressListener;
+import dev.pagetwin.checker.model.explore.engine.SearchResult;
+import dev.pagetwin.checker.model.explore.engine.peers.MteSwap.Symmetry;
+import dev.pagetwin.checker.model.explore.engine.peers.MteSwapTest;
 import java.io.IOException;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Test;

@@ -1,7 +1,5 @@
 package dev.pagetwin.checker.bench.mutation;
 
-import dev.pagetwin.checker.cli.run.DesignTarget;
-import dev.pagetwin.checker.cli.run.RandomCheck;
 import dev.pagetwin.checker.common.result.Baseline;
 import dev.pagetwin.checker.common.result.Budget;
 import dev.pagetwin.checker.common.result.Progress;
@@ -10,9 +8,11 @@ import dev.pagetwin.checker.common.result.RunResult;
 import dev.pagetwin.checker.common.result.Verdict;
 import dev.pagetwin.checker.jqwik.LockstepChains;
 import dev.pagetwin.checker.linux.run.SearchSettings;
+import dev.pagetwin.checker.model.bug.input.CexFiles;
 import dev.pagetwin.checker.model.cex.Counterexamples;
+import dev.pagetwin.checker.model.check.DesignTarget;
+import dev.pagetwin.checker.model.check.RandomCheck;
 import dev.pagetwin.checker.model.design.Designs;
-import dev.pagetwin.checker.model.input.CexFiles;
 import dev.pagetwin.checker.model.twin.Twin;
 import java.nio.file.Path;
 import java.util.List;

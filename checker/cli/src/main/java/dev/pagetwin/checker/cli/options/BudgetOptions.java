@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.cli.options;
 
 import dev.pagetwin.checker.common.result.Budget;
-import dev.pagetwin.checker.model.search.Limit;
+import dev.pagetwin.checker.model.random.Limit;
 import java.time.Duration;
 import org.checkerframework.checker.nullness.qual.Nullable;
 import picocli.CommandLine.Option;

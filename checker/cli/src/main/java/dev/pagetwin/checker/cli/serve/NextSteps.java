@@ -3,7 +3,7 @@ package dev.pagetwin.checker.cli.serve;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.model.cex.OpText;
-import dev.pagetwin.checker.model.cex.StepCandidates;
+import dev.pagetwin.checker.model.script.steps.StepCandidates;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.id.Rejection;
 import dev.pagetwin.spec.op.Op;

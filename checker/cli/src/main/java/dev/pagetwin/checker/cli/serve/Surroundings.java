@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.cli.serve;
 
 import dev.pagetwin.checker.common.result.BadInput;
-import dev.pagetwin.checker.model.diagram.PagePlace;
+import dev.pagetwin.checker.model.report.diagram.PagePlace;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.id.Prot;
 import dev.pagetwin.spec.id.SlotState;

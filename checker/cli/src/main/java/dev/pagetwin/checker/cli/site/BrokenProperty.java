@@ -2,9 +2,9 @@ package dev.pagetwin.checker.cli.site;
 
 import dev.pagetwin.checker.common.host.Directories;
 import dev.pagetwin.checker.model.bug.SeededBugs;
+import dev.pagetwin.checker.model.bug.input.CexFiles;
 import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.cex.Counterexamples;
-import dev.pagetwin.checker.model.input.CexFiles;
 import dev.pagetwin.spec.invariant.Invariants;
 import dev.pagetwin.spec.invariant.Liveness;
 import dev.pagetwin.spec.monitor.Monitors;

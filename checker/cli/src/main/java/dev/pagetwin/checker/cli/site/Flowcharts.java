@@ -1,13 +1,13 @@
 package dev.pagetwin.checker.cli.site;
 
 import dev.pagetwin.checker.common.host.Resource;
-import dev.pagetwin.checker.model.diagram.Arrow;
-import dev.pagetwin.checker.model.diagram.ArrowTrace;
-import dev.pagetwin.checker.model.diagram.ArrowTraces;
-import dev.pagetwin.checker.model.diagram.Diagram;
-import dev.pagetwin.checker.model.diagram.DiagramState;
-import dev.pagetwin.checker.model.diagram.SeenOnLinux;
-import dev.pagetwin.checker.model.diagram.Sighting;
+import dev.pagetwin.checker.model.report.diagram.Arrow;
+import dev.pagetwin.checker.model.report.diagram.ArrowTrace;
+import dev.pagetwin.checker.model.report.diagram.ArrowTraces;
+import dev.pagetwin.checker.model.report.diagram.Diagram;
+import dev.pagetwin.checker.model.report.diagram.DiagramState;
+import dev.pagetwin.checker.model.report.diagram.SeenOnLinux;
+import dev.pagetwin.checker.model.report.diagram.Sighting;
 import dev.pagetwin.spec.op.OpKind;
 import dev.pagetwin.spec.preset.Preset;
 import java.util.Comparator;

@@ -1,11 +1,11 @@
 package dev.pagetwin.checker.cli.site;
 
 import dev.pagetwin.checker.common.result.BadInput;
-import dev.pagetwin.checker.model.diagram.Arrow;
-import dev.pagetwin.checker.model.diagram.ArrowTraces;
-import dev.pagetwin.checker.model.diagram.Diagram;
-import dev.pagetwin.checker.model.diagram.SeenOnLinux;
-import dev.pagetwin.checker.model.diagram.Sighting;
+import dev.pagetwin.checker.model.report.diagram.Arrow;
+import dev.pagetwin.checker.model.report.diagram.ArrowTraces;
+import dev.pagetwin.checker.model.report.diagram.Diagram;
+import dev.pagetwin.checker.model.report.diagram.SeenOnLinux;
+import dev.pagetwin.checker.model.report.diagram.Sighting;
 import dev.pagetwin.spec.op.OpKind;
 import dev.pagetwin.spec.op.Ops;
 import java.util.ArrayList;

@@ -1,10 +1,10 @@
 package dev.pagetwin.checker.cli.site;
 
 import dev.pagetwin.checker.model.cex.Counterexample;
-import dev.pagetwin.checker.model.diagram.Diagram;
-import dev.pagetwin.checker.model.diagram.DiagramState;
-import dev.pagetwin.checker.model.diagram.Projection;
-import dev.pagetwin.checker.model.html.PassingRun;
+import dev.pagetwin.checker.model.report.diagram.Diagram;
+import dev.pagetwin.checker.model.report.diagram.DiagramState;
+import dev.pagetwin.checker.model.report.diagram.Projection;
+import dev.pagetwin.checker.model.report.html.PassingRun;
 import dev.pagetwin.spec.Result;
 import dev.pagetwin.spec.id.Prot;
 import dev.pagetwin.spec.op.Exit;

@@ -8,7 +8,7 @@ import dev.pagetwin.checker.common.report.Templates;
 import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.common.result.Verdict;
 import dev.pagetwin.checker.common.text.Wrap;
-import dev.pagetwin.checker.model.html.Svg;
+import dev.pagetwin.checker.model.report.html.Svg;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.pagetwin.checker.cli.CliRun;
 import dev.pagetwin.checker.model.fixture.Needs;
-import dev.pagetwin.checker.model.html.Browser;
+import dev.pagetwin.checker.model.report.html.Browser;
 import dev.pagetwin.checker.model.twin.Compare;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.pagetwin.checker.cli.CliRun;
 import dev.pagetwin.checker.common.result.ExitCode;
 import dev.pagetwin.checker.common.result.Progress;
-import dev.pagetwin.checker.model.diagram.ArrowTraces;
+import dev.pagetwin.checker.model.report.diagram.ArrowTraces;
 import dev.pagetwin.spec.op.OpKind;
 import dev.pagetwin.spec.op.Ops;
 import java.io.IOException;

@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.pagetwin.checker.common.result.Output;
 import dev.pagetwin.checker.common.result.Progress;
-import dev.pagetwin.checker.model.diagram.ArrowTrace;
-import dev.pagetwin.checker.model.diagram.ArrowTraces;
-import dev.pagetwin.checker.model.html.Browser;
+import dev.pagetwin.checker.model.report.diagram.ArrowTrace;
+import dev.pagetwin.checker.model.report.diagram.ArrowTraces;
+import dev.pagetwin.checker.model.report.html.Browser;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.AfterAll;

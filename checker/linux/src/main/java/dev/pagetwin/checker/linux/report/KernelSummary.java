@@ -39,7 +39,7 @@ import dev.pagetwin.checker.linux.verdict.GuestEvidence.UnmetNeeds;
 import dev.pagetwin.checker.linux.verdict.ReplayEvidence.ReplayedFile;
 import dev.pagetwin.checker.linux.verdict.SeriesEvidence.ChangedOrdering;
 import dev.pagetwin.checker.linux.verdict.VerdictTable;
-import dev.pagetwin.checker.model.litmus.OutcomeTable;
+import dev.pagetwin.checker.litmus.OutcomeTable;
 import dev.pagetwin.spec.monitor.HardwareRules;
 import dev.pagetwin.spec.monitor.MmuRule;
 import java.nio.file.Path;

@@ -15,7 +15,7 @@ import dev.pagetwin.checker.linux.search.replay.KernelCex;
 import dev.pagetwin.checker.linux.triage.Bug;
 import dev.pagetwin.checker.linux.triage.timeline.ShownKernel;
 import dev.pagetwin.checker.linux.triage.timeline.StateTable;
-import dev.pagetwin.checker.model.litmus.BreakingRun;
+import dev.pagetwin.checker.litmus.BreakingRun;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Objects;

@@ -4,7 +4,7 @@ import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.linux.search.replay.KernelCex;
 import dev.pagetwin.checker.linux.search.replay.KernelInput;
 import dev.pagetwin.checker.linux.triage.cex.KernelMail;
-import dev.pagetwin.checker.model.input.CexFiles;
+import dev.pagetwin.checker.model.bug.input.CexFiles;
 import java.nio.file.Path;
 
 /** Reads counterexamples for a whole kernel. */

@@ -8,7 +8,7 @@ public final class CexException extends Exception {
     private final int column;
     private final String problem;
 
-    CexException(String file, int line, int column, String found, String expected) {
+    public CexException(String file, int line, int column, String found, String expected) {
         super(Texts.printable(file) + ":" + line + ":" + column + ": found " + found + ", expected " + expected);
         this.line = line;
         this.column = column;

@@ -10,11 +10,11 @@ import java.util.Objects;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** The legal values of an operation's argument. */
-final class Choices {
+public final class Choices {
     private final OpKind.Arg arg;
     private final List<@Nullable Object> values;
 
-    Choices(OpKind.Arg arg, Bounds bounds) {
+    public Choices(OpKind.Arg arg, Bounds bounds) {
         this.arg = arg;
         this.values = arg.domain(bounds);
     }
@@ -30,8 +30,7 @@ final class Choices {
     }
 
     /** Parses a value of a hand-written step, which may be a decimal number as in a call: {@code va=1}, {@code tag=10}. */
-    @Nullable
-    Object readHandWritten(Word word) throws CexException {
+    public @Nullable Object readHandWritten(Word word) throws CexException {
         if (word.text().matches("0|[1-9][0-9]{0,8}") && arg.type() != MmId.class) {
             int number = Integer.parseInt(word.text());
             for (Object value : values) {

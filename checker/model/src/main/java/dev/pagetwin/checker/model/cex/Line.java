@@ -9,9 +9,9 @@ import java.util.List;
  * @param text the joined text; continuations follow one space, or three if they start a column
  * @param pieces the source positions, in order; at least one
  */
-record Line(String file, String text, List<Piece> pieces) {
+public record Line(String file, String text, List<Piece> pieces) {
     /** Maps offset {@code at} in the joined text to a line number (from 1) and a column offset. */
-    record Piece(int at, int number, int before) {}
+    public record Piece(int at, int number, int before) {}
 
     /** A parse error at this offset. */
     CexException error(int at, String found, String expected) {
@@ -25,7 +25,7 @@ record Line(String file, String text, List<Piece> pieces) {
         return new CexException(file, piece.number(), column, found, expected);
     }
 
-    Words words() {
+    public Words words() {
         return new Words(this);
     }
 

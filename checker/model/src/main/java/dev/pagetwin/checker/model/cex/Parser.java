@@ -24,8 +24,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /** Parses a counterexample file. Strict except for the spacing between columns. */
-final class Parser {
-    static final List<String> SIZES = List.of(
+public final class Parser {
+    public static final List<String> SIZES = List.of(
             "mms",
             "vas",
             "pages",
@@ -45,7 +45,7 @@ final class Parser {
 
     private static final int MAX_OFFSETS = 1024;
 
-    static final List<String> PROFILE = List.of("save", "slotcache", "device", "scrub", "claim", "cpu");
+    public static final List<String> PROFILE = List.of("save", "slotcache", "device", "scrub", "claim", "cpu");
     private static final Claim[] LATER_CLAIMS = {Claim.WHEN_TAGGED, Claim.ALWAYS};
     private static final int MAX_RATIO = 64;
 
@@ -159,7 +159,7 @@ final class Parser {
     }
 
     /** Parses the sizes and regions of a bounds line. */
-    static Bounds bounds(Words words, Profile profile) throws CexException {
+    public static Bounds bounds(Words words, Profile profile) throws CexException {
         List<Integer> sizes = sizes(words);
         return bounds(sizes, profile).withRegions(regions(words, sizes));
     }
@@ -194,7 +194,7 @@ final class Parser {
         }
     }
 
-    static Profile profile(Words words) throws CexException {
+    public static Profile profile(Words words) throws CexException {
         SaveAt save = Fields.choice(words.value(PROFILE, 0), SaveAt.values(), ValueText::text);
         String slotCache = Fields.choice(words.value(PROFILE, 1), new String[] {"on", "off"}, on -> on);
         Device device = Fields.choice(words.value(PROFILE, 2), Device.values(), ValueText::text);

@@ -10,13 +10,13 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /** Parses the argument {@code race=}, which any step may have. */
-final class RaceReader {
+public final class RaceReader {
     private static final Pattern FORMAT =
             Pattern.compile("(load|store|gup):([A-Z]):v?(0|[1-9][0-9]{0,5}):(read|write)([1-9][0-9]{0,6})");
 
     private RaceReader() {}
 
-    static PteRace read(Word word, Bounds bounds) throws CexException {
+    public static PteRace read(Word word, Bounds bounds) throws CexException {
         Matcher parts = FORMAT.matcher(word.text());
         if (!parts.matches()) {
             throw word.unexpected("load, store or gup, a PTE and a moment, as in store:A:v1:write2");

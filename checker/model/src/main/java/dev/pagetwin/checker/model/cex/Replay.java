@@ -2,7 +2,7 @@ package dev.pagetwin.checker.model.cex;
 
 import dev.pagetwin.checker.model.cex.Counterexample.End;
 import dev.pagetwin.checker.model.cex.Counterexample.Step;
-import dev.pagetwin.checker.model.shrink.FailureIdentity;
+import dev.pagetwin.checker.model.cex.shrink.FailureIdentity;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.Divergence;

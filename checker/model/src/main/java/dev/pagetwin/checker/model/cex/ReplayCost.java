@@ -1,6 +1,6 @@
 package dev.pagetwin.checker.model.cex;
 
-import dev.pagetwin.checker.model.shrink.ShrinkBudget;
+import dev.pagetwin.checker.model.cex.shrink.ShrinkBudget;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.op.Ops;
 import org.checkerframework.checker.nullness.qual.Nullable;

@@ -17,7 +17,7 @@ import java.util.Map;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** Parses the section between the {@code ---} separators: the description, then the steps. */
-final class StepReader {
+public final class StepReader {
     private static final List<String> NAMES =
             Ops.KINDS.stream().map(OpKind::name).toList();
     private static final Map<String, Result> RESULTS = results();
@@ -113,7 +113,7 @@ final class StepReader {
         return new Step(op, result(words.phrase()));
     }
 
-    static OpKind kind(Word name) throws CexException {
+    public static OpKind kind(Word name) throws CexException {
         OpKind kind = Ops.named(name.text());
         if (kind == null) {
             String near = name.isEnd() ? null : Suggestion.of(name.text(), NAMES);
@@ -136,7 +136,7 @@ final class StepReader {
                 : op;
     }
 
-    static Result result(Word phrase) throws CexException {
+    public static Result result(Word phrase) throws CexException {
         Result result = RESULTS.get(phrase.text());
         if (result == null) {
             throw phrase.unexpected("a result: ok, a hexadecimal digit, failed ERRNO or rejected reason");

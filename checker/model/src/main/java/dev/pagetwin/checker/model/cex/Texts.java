@@ -35,8 +35,8 @@ public final class Texts {
     /** The longest name of a counterexample, design, bug or preset. */
     static final int NAME = 60;
 
-    static final int STEPS = 50_000;
-    static final int BYTES = 1 << 22;
+    public static final int STEPS = 50_000;
+    public static final int BYTES = 1 << 22;
 
     private static final Pattern KEBAB = Pattern.compile("[a-z0-9]+(?:-[a-z0-9]+)*");
     private static final Pattern VERSIONED = Pattern.compile("[a-z0-9]+(?:[-.][a-z0-9]+)*");
@@ -144,7 +144,7 @@ public final class Texts {
     }
 
     /** The text with a question mark for everything that is not visible. */
-    static String printable(String text) {
+    public static String printable(String text) {
         StringBuilder out = new StringBuilder();
         text.codePoints().forEach(c -> out.appendCodePoint(isVisible(c) ? c : '?'));
         return out.toString();

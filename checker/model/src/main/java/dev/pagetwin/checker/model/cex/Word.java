@@ -4,14 +4,14 @@ import java.util.List;
 import java.util.Map;
 
 /** A token and its position. The empty token marks the end of the line. */
-record Word(Line line, int at, String text) {
+public record Word(Line line, int at, String text) {
     private static final int MAX_QUOTED_LENGTH = 40;
 
-    boolean isEnd() {
+    public boolean isEnd() {
         return text.isEmpty();
     }
 
-    boolean is(String other) {
+    public boolean is(String other) {
         return text.equals(other);
     }
 
@@ -21,12 +21,12 @@ record Word(Line line, int at, String text) {
     }
 
     /** A parse error at this token. */
-    CexException unexpected(String expected) {
+    public CexException unexpected(String expected) {
         return line.error(at, found(), expected);
     }
 
     /** A parse error with a custom description of this token. */
-    CexException unexpected(String found, String expected) {
+    public CexException unexpected(String found, String expected) {
         return line.error(at, found, expected);
     }
 
@@ -40,7 +40,7 @@ record Word(Line line, int at, String text) {
     }
 
     /** Adds this {@code key=value} to the values. The key must be one of the keys, and must not repeat. */
-    void assignTo(Map<String, Word> values, List<String> keys) throws CexException {
+    public void assignTo(Map<String, Word> values, List<String> keys) throws CexException {
         String key = text.substring(0, Math.max(0, text.indexOf('=')));
         if (!keys.contains(key)) {
             throw unexpected(keys.isEmpty() ? "no argument" : "one of " + String.join("=, ", keys) + "=");
@@ -51,7 +51,7 @@ record Word(Line line, int at, String text) {
     }
 
     /** Parses a decimal number in the inclusive range, without sign or leading zeros. */
-    int number(int min, int max) throws CexException {
+    public int number(int min, int max) throws CexException {
         boolean digits = text.matches("0|[1-9][0-9]{0,8}");
         int value = digits ? Integer.parseInt(text) : -1;
         if (value < min || value > max) {

@@ -3,7 +3,7 @@ package dev.pagetwin.checker.model.cex;
 import java.util.List;
 
 /** Reads a line word by word. */
-final class Words {
+public final class Words {
     private final Line line;
     private int at;
 
@@ -12,7 +12,7 @@ final class Words {
     }
 
     /** The next word, which is empty at the end of the line. */
-    Word next() {
+    public Word next() {
         int start = line.skipSpaces(at);
         int gap = line.text().indexOf(' ', start);
         at = gap < 0 ? line.text().length() : gap;
@@ -29,13 +29,13 @@ final class Words {
     }
 
     /** The rest of the line, with runs of spaces collapsed. */
-    Word phrase() {
+    public Word phrase() {
         Word rest = rest();
         return new Word(line, rest.at(), rest.text().replaceAll(" +", " "));
     }
 
     /** Whether another word is left. */
-    boolean hasMore() {
+    public boolean hasMore() {
         return line.skipSpaces(at) < line.text().length();
     }
 

@@ -1,10 +1,10 @@
 package dev.pagetwin.checker.model.report;
 
 import dev.pagetwin.checker.common.report.Json;
-import dev.pagetwin.checker.model.search.Coverage;
-import dev.pagetwin.checker.model.search.InFlight;
-import dev.pagetwin.checker.model.search.PresetRow;
-import dev.pagetwin.checker.model.search.RaceCoverage;
+import dev.pagetwin.checker.model.random.PresetRow;
+import dev.pagetwin.checker.model.twin.coverage.Coverage;
+import dev.pagetwin.checker.model.twin.coverage.InFlight;
+import dev.pagetwin.checker.model.twin.coverage.RaceCoverage;
 import dev.pagetwin.spec.op.OpKind;
 import dev.pagetwin.spec.op.Ops;
 import java.util.LinkedHashMap;

@@ -2,8 +2,8 @@ package dev.pagetwin.checker.model.report;
 
 import dev.pagetwin.checker.common.report.Json;
 import dev.pagetwin.checker.model.cex.Counterexample;
-import dev.pagetwin.checker.model.engine.SearchResult;
-import dev.pagetwin.checker.model.search.pair.ExplorationResult;
+import dev.pagetwin.checker.model.explore.ExplorationResult;
+import dev.pagetwin.checker.model.explore.engine.SearchResult;
 import dev.pagetwin.spec.invariant.Liveness;
 import java.util.LinkedHashMap;
 import java.util.List;

@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.model.report;
 
 import dev.pagetwin.checker.model.cex.Printer;
-import dev.pagetwin.checker.model.search.pair.ExplorationResult;
+import dev.pagetwin.checker.model.explore.ExplorationResult;
 import dev.pagetwin.spec.preset.Features;
 import dev.pagetwin.spec.preset.Preset;
 import dev.pagetwin.spec.preset.Presets;

@@ -7,7 +7,7 @@ import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.common.text.Wrap;
 import dev.pagetwin.checker.model.bug.SeededBug;
 import dev.pagetwin.checker.model.cex.Counterexample;
-import dev.pagetwin.checker.model.search.Hunt;
+import dev.pagetwin.checker.model.explain.Hunt;
 import dev.pagetwin.checker.model.twin.Divergence;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;

@@ -3,7 +3,7 @@ package dev.pagetwin.checker.model.cex;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.pagetwin.checker.model.cex.Counterexample.Step;
-import dev.pagetwin.checker.model.shrink.ShrinkBudget;
+import dev.pagetwin.checker.model.cex.shrink.ShrinkBudget;
 import dev.pagetwin.checker.model.twin.Divergence;
 import dev.pagetwin.checker.model.twin.FailureClass;
 import dev.pagetwin.spec.Bounds;

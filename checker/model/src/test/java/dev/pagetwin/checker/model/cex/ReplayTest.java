@@ -3,7 +3,7 @@ package dev.pagetwin.checker.model.cex;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.pagetwin.checker.model.cex.Minimal.Claim;
-import dev.pagetwin.checker.model.shrink.Toy;
+import dev.pagetwin.checker.model.cex.shrink.Toy;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.Difference;

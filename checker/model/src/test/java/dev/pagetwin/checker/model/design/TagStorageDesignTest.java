@@ -2,10 +2,10 @@ package dev.pagetwin.checker.model.design;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.pagetwin.checker.model.engine.Options;
-import dev.pagetwin.checker.model.search.pair.Exploration;
-import dev.pagetwin.checker.model.search.pair.ExplorationResult;
-import dev.pagetwin.checker.model.search.pair.Question;
+import dev.pagetwin.checker.model.explore.Exploration;
+import dev.pagetwin.checker.model.explore.ExplorationResult;
+import dev.pagetwin.checker.model.explore.Question;
+import dev.pagetwin.checker.model.explore.engine.Options;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.spec.preset.Presets;
 import java.io.IOException;

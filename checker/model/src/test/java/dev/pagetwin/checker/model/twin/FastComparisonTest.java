@@ -3,7 +3,7 @@ package dev.pagetwin.checker.model.twin;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.pagetwin.checker.model.bug.SeededBugs;
-import dev.pagetwin.checker.model.generate.Generator;
+import dev.pagetwin.checker.model.random.generate.Generator;
 import dev.pagetwin.impl.Kernel;
 import dev.pagetwin.spec.Accounting;
 import dev.pagetwin.spec.Bounds;

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.pagetwin.checker.model.design.ContpteDesign;
 import dev.pagetwin.checker.model.design.Designs;
-import dev.pagetwin.checker.model.generate.Generator;
+import dev.pagetwin.checker.model.random.generate.Generator;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.id.Prot;
 import dev.pagetwin.spec.op.Mmap;

@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.linux.guest.observe;
 
 import dev.pagetwin.checker.linux.guest.vm.Trace;
-import dev.pagetwin.checker.model.litmus.Answer;
+import dev.pagetwin.checker.litmus.Answer;
 import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Call;
 import dev.pagetwin.spec.syscall.CallType;

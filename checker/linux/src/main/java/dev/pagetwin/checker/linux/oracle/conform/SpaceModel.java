@@ -1,9 +1,9 @@
 package dev.pagetwin.checker.linux.oracle.conform;
 
 import dev.pagetwin.checker.model.design.Designs;
-import dev.pagetwin.checker.model.diagram.Arrow;
-import dev.pagetwin.checker.model.diagram.Projection;
-import dev.pagetwin.checker.model.diagram.Sighting;
+import dev.pagetwin.checker.model.report.diagram.Arrow;
+import dev.pagetwin.checker.model.report.diagram.Projection;
+import dev.pagetwin.checker.model.report.diagram.Sighting;
 import dev.pagetwin.checker.model.twin.StepChecker;
 import dev.pagetwin.impl.Kernel;
 import dev.pagetwin.impl.Snapshot;

@@ -12,7 +12,7 @@ import dev.pagetwin.checker.linux.oracle.Runner;
 import dev.pagetwin.checker.linux.oracle.conform.GuestPages;
 import dev.pagetwin.checker.linux.oracle.conform.StockLayout;
 import dev.pagetwin.checker.linux.search.Worker;
-import dev.pagetwin.checker.model.litmus.Answer;
+import dev.pagetwin.checker.litmus.Answer;
 import dev.pagetwin.spec.page.AbstractPage;
 import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Call;

@@ -2,8 +2,8 @@ package dev.pagetwin.checker.linux.search.litmus;
 
 import dev.pagetwin.checker.linux.guest.calls.Capabilities;
 import dev.pagetwin.checker.linux.search.state.Race;
-import dev.pagetwin.checker.model.litmus.Litmus;
-import dev.pagetwin.checker.model.litmus.Variant;
+import dev.pagetwin.checker.litmus.Litmus;
+import dev.pagetwin.checker.litmus.Variant;
 import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Call;
 import dev.pagetwin.spec.syscall.CallType;

@@ -1,8 +1,8 @@
 package dev.pagetwin.checker.linux.search.litmus;
 
 import dev.pagetwin.checker.linux.search.PreemptionPoints;
-import dev.pagetwin.checker.model.litmus.Litmus;
-import dev.pagetwin.checker.model.litmus.Variant;
+import dev.pagetwin.checker.litmus.Litmus;
+import dev.pagetwin.checker.litmus.Variant;
 import java.util.stream.IntStream;
 
 /** A variant of a case with {@code delay=*}, and the moments at which its call can be preempted. */

@@ -1,2 +1,0 @@
-/** The targets, and the runs behind the commands: each combines a search with its report. */
-package dev.pagetwin.checker.cli.run;

@@ -1,0 +1,138 @@
+package dev.pagetwin.checker.litmus;
+
+import dev.pagetwin.checker.common.result.Output;
+import dev.pagetwin.spec.syscall.Arg;
+import dev.pagetwin.spec.syscall.Call;
+import dev.pagetwin.spec.syscall.CallType;
+import dev.pagetwin.spec.syscall.Content;
+import dev.pagetwin.spec.syscall.Observation;
+import dev.pagetwin.spec.syscall.Program;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+/**
+ * The outcome of one run of a litmus test: what its calls have shown. It has costs and counters only if the test asks.
+ *
+ * @param calls the facts of each call, by name. A fact has a value for each page or granule, or one if all are equal.
+ */
+public record Answer(List<Map<String, List<String>>> calls) {
+    /** The names of the facts for what a call returns, and for the signal that an access gets. */
+    public static final String RESULT = "result", SIGNAL = "signal";
+
+    /** The values of a fact that is one bit. */
+    public static final String YES = "yes", NO = "no";
+
+    /** The data or tag of an access that has faulted, and a fact that a call does not have. */
+    public static final String NOTHING = "-";
+
+    /** The value of a fact that this kernel does not report. */
+    public static final String UNKNOWN = "unknown";
+
+    /** The name of the fact for the order of a page's folio. */
+    public static final String ORDER = "order";
+
+    /** The values of {@link #SIGNAL}, in the order of {@link Observation.Fault}. */
+    public static final List<String> SIGNALS = List.of("none", "SIGSEGV", "SIGBUS", "SEGV_MTESERR", "error");
+
+    /** The facts that {@code observe} has for each page: of its PTE, of its pagemap entry, and of its frame. */
+    public static final List<String> PAGE_FACTS = List.of("""
+            valid non-present user read-only young write cont sw-dirty special block
+            present swapped file guard uffd-wp exclusive soft-dirty
+            locked dirty writeback anon swapcache swapbacked head tail huge unevictable hwpoison thp zero mlocked
+            mte-tagged resident mapcount node
+            """.split("\\s+"));
+
+    /** The names of the facts of a page's swap slot. A kernel has them only if the test names one. */
+    public static final String SAVED_TAGS = "saved-tags", SWAP_COUNT = "swap-count";
+
+    /** The facts that a call always has. */
+    public static List<String> names(Call call) {
+        List<String> names = new ArrayList<>(List.of(RESULT));
+        if (call.type().access()) {
+            names.add(SIGNAL);
+            fields(call).forEach(field -> names.add(Output.lower(field)));
+        } else if (call.is(Arg.VIEW, "each") || call.type() == CallType.OBSERVE && !call.has(Arg.VIEW)) {
+            names.addAll(PAGE_FACTS);
+            names.addAll(List.of(SAVED_TAGS, SWAP_COUNT));
+        }
+        if (call.is(Arg.VIEW, "each")) {
+            names.add(ORDER);
+        }
+        return call.has(Arg.KILL) ? List.of() : names;
+    }
+
+    /** Returns the values of a fact of a call, which is counted from 0. The list is never empty. */
+    public List<String> values(int call, String fact) {
+        return calls.get(call).getOrDefault(fact, List.of(NOTHING));
+    }
+
+    Answer without(Set<Fact> facts) {
+        List<Map<String, List<String>>> kept = new ArrayList<>();
+        calls.forEach(call -> kept.add(new LinkedHashMap<>(call)));
+        facts.forEach(fact -> kept.get(fact.call()).remove(fact.name()));
+        return new Answer(kept);
+    }
+
+    /** Whether two outcomes have the same value wherever both know a fact. */
+    boolean agreesWith(Answer other) {
+        for (Fact fact : Fact.of(List.of(this))) {
+            int pages = fact.isIn(other)
+                    ? Math.max(fact.valuesIn(this).size(), fact.valuesIn(other).size())
+                    : 0;
+            for (int page = 0; page < pages; page++) {
+                String ours = fact.valueIn(this, page);
+                String theirs = fact.valueIn(other, page);
+                if (!ours.equals(theirs) && !ours.equals(UNKNOWN) && !theirs.equals(UNKNOWN)) {
+                    return false;
+                }
+            }
+        }
+        return true;
+    }
+
+    private static List<Content.Field> fields(Call call) {
+        return Stream.of(Content.Field.values()).filter(call.type()::reads).toList();
+    }
+
+    /** Collects the facts of one call. */
+    public static final class Facts {
+        private final Map<String, List<String>> valuesByName = new LinkedHashMap<>();
+
+        public void add(String name, String value) {
+            valuesByName.computeIfAbsent(name, absent -> new ArrayList<>()).add(value);
+        }
+
+        public void addAccess(Call call, Observation.Access page, int granule) {
+            add(SIGNAL, SIGNALS.get(page.fault().ordinal()));
+            boolean faulted = page.fault() != Observation.Fault.NONE;
+            for (Content.Field field : fields(call)) {
+                add(
+                        Output.lower(field),
+                        faulted ? NOTHING : Integer.toString(page.content().get(field, granule)));
+            }
+        }
+
+        /** Returns the facts, with a single value for each whose values are all equal. */
+        public Map<String, List<String>> collapsed() {
+            valuesByName.replaceAll((name, values) -> Set.copyOf(values).size() == 1 ? List.of(values.get(0)) : values);
+            return valuesByName;
+        }
+    }
+
+    /** The granules that a {@code read} shows. The specification checks the others. */
+    public static int[] writtenGranules(Program program) {
+        int[] granules = program.calls().stream()
+                .filter(call -> call.type().takes(Arg.DATA) || call.type().takes(Arg.TAG))
+                .flatMapToInt(
+                        call -> IntStream.range(call.get(Arg.GRANULE), call.get(Arg.GRANULE) + call.get(Arg.GRANULES)))
+                .distinct()
+                .sorted()
+                .toArray();
+        return granules.length == 0 ? new int[] {0} : granules;
+    }
+}

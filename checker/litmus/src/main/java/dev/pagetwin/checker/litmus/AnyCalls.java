@@ -1,0 +1,179 @@
+package dev.pagetwin.checker.litmus;
+
+import dev.pagetwin.spec.syscall.Arg;
+import dev.pagetwin.spec.syscall.Call;
+import dev.pagetwin.spec.syscall.CallType;
+import dev.pagetwin.spec.syscall.Memory;
+import dev.pagetwin.spec.syscall.Program;
+import dev.pagetwin.spec.syscall.Range;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.EnumSet;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+/** The calls that {@code any} tries: each type of call, in each process of a test, on the test's pages. */
+public final class AnyCalls {
+    /** The calls that do not act on the pages under test. */
+    static final Set<CallType> UNRELATED = EnumSet.of(
+            CallType.SETUP,
+            CallType.OBSERVE,
+            CallType.MTE_STATE,
+            CallType.MTE_ACCESS,
+            CallType.MTE_POINTER,
+            CallType.MTE_REFUSAL,
+            CallType.GUEST_REFUSAL);
+
+    /** The forms of the calls that do little with their default arguments, or take another path with others. */
+    private static final Map<CallType, List<Call>> FORMS =
+            Stream.of("""
+                    mmap; mmap mte=yes
+                    mprotect; mprotect prot=ro; mprotect prot=none; mprotect mte=yes
+                    mremap; mremap dontunmap=yes
+                    mlock; mlock populate=yes
+                    migrate; migrate node=1
+                    uffd.register; uffd.register mode=wp; uffd.register mode=minor
+                    uffd.protect; uffd.protect wp=yes
+                    zswap; zswap zswap=yes
+                    sleep wait=3000
+                    """.split("[;\n]")).map(Call::parse).collect(Collectors.groupingBy(Call::type));
+
+    private final Program written;
+    private final List<Call> forms = new ArrayList<>();
+
+    AnyCalls(Program written) {
+        this.written = written;
+        boolean usesFile = written.uses(Arg.MAP) || written.calls().stream().anyMatch(call -> isOnFile(call.type()));
+        int granule = Answer.writtenGranules(written)[0];
+        int data = unusedValue(written, Arg.DATA);
+        int tag = unusedValue(written, Arg.TAG);
+        for (CallType type : CallType.values()) {
+            if (UNRELATED.contains(type) || isOnFile(type) && !usesFile) {
+                continue;
+            }
+            for (Call form : FORMS.getOrDefault(type, List.of(Call.of(type)))) {
+                Call call = form.with(Arg.DATA, data)
+                        .with(Arg.TAG, tag)
+                        .with(Arg.SWAP, written.setup().get(Arg.SWAP));
+                forms.add(type.access() ? call.with(Arg.GRANULE, granule) : call);
+            }
+        }
+    }
+
+    /** The size of a test range in which the first {@code pages} can move to an aligned address, and to the next one. */
+    static int withRoomToMove(int pages, Call setup) {
+        int folio = folioPages(setup);
+        return (pages + folio - 1) / folio * folio + pages + (folio > 1 ? 1 : 0);
+    }
+
+    private static int folioPages(Call setup) {
+        return 1 << setup.get(Arg.ORDER);
+    }
+
+    private static boolean isOnFile(CallType type) {
+        return type == CallType.FILE_SYNC || type.takes(Arg.OFF) && !type.takes(Arg.VA);
+    }
+
+    /** A value that no call of the test names, so that a later read tells whose write it sees. */
+    private static int unusedValue(Program written, Arg arg) {
+        return IntStream.rangeClosed(1, arg.max())
+                .filter(value -> written.calls().stream().noneMatch(call -> call.get(arg) == value))
+                .findFirst()
+                .orElse(arg.max());
+    }
+
+    /** The calls that the specification defines in a state. An unchecked test gets no others, since those may crash a kernel. */
+    List<Call> definedIn(Memory memory) {
+        Set<Call> calls = new LinkedHashSet<>();
+        Set<Range> ranges = ranges(memory);
+        int child = IntStream.range(1, Memory.PROCESSES)
+                .filter(mm -> !memory.alive(mm))
+                .findFirst()
+                .orElse(0);
+        for (Call form : forms) {
+            for (Range range : ranges) {
+                Call call = on(range, form).with(Arg.CHILD, child);
+                if (call.type().takes(Arg.TO)) {
+                    destinations(memory, call).forEach(to -> calls.add(call.with(Arg.TO, to)));
+                } else if (isOnFile(call.type())) {
+                    calls.add(call.with(
+                            Arg.OFF, memory.vma(range.mm(), range.va()).offset()));
+                } else {
+                    calls.add(call);
+                }
+            }
+        }
+        return calls.stream().filter(memory::defines).toList();
+    }
+
+    /** Each stretch of mapped pages, its first and its last page, and the ranges that the test names. */
+    private Set<Range> ranges(Memory memory) {
+        Set<Range> ranges = new LinkedHashSet<>();
+        for (Range mapped : mappedRanges(memory)) {
+            ranges.addAll(List.of(mapped, mapped.page(0), mapped.page(mapped.len() - 1)));
+        }
+        for (int mm = 0; mm < Memory.PROCESSES; mm++) {
+            for (Call call : written.calls()) {
+                if (memory.alive(mm)) {
+                    ranges.add(new Range(mm, call.va(), call.len()));
+                }
+            }
+        }
+        return ranges;
+    }
+
+    /** The longest stretches of mapped pages, of all processes. */
+    private static List<Range> mappedRanges(Memory memory) {
+        List<Range> ranges = new ArrayList<>();
+        for (int mm = 0; mm < Memory.PROCESSES; mm++) {
+            int start = 0;
+            for (int va = 0; memory.alive(mm) && va <= memory.pages(); va++) {
+                if (va == memory.pages() || !memory.vma(mm, va).mapped()) {
+                    if (va > start) {
+                        ranges.add(new Range(mm, start, va - start));
+                    }
+                    start = va + 1;
+                }
+            }
+        }
+        return ranges;
+    }
+
+    /** A call on each stretch of mapped pages, of all processes, where it is defined. */
+    public static List<Call> onAllPages(Memory memory, Call call) {
+        return mappedRanges(memory).stream()
+                .map(range -> on(range, call))
+                .filter(memory::defines)
+                .toList();
+    }
+
+    private static Call on(Range range, Call call) {
+        return call.with(Arg.MM, range.mm()).with(Arg.VA, range.va()).with(Arg.LEN, range.len());
+    }
+
+    /** The first destination that keeps the pages' alignment in a folio, and the first that does not. mremap goes to a hole. */
+    private static Collection<Integer> destinations(Memory memory, Call call) {
+        Map<Boolean, Integer> byAlignment = new LinkedHashMap<>();
+        for (int to = 0; to + call.len() <= memory.pages(); to++) {
+            boolean aligned = call.len() == 1 || (to - call.va()) % folioPages(memory.setup()) == 0;
+            if (!byAlignment.containsKey(aligned) && canMove(memory, call, to)) {
+                byAlignment.put(aligned, to);
+            }
+        }
+        return byAlignment.values();
+    }
+
+    private static boolean canMove(Memory memory, Call call, int to) {
+        if (call.type() != CallType.MREMAP) {
+            return memory.defines(call.with(Arg.TO, to));
+        }
+        return IntStream.range(to, to + call.len())
+                .noneMatch(va -> memory.vma(call.mm(), va).mapped());
+    }
+}

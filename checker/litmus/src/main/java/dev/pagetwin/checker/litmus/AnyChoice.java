@@ -1,0 +1,87 @@
+package dev.pagetwin.checker.litmus;
+
+import dev.pagetwin.checker.common.text.Phrases;
+import dev.pagetwin.spec.syscall.Call;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
+
+/**
+ * What the {@code any} lines of a test stand for in one case.
+ *
+ * @param calls the calls in their place
+ * @param places for each call of the file, its index in the case's program. That is {@link Litmus#NO_CALL} for an {@code any} line,
+ *     and for a call that is not defined after the chosen ones. Empty for a test without {@code any}.
+ */
+public record AnyChoice(List<Call> calls, List<Integer> places) {
+    /** The choice of a test without {@code any}. */
+    static final AnyChoice NONE = new AnyChoice(List.of(), List.of());
+
+    /** How many choices of several calls a list names. */
+    private static final int SEQUENCES_SHOWN = 6;
+
+    /** The index in the program of a call of the file, or {@link Litmus#NO_CALL}. */
+    int placeOf(int call) {
+        return places.isEmpty() || call == Litmus.NO_CALL ? call : places.get(call);
+    }
+
+    /** The index in the file of a call of the program. */
+    int writtenAt(int place) {
+        return places.isEmpty() ? place : places.indexOf(place);
+    }
+
+    /** Turns the facts of the program's calls into those of the file's, so that all choices can share a table. */
+    public Answer asWritten(Answer ofProgram) {
+        if (places.isEmpty() || ofProgram.calls().isEmpty()) {
+            return ofProgram;
+        }
+        List<Map<String, List<String>>> written = new ArrayList<>();
+        for (int place : places) {
+            written.add(place == Litmus.NO_CALL ? Map.of() : ofProgram.calls().get(place));
+        }
+        return new Answer(written);
+    }
+
+    /** A call as a user writes it, without the arguments that have their defaults. */
+    static String text(Call call) {
+        return call.type().args().stream()
+                .filter(call::has)
+                .map(arg -> " " + arg.text() + "=" + call.word(arg))
+                .collect(Collectors.joining("", call.type().text(), ""));
+    }
+
+    /** Lists every single call among some choices, and the first few sequences that have none of those calls. */
+    static String describe(List<AnyChoice> choices) {
+        Set<Call> singles = new HashSet<>();
+        Set<String> texts = new LinkedHashSet<>();
+        List<AnyChoice> sequences = new ArrayList<>();
+        for (AnyChoice choice : choices) {
+            if (choice.calls.size() > 1) {
+                sequences.add(choice);
+            } else {
+                singles.addAll(choice.calls);
+                texts.add(choice.text());
+            }
+        }
+        List<AnyChoice> shown = sequences.stream()
+                .filter(choice -> Collections.disjoint(singles, choice.calls))
+                .limit(SEQUENCES_SHOWN)
+                .toList();
+        shown.forEach(choice -> texts.add(choice.text()));
+        if (shown.size() < sequences.size()) {
+            texts.add("and " + Phrases.count(sequences.size() - shown.size(), "more sequence"));
+        }
+        return "any: " + String.join(", ", texts);
+    }
+
+    private String text() {
+        return calls.isEmpty()
+                ? "no call"
+                : calls.stream().map(call -> text(call)).collect(Collectors.joining(" then "));
+    }
+}

@@ -1,0 +1,167 @@
+package dev.pagetwin.checker.litmus;
+
+import dev.pagetwin.checker.common.result.BadInput;
+import dev.pagetwin.checker.common.text.Phrases;
+import dev.pagetwin.spec.syscall.Arg;
+import dev.pagetwin.spec.syscall.Call;
+import dev.pagetwin.spec.syscall.CallType;
+import dev.pagetwin.spec.syscall.Errors;
+import dev.pagetwin.spec.syscall.Memory;
+import dev.pagetwin.spec.syscall.Program;
+import dev.pagetwin.spec.syscall.Step;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/** Turns a case with {@code any} lines into a case for each choice of calls. */
+final class AnyExpander {
+    /** A call that does nothing, and keeps the place of an {@code any} line while the other lines are checked. */
+    static final CallType PLACEHOLDER = CallType.SLEEP;
+
+    private static final int MAX_CASES = 1_000_000;
+
+    /** A line {@code any N}. */
+    record AnyLine(LitmusWord word, int maxCalls) {}
+
+    /**
+     * The first calls of a program, and the state after them.
+     *
+     * @param starts for each line so far, the number of calls before it
+     */
+    private record Prefix(Memory memory, List<Call> calls, List<Call> chosen, List<Integer> starts) {
+        Prefix atNextLine() {
+            return new Prefix(memory, calls, chosen, append(starts, calls.size()));
+        }
+
+        /** Returns null if the call is not defined here. */
+        @Nullable
+        Prefix then(Call call, boolean isChosen) {
+            Memory after = new Step(call.with(Arg.RACE, 0)).predict(memory);
+            return after == null
+                    ? null
+                    : new Prefix(after, append(calls, call), isChosen ? append(chosen, call) : chosen, starts);
+        }
+
+        /** The number of calls that the lines from {@code first} to {@code last} have become. */
+        int callsOf(int first, int last) {
+            return starts.get(last + 1) - starts.get(first);
+        }
+    }
+
+    private final Litmus.Case written;
+    private final Map<Integer, AnyLine> anyLines;
+    private final int maxCases;
+    private final AnyCalls candidates;
+    private final List<Litmus.Case> cases = new ArrayList<>();
+
+    private AnyExpander(Litmus.Case written, Map<Integer, AnyLine> anyLines, int maxCases) {
+        this.written = written;
+        this.anyLines = anyLines;
+        this.maxCases = maxCases;
+        this.candidates = new AnyCalls(written.program());
+    }
+
+    /**
+     * Expands cases, with the shortest choices first. {@code anyLines} are keyed by their index among the calls.
+     *
+     * @throws BadInput if there are too many choices
+     */
+    static List<Litmus.Case> expand(List<Litmus.Case> written, Map<Integer, AnyLine> anyLines) {
+        List<Litmus.Case> expanded = new ArrayList<>();
+        for (Litmus.Case testCase : written) {
+            AnyExpander expander = new AnyExpander(testCase, anyLines, MAX_CASES / written.size());
+            expander.addLines(new Prefix(Memory.initial(testCase.program().setup()), List.of(), List.of(), List.of()));
+            expanded.addAll(expander.cases);
+        }
+        expanded.sort(
+                Comparator.comparingInt(testCase -> testCase.choice().calls().size()));
+        return expanded;
+    }
+
+    /** Adds each case that begins with some whole lines. */
+    private void addLines(Prefix earlier) {
+        Prefix prefix = earlier;
+        for (int line = earlier.starts.size(); line < written.program().calls().size(); line++) {
+            prefix = prefix.atNextLine();
+            AnyLine anyLine = anyLines.get(line);
+            if (anyLine != null) {
+                addChoices(prefix, anyLine.word, anyLine.maxCalls);
+                return;
+            }
+            Call call = written.program().calls().get(line);
+            // The chosen calls may have given this one a reason to fail, or taken the reason away.
+            Prefix longer = prefix.then(
+                    prefix.memory.unchecked() ? call : Errors.expecting(prefix.memory, call), /* isChosen= */ false);
+            if (longer != null) {
+                prefix = longer;
+            }
+        }
+        addCase(prefix.atNextLine());
+    }
+
+    private void addChoices(Prefix prefix, LitmusWord word, int maxCalls) {
+        addLines(prefix);
+        if (maxCalls == 0) {
+            return;
+        }
+        List<Call> calls = candidates.definedIn(prefix.memory);
+        if (cases.size() + Math.pow(calls.size(), maxCalls) > maxCases) {
+            throw word.unexpected("at most " + Phrases.count(MAX_CASES, "case") + " in all; "
+                    + Phrases.count(calls.size(), "call") + " are defined here");
+        }
+        for (Call call : calls) {
+            Prefix longer = prefix.then(call, /* isChosen= */ true);
+            if (longer != null) {
+                addChoices(longer, word, maxCalls - 1);
+            }
+        }
+    }
+
+    /** Adds a whole program, unless one of its races has lost a thread or has calls that cannot race. */
+    private void addCase(Prefix whole) {
+        List<Call> calls = new ArrayList<>(whole.calls);
+        List<Integer> places = new ArrayList<>();
+        for (int line = 0; line < written.program().calls().size(); line++) {
+            boolean kept = !anyLines.containsKey(line) && whole.callsOf(line, line) == 1;
+            int place = whole.starts.get(line);
+            places.add(kept ? place : Litmus.NO_CALL);
+            int racingLines = written.program().calls().get(line).get(Arg.RACE);
+            if (racingLines > 0) {
+                int racingCalls = whole.callsOf(line + 1, line + racingLines);
+                if (!kept || racingCalls == 0 || racingCalls > Arg.RACE.max()) {
+                    return;
+                }
+                calls.set(place, calls.get(place).with(Arg.RACE, racingCalls));
+            }
+        }
+        // The test cannot read all pages back itself, since it does not know where a chosen call has put them.
+        calls.addAll(AnyCalls.onAllPages(whole.memory, Call.of(CallType.READ)));
+        Program program = new Program(written.program().setup(), calls);
+        // A race that the specification leaves open would run unchecked, which the user has not asked for.
+        if (!program.uses(Arg.RACE) || isAsDefinedAsWritten(program)) {
+            AnyChoice choice = new AnyChoice(whole.chosen, List.copyOf(places));
+            cases.add(new Litmus.Case(
+                    written.values(),
+                    program,
+                    choice.placeOf(written.injected()),
+                    choice.placeOf(written.preempted()),
+                    written.facts().movedBy(choice),
+                    choice));
+        }
+    }
+
+    private boolean isAsDefinedAsWritten(Program program) {
+        Program runnable = Variant.runnable(program);
+        return runnable != null
+                && (runnable.equals(program) || !written.program().defined().equals(written.program()));
+    }
+
+    private static <T> List<T> append(List<T> list, T last) {
+        List<T> longer = new ArrayList<>(list.size() + 1);
+        longer.addAll(list);
+        longer.add(last);
+        return longer;
+    }
+}

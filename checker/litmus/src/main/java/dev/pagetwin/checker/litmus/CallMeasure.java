@@ -1,0 +1,76 @@
+package dev.pagetwin.checker.litmus;
+
+import dev.pagetwin.checker.common.result.BadInput;
+import dev.pagetwin.spec.syscall.Arg;
+import dev.pagetwin.spec.syscall.CallType;
+import dev.pagetwin.spec.syscall.Program;
+import java.util.ArrayList;
+import java.util.EnumSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.regex.Pattern;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/** The costs and counters of a call. They would split the rows of a table, so only a test that names one has it as a fact. */
+public enum CallMeasure {
+    FAULTS("faults"),
+    TLBI("tlbi"),
+    LOCAL_TLBI("tlbi\\.local"),
+    BROADCAST_TLBI("tlbi\\.broadcast"),
+    INSTRUCTIONS("instructions"),
+    VMSTAT("vmstat\\.\\w+"),
+    SMAPS("smaps\\.\\w+"),
+    THP("hugepages-(\\d+kB|cont|pmd)\\.\\w+");
+
+    /** All measures, for an error message. */
+    static final String NAMES =
+            "faults, tlbi, tlbi.local, tlbi.broadcast, instructions, vmstat.NAME, smaps.NAME, hugepages-SIZE.NAME";
+
+    /** The accesses that are instructions of the process. The kernel handles the faults of others without an abort. */
+    private static final Set<CallType> ABORTING =
+            EnumSet.of(CallType.READ, CallType.LOAD, CallType.LDG, CallType.CHECKED_LOAD, CallType.STORE, CallType.STG);
+
+    private final Pattern names;
+
+    CallMeasure(String names) {
+        this.names = Pattern.compile(names);
+    }
+
+    /** The measure that a fact's name stands for, or null. */
+    public static @Nullable CallMeasure named(String name) {
+        for (CallMeasure measure : values()) {
+            if (measure.names.matcher(name).matches()) {
+                return measure;
+            }
+        }
+        return null;
+    }
+
+    /** Throws {@link BadInput} at a word unless a call, which is counted from 0, has this measure. */
+    void check(LitmusWord word, Program program, int index) {
+        for (int first = 0; first <= index; first++) {
+            int racing = program.calls().get(first).get(Arg.RACE);
+            word.expect(
+                    racing == 0 || first + racing < index,
+                    "a call outside the race, whose calls share their costs and counters");
+        }
+        CallType type = program.calls().get(index).type();
+        word.expect(
+                this != FAULTS || ABORTING.contains(type),
+                "a load or store of the process; vmstat.pgfault counts the faults of " + type.text());
+        word.expect(this != SMAPS || type != CallType.EXIT, "a call after which the process exists");
+    }
+
+    /** An outcome without its measures. Any patch may move those, so they are no behaviour change. */
+    static Answer removeFrom(Answer outcome) {
+        List<Map<String, List<String>>> calls = new ArrayList<>();
+        for (Map<String, List<String>> facts : outcome.calls()) {
+            Map<String, List<String>> kept = new LinkedHashMap<>(facts);
+            kept.keySet().removeIf(name -> named(name) != null);
+            calls.add(kept);
+        }
+        return new Answer(calls);
+    }
+}

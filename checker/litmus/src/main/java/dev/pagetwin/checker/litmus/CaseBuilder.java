@@ -1,0 +1,280 @@
+package dev.pagetwin.checker.litmus;
+
+import dev.pagetwin.checker.common.result.BadInput;
+import dev.pagetwin.checker.common.text.Phrases;
+import dev.pagetwin.spec.syscall.Arg;
+import dev.pagetwin.spec.syscall.Call;
+import dev.pagetwin.spec.syscall.CallType;
+import dev.pagetwin.spec.syscall.Content;
+import dev.pagetwin.spec.syscall.Errors;
+import dev.pagetwin.spec.syscall.Limits;
+import dev.pagetwin.spec.syscall.Memory;
+import dev.pagetwin.spec.syscall.Program;
+import dev.pagetwin.spec.syscall.Step;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.StringJoiner;
+import java.util.function.Function;
+import java.util.regex.Pattern;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+/** Builds one case of a litmus test, and checks that the specification defines it and that the executor can run it. */
+final class CaseBuilder {
+    static final Pattern VARIABLE = Pattern.compile("\\$\\w*");
+    private static final List<String> CALL_NAMES =
+            Stream.of(CallType.values()).map(CallType::text).toList();
+
+    /** How many calls before an undefined call its cause is looked for. */
+    private static final int REMEDY_DISTANCE = 20;
+
+    private final List<LitmusWord> setupLine;
+    private final List<List<LitmusWord>> callLines;
+    private final Map<String, String> values;
+    private final Sizes sizes;
+    private final Set<Integer> anyLines;
+    private final Set<String> usedVariables = new HashSet<>();
+
+    /**
+     * @param setupLine empty if the test has none
+     * @param values the value of each variable
+     * @param anyLines the indexes of the call lines that are {@code any}
+     */
+    CaseBuilder(
+            List<LitmusWord> setupLine,
+            List<List<LitmusWord>> callLines,
+            Map<String, String> values,
+            Sizes sizes,
+            Set<Integer> anyLines) {
+        this.anyLines = anyLines;
+        this.sizes = sizes;
+        this.setupLine = setupLine;
+        this.callLines = callLines;
+        this.values = values;
+    }
+
+    /** Builds the case. Throws {@link BadInput} at the first mistake, with the values of the variables. */
+    Litmus.Case build() {
+        try {
+            return new Litmus.Case(values, program(), sweptCall(Arg.FAIL_NTH), sweptCall(Arg.DELAY), NamedFacts.NONE);
+        } catch (BadInput mistake) {
+            if (values.isEmpty()) {
+                throw mistake;
+            }
+            StringJoiner assignments = new StringJoiner(" ", " (with ", ")");
+            values.forEach((variable, value) -> assignments.add(variable + "=" + value));
+            throw new BadInput(mistake.getMessage() + assignments);
+        }
+    }
+
+    /** The variables that {@link #build} has met. */
+    Set<String> usedVariables() {
+        return usedVariables;
+    }
+
+    private Program program() {
+        Call setup = setupLine.isEmpty() ? Call.of(CallType.SETUP) : parseCall(setupLine);
+        List<Call> calls = callLines.stream().map(this::parseCall).toList();
+        if (setupLine.stream().noneMatch(word -> word.text().startsWith("pages="))) {
+            setup = setup.with(Arg.PAGES, defaultPages(setup, calls));
+        }
+        if (!Limits.consistent(setup)) {
+            throw setupLine
+                    .get(0)
+                    .mistake("found " + setup
+                            + ", expected settings that go together; handler, pool and file=text need unchecked=yes");
+        }
+        Program program = checkInSequence(setup, calls);
+        checkRaces(program);
+        return program;
+    }
+
+    private int defaultPages(Call setup, List<Call> calls) {
+        int pages = calls.stream().mapToInt(CaseBuilder::pagesNeeded).max().orElse(1);
+        if (!anyLines.isEmpty()) {
+            pages = AnyCalls.withRoomToMove(pages, setup);
+        }
+        if (sweptCall(Arg.DELAY) != Litmus.NO_CALL) {
+            // A kernel's sweep drains the LRU batches with a page that nothing maps.
+            pages++;
+        }
+        return Math.min(pages, Arg.PAGES.max());
+    }
+
+    private static int pagesNeeded(Call call) {
+        return Math.max(
+                Math.max(call.va(), call.get(Arg.OFF)) + call.len(),
+                call.destination().end());
+    }
+
+    /** Checks each call without its race. In the result, a call that must fail has its {@link Arg#ERROR}. */
+    private Program checkInSequence(Call setup, List<Call> written) {
+        Memory memory = Memory.initial(setup);
+        List<Call> checked = new ArrayList<>();
+        for (int i = 0; i < written.size(); i++) {
+            Call call = anyLines.contains(i) ? written.get(i).with(Arg.MM, firstProcess(memory, i)) : written.get(i);
+            checkArguments(call, i, memory);
+            Call expecting = memory.unchecked() || call.has(Arg.ERROR) ? call : Errors.expecting(memory, call);
+            Memory after = new Step(expecting.with(Arg.RACE, 0)).predict(memory);
+            if (after == null) {
+                throw lineOf(i).unexpected(remedy(new Program(memory.setup(), checked).then(List.of(call))));
+            }
+            checked.add(expecting);
+            memory = after;
+        }
+        return new Program(setup, checked);
+    }
+
+    /** A process for the placeholder of an {@code any} line, since A may have exited. */
+    private int firstProcess(Memory memory, int index) {
+        return IntStream.range(0, Memory.PROCESSES)
+                .filter(memory::alive)
+                .findFirst()
+                .orElseThrow(
+                        () -> lineOf(index).mistake("found any after the last exit, expected a process that exists"));
+    }
+
+    private void checkArguments(Call call, int index, Memory memory) {
+        LitmusWord line = lineOf(index);
+        line.expect(call.type() != CallType.SETUP, "a call such as mmap");
+        line.expect(memory.alive(call.mm()), "a process that exists; fork child=B creates B");
+        line.expect(call.get(Arg.SHRINK) < call.len(), "shrink= below len=");
+        line.expect(
+                !call.has(Arg.MOVE) || !call.is(Arg.VIA, "migrate_pages"),
+                "via=move_pages or via=mbind, since migrate_pages() takes no flags");
+        line.expect(pagesNeeded(call) <= memory.pages(), "pages within the setup's pages=" + memory.pages());
+        line.expect(
+                call.get(Arg.GRANULE) + call.get(Arg.GRANULES) <= Content.GRANULES,
+                "granules below " + Content.GRANULES);
+        line.expect(!call.has(Arg.DELAY) || call.has(Arg.RACE) || call.has(Arg.KILL), "race= or kill=yes with a delay");
+        line.expect(
+                index + call.get(Arg.RACE) < callLines.size(),
+                Phrases.count(call.get(Arg.RACE), "more call") + " for the second thread");
+    }
+
+    /** Suggests arguments of the last call, of an earlier call or of the setup, each of which makes the last call defined. */
+    private String remedy(Program written) {
+        Program program = Variant.inSequence(written);
+        int last = program.calls().size() - 1;
+        List<String> remedies = new ArrayList<>();
+        for (int i = last; i >= Math.max(0, last - REMEDY_DISTANCE); i--) {
+            int index = i;
+            String where = index == last ? "" : " in line " + lineOf(index).line();
+            for (String argument :
+                    definingArguments(program.calls().get(index), edited -> program.with(index, old -> edited))) {
+                remedies.add(argument + where);
+            }
+        }
+        for (String argument : definingArguments(program.setup(), edited -> new Program(edited, program.calls()))) {
+            remedies.add("setup " + argument);
+        }
+        return remedies.isEmpty()
+                ? "a call that the specification defines with these arguments, VMAs and settings"
+                : "it with " + String.join(", or ", remedies);
+    }
+
+    /** For each argument of a call, the first value that makes the program around the call defined, as {@code name=value}. */
+    private static List<String> definingArguments(Call call, Function<Call, Program> programWith) {
+        List<String> arguments = new ArrayList<>();
+        for (Arg arg : call.type().args()) {
+            if (Arg.COMMON.contains(arg)) {
+                continue;
+            }
+            for (String value : arg.words()) {
+                Program edited = programWith.apply(call.with(arg, value));
+                if (Limits.consistent(edited.setup()) && edited.equals(edited.defined())) {
+                    arguments.add(arg.text() + "=" + value);
+                    break;
+                }
+            }
+        }
+        return arguments;
+    }
+
+    private void checkRaces(Program program) {
+        int first = 0;
+        for (Step step : program.steps()) {
+            int end = first + step.calls().size();
+            for (int i = first; i < end; i++) {
+                Call call = program.calls().get(i);
+                LitmusWord line = lineOf(i);
+                boolean inSecondThread = i > first;
+                line.expect(!step.race() || call.type() != CallType.OBSERVE, "it before or after the race");
+                line.expect(!call.has(Arg.RESUME) || inSecondThread, "resume= on a call of the second thread");
+                line.expect(
+                        !call.has(Arg.RESUME_FLUSH)
+                                || inSecondThread && program.setup().has(Arg.CPUS),
+                        "resume-flush= on a call of the second thread, after setup cpus=2");
+            }
+            if (step.race() && Variant.runnable(program.first(end)) == null) {
+                throw lineOf(first)
+                        .unexpected("calls that can race: those of the second thread are in one process that exists,"
+                                + " and none exits, races, is killed, must fail or shares a setting with the first");
+            }
+            first = end;
+        }
+    }
+
+    /** The index of the call in which an argument is {@code *}, or {@link Litmus#NO_CALL}. */
+    private int sweptCall(Arg arg) {
+        int found = Litmus.NO_CALL;
+        for (int i = 0; i < callLines.size(); i++) {
+            for (LitmusWord word : callLines.get(i)) {
+                if (substituted(word).equals(arg.text() + "=*")) {
+                    word.expect(found == Litmus.NO_CALL, "it in only one call");
+                    found = i;
+                }
+            }
+        }
+        return found;
+    }
+
+    /** Parses a call word by word, so that a mistake has its column. */
+    private Call parseCall(List<LitmusWord> words) {
+        String name = substituted(words.get(0));
+        if (!CALL_NAMES.contains(name)) {
+            throw BadInput.unknown(words.get(0).place(), name, "a call", CALL_NAMES, "list calls");
+        }
+        StringBuilder text = new StringBuilder(name);
+        for (LitmusWord word : words.subList(1, words.size())) {
+            String argument = word.parse(() -> computed(substituted(word)));
+            text.append(" " + argument.replaceFirst("^(delay|fail-nth)=\\*$", "$1=1"));
+            word.parse(() -> Call.parse(text.toString()));
+        }
+        Call call = Call.parse(text.toString());
+        // A search samples three pages, but a claim is about every page, and may be about its folio order.
+        boolean wouldSample = call.type() == CallType.OBSERVE && !call.has(Arg.VIEW);
+        return wouldSample ? call.with(Arg.VIEW, "each") : call;
+    }
+
+    /** An argument with a number in place of a size such as {@code 2*cont}. */
+    private String computed(String argument) {
+        String name = argument.substring(0, argument.indexOf('=') + 1);
+        String value = argument.substring(name.length());
+        return name
+                + switch (name) {
+                    case "" -> value;
+                    case "order=", "hugetlb=" -> sizes.order(value);
+                    default -> sizes.pages(value);
+                };
+    }
+
+    private String substituted(LitmusWord word) {
+        return VARIABLE.matcher(word.text()).replaceAll(found -> {
+            String variable = found.group().substring(1);
+            String value = values.get(variable);
+            if (value == null) {
+                throw word.part(found.start(), found.group()).unexpected("a variable of a for line");
+            }
+            usedVariables.add(variable);
+            return Sizes.asOperand(value);
+        });
+    }
+
+    private LitmusWord lineOf(int call) {
+        return LitmusWord.join(callLines.get(call));
+    }
+}

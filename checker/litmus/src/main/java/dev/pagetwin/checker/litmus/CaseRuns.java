@@ -1,0 +1,96 @@
+package dev.pagetwin.checker.litmus;
+
+import dev.pagetwin.spec.syscall.Arg;
+import dev.pagetwin.spec.syscall.Program;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/** The outcomes that one case has had on one kernel or design. */
+public final class CaseRuns {
+    /** The runs that have one outcome, with the variant and program of the first. */
+    public record Tally(Variant variant, Program program, long count) {
+        /** The swept delay of the first run. */
+        public int delay() {
+            return program.calls().get(variant.preempted()).get(Arg.DELAY);
+        }
+    }
+
+    private final Map<Answer, Tally> tallies = new LinkedHashMap<>();
+
+    private long failed;
+    private String failure = "";
+    private boolean incomplete;
+
+    /** Adds {@code count} runs that have one outcome. {@code program} is the first of them. */
+    public void add(Variant variant, Program program, Answer outcome, long count) {
+
+        tallies.merge(
+                outcome,
+                new Tally(variant, program, count),
+                (first, next) -> new Tally(first.variant, first.program, first.count + next.count));
+    }
+
+    /** Adds runs that have failed. {@code reason} is for the table, and is empty for a kernel, whose failures may be private. */
+    public void addFailures(String reason, long count) {
+        failure = reason;
+        failed += count;
+    }
+
+    String failure() {
+        return failure;
+    }
+
+    public boolean hasRun() {
+        return !tallies.isEmpty() || failed > 0 || incomplete;
+    }
+
+    /** These runs without some facts. Outcomes that differed only in those become one. */
+    CaseRuns without(Set<Fact> facts) {
+        CaseRuns narrowed = new CaseRuns();
+        tallies.forEach(
+                (outcome, tally) -> narrowed.add(tally.variant, tally.program, outcome.without(facts), tally.count));
+        narrowed.addFailures(failure, failed);
+        narrowed.incomplete = incomplete;
+        return narrowed;
+    }
+
+    /** Notes that a run was left out, or has no outcome. */
+    public void markIncomplete() {
+        incomplete = true;
+    }
+
+    public boolean isIncomplete() {
+        return incomplete;
+    }
+
+    public Map<Answer, Tally> tallies() {
+        return tallies;
+    }
+
+    /** The outcomes, in the order in which they first showed. */
+    public List<Answer> outcomes() {
+        return List.copyOf(tallies.keySet());
+    }
+
+    /** The outcomes without their measures. */
+    public List<Answer> behaviours() {
+        return tallies.keySet().stream().map(CallMeasure::removeFrom).distinct().toList();
+    }
+
+    /** Whether a run had this outcome, apart from its measures. */
+    public boolean has(Answer outcome) {
+        return tallies.containsKey(outcome) || behaviours().contains(CallMeasure.removeFrom(outcome));
+    }
+
+    public long count(Answer outcome) {
+        Tally tally = tallies.get(outcome);
+        return tally == null ? 0 : tally.count;
+    }
+
+    /** How many runs have failed a check. */
+    public long failed() {
+        return failed;
+    }
+}

@@ -1,0 +1,154 @@
+package dev.pagetwin.checker.litmus;
+
+import dev.pagetwin.checker.common.result.Output;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.function.IntPredicate;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * An assertion about the outcomes of a litmus test.
+ *
+ * @param line the claim's line in the file, from 1
+ * @param limits for each variable that the claim names, the values to which it is limited
+ * @param terms an outcome matches if all of these do
+ */
+public record Claim(int line, String text, Kind kind, Map<String, List<String>> limits, List<Term> terms) {
+    /** What must be true of the outcomes of each case. */
+    public enum Kind {
+        /** No outcome matches, on any page. */
+        FORBID,
+        /** Every outcome matches, on every page. */
+        REQUIRE,
+        /** As {@link #REQUIRE}, for the state that a question is about. A case that misses this state is inconclusive. */
+        ASSUME,
+        /** Some outcome matches, on some page. */
+        EXISTS;
+
+        /** The kind that a line with this first word has, or null if the line is no claim. */
+        static @Nullable Kind named(String word) {
+            for (Kind kind : values()) {
+                if (Output.lower(kind).equals(word)) {
+                    return kind;
+                }
+            }
+            return null;
+        }
+    }
+
+    /** How a fact compares with a value. Only numbers are less or greater than others. */
+    public enum Relation {
+        EQUAL("="),
+        LESS("<"),
+        AT_MOST("<="),
+        GREATER(">"),
+        AT_LEAST(">=");
+
+        private final String symbol;
+
+        Relation(String symbol) {
+            this.symbol = symbol;
+        }
+
+        static Relation of(String symbol) {
+            return Stream.of(values())
+                    .filter(relation -> relation.symbol.equals(symbol))
+                    .findFirst()
+                    .orElseThrow();
+        }
+
+        private boolean holds(String left, String right) {
+            if (!Fact.isNumber(left) || !Fact.isNumber(right)) {
+                return this == EQUAL && left.equals(right);
+            }
+            int sign = Long.compare(Long.parseLong(left), Long.parseLong(right));
+            return switch (this) {
+                case EQUAL -> sign == 0;
+                case LESS -> sign < 0;
+                case AT_MOST -> sign <= 0;
+                case GREATER -> sign > 0;
+                case AT_LEAST -> sign >= 0;
+            };
+        }
+    }
+
+    /**
+     * Says that a fact has a relation to one of some values or, if {@code negated}, to none of them.
+     *
+     * @param values for each case that the claim covers, by the values of its variables
+     * @param other a fact whose value on the same page takes the place of the values, or null
+     */
+    public record Term(
+            Fact fact,
+            boolean negated,
+            Relation relation,
+            Map<Map<String, String>, List<String>> values,
+            @Nullable Fact other) {
+        private List<Fact> facts() {
+            Fact compared = other;
+            return compared == null ? List.of(fact) : List.of(fact, compared);
+        }
+
+        List<String> valuesFor(Litmus.Case testCase) {
+            return values.getOrDefault(testCase.values(), List.of());
+        }
+
+        private boolean matches(Litmus.Case testCase, Answer outcome, int page) {
+            Fact compared = other;
+            String seen = fact.valueIn(outcome, page);
+            List<String> wanted = compared == null ? valuesFor(testCase) : List.of(compared.valueIn(outcome, page));
+            return wanted.stream().anyMatch(value -> relation.holds(seen, value)) != negated;
+        }
+    }
+
+    /** The facts that the claim is about. */
+    List<Fact> facts() {
+        return terms.stream().flatMap(term -> term.facts().stream()).toList();
+    }
+
+    /** Whether all facts of the claim were read. */
+    boolean isKnownIn(Collection<Answer> outcomes) {
+        return facts().stream().noneMatch(fact -> fact.isUnknownIn(outcomes));
+    }
+
+    /** Whether the claim is about a case. After some choices of {@code any}, a call that it names is not made. */
+    public boolean covers(Litmus.Case testCase) {
+        return testCase.isWithin(limits)
+                && facts().stream().allMatch(fact -> testCase.choice().placeOf(fact.call()) != Litmus.NO_CALL);
+    }
+
+    /** Whether the claim holds for a case that has these outcomes. */
+    public boolean holds(Litmus.Case testCase, Collection<Answer> outcomes) {
+        Predicate<Answer> matches = outcome -> matches(testCase, outcome);
+        return switch (kind) {
+            case FORBID -> outcomes.stream().noneMatch(matches);
+            case REQUIRE, ASSUME -> outcomes.stream().allMatch(matches);
+            case EXISTS -> outcomes.stream().anyMatch(matches);
+        };
+    }
+
+    private boolean matches(Litmus.Case testCase, Answer outcome) {
+        Map<Integer, List<Term>> byCall = terms.stream().collect(Collectors.groupingBy(term -> term.fact.call()));
+        return byCall.values().stream().allMatch(callTerms -> matchTogether(callTerms, testCase, outcome));
+    }
+
+    /** The terms about one call have to match on the same page. */
+    private boolean matchTogether(List<Term> callTerms, Litmus.Case testCase, Answer outcome) {
+        int pages = 0;
+        for (Term term : callTerms) {
+            for (Fact fact : term.facts()) {
+                pages = Math.max(pages, fact.valuesIn(outcome).size());
+            }
+        }
+        IntPredicate pageMatches = page -> callTerms.stream().allMatch(term -> term.matches(testCase, outcome, page));
+        if (kind == Kind.REQUIRE || kind == Kind.ASSUME) {
+            return IntStream.range(0, pages).allMatch(pageMatches);
+        }
+        return IntStream.range(0, pages).anyMatch(pageMatches);
+    }
+}

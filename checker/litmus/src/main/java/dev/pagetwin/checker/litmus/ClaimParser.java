@@ -1,0 +1,169 @@
+package dev.pagetwin.checker.litmus;
+
+import dev.pagetwin.checker.common.result.BadInput;
+import dev.pagetwin.spec.syscall.Call;
+import dev.pagetwin.spec.syscall.Program;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/**
+ * Parses the claims of a litmus test. A term that could never match would make a claim pass, so facts and values are checked.
+ *
+ * @param variables the values of each variable
+ * @param labels the name of each call
+ * @param anyLines the indexes of the calls that are {@code any}
+ */
+record ClaimParser(
+        Map<String, List<String>> variables,
+        List<String> labels,
+        Set<Integer> anyLines,
+        List<Litmus.Case> cases,
+        Sizes sizes) {
+    private static final Pattern TERM =
+            Pattern.compile("(?<call>\\w+):(?<not>!)?(?<fact>[\\w.-]+)((?<relation>=|[<>]=?)(?<values>.+))?");
+
+    /** Parses the words of a line, the first of which names its kind. Throws {@link BadInput} at the first mistake. */
+    Claim parse(Claim.Kind kind, List<LitmusWord> words) {
+        Map<String, List<String>> limits = new HashMap<>();
+        List<LitmusWord> termWords = new ArrayList<>();
+        for (LitmusWord word : words.subList(1, words.size())) {
+            if (word.text().contains(":")) {
+                termWords.add(word);
+            } else {
+                addLimit(word, limits);
+            }
+        }
+        LitmusWord.at(words, words.size()).expect(!termWords.isEmpty(), "CALL:FACT such as 5:tag=1");
+
+        List<Litmus.Case> covered =
+                cases.stream().filter(testCase -> testCase.isWithin(limits)).toList();
+        List<Claim.Term> terms =
+                termWords.stream().map(word -> term(word, covered)).toList();
+        LitmusWord line = LitmusWord.join(words);
+        return new Claim(line.line(), line.text(), kind, limits, terms);
+    }
+
+    private void addLimit(LitmusWord word, Map<String, List<String>> limits) {
+        String[] sides = word.text().split("=", 2);
+        String variable = sides[0];
+        List<String> declared = variables.get(variable);
+        if (sides.length < 2 || declared == null || limits.containsKey(variable)) {
+            throw word.unexpected("CALL:FACT such as 5:tag=1, or VARIABLE=VALUES");
+        }
+        List<String> chosen = new ArrayList<>();
+        for (String value : word.parse(() -> Ranges.expand(sizes.withNumericRanges(sides[1])))) {
+            // The for line's range has turned its sizes into numbers.
+            String spelling = declared.contains(value) ? value : word.parse(() -> sizes.pages(value));
+            word.expect(declared.contains(spelling), "values among " + Ranges.text(declared));
+            chosen.add(spelling);
+        }
+        limits.put(variable, chosen);
+    }
+
+    /** Parses a word of a {@code show} line, such as {@code 5:order,cont}. Throws {@link BadInput} at a mistake. */
+    List<Fact> parseShow(LitmusWord word) {
+        String[] sides = word.text().split(":", 2);
+        word.expect(sides.length == 2, "CALL:FACT such as 5:faults or 5:order,cont");
+        return Stream.of(sides[1].split(",", -1))
+                .map(name -> fact(word, sides[0], name, cases))
+                .toList();
+    }
+
+    private Claim.Term term(LitmusWord word, List<Litmus.Case> covered) {
+        Matcher parts = TERM.matcher(word.text());
+        word.expect(parts.matches(), "CALL:FACT such as 5:tag=1, 5:!cont or 5:faults<=2");
+        Fact fact = fact(word, String.valueOf(parts.group("call")), String.valueOf(parts.group("fact")), covered);
+        boolean negated = parts.group("not") != null;
+        Claim.Relation relation = Claim.Relation.of(Objects.requireNonNullElse(parts.group("relation"), "="));
+        word.expect(
+                relation == Claim.Relation.EQUAL || fact.type().isNumeric(),
+                "=, since " + fact.name() + " is no number");
+        String operand = Objects.requireNonNullElse(parts.group("values"), Answer.YES);
+        if (operand.contains(":")) {
+            return new Claim.Term(fact, negated, relation, Map.of(), comparedFact(word, fact, operand, covered));
+        }
+        Map<String, List<String>> parsed = new HashMap<>();
+        Map<Map<String, String>, List<String>> byCase = new HashMap<>();
+        for (Litmus.Case testCase : covered) {
+            byCase.put(
+                    testCase.values(),
+                    parsed.computeIfAbsent(
+                            substituted(word, operand, testCase), text -> values(word, fact, relation, text)));
+        }
+        return new Claim.Term(fact, negated, relation, byCase, null);
+    }
+
+    private static String substituted(LitmusWord word, String operand, Litmus.Case testCase) {
+        return CaseBuilder.VARIABLE.matcher(operand).replaceAll(found -> {
+            String value = testCase.values().get(found.group().substring(1));
+            if (value == null) {
+                throw word.unexpected("a variable of a for line");
+            }
+            return Sizes.asOperand(value);
+        });
+    }
+
+    private List<String> values(LitmusWord word, Fact fact, Claim.Relation relation, String operand) {
+        List<String> values = word.parse(() ->
+                Ranges.expand(Sizes.mapValues(operand, fact.type() == Fact.Type.ORDER ? sizes::order : sizes::pages)));
+        if (relation == Claim.Relation.EQUAL) {
+            word.expect(
+                    fact.type().allows(values), fact.name() + "=" + fact.type().expected());
+        } else {
+            word.expect(values.size() == 1 && Fact.isNumber(values.get(0)), "one number or CALL:FACT to compare with");
+        }
+        return values;
+    }
+
+    private Fact comparedFact(LitmusWord word, Fact left, String text, List<Litmus.Case> covered) {
+        String[] sides = text.split(":", 2);
+        Fact right = fact(word, sides[0], sides[1], covered);
+        word.expect(left.type() == right.type(), "two facts of one kind");
+        boolean perPage = left.type() != Fact.Type.MEASURE && left.type() != Fact.Type.RESULT;
+        for (Litmus.Case testCase : covered) {
+            Call first = testCase.program().calls().get(left.call());
+            Call second = testCase.program().calls().get(right.call());
+            word.expect(
+                    !perPage || first.type() == second.type() && first.len() == second.len(),
+                    "two calls of one type and length");
+        }
+        return right;
+    }
+
+    private Fact fact(LitmusWord word, String label, String name, List<Litmus.Case> covered) {
+        int call = labels.indexOf(label);
+        word.expect(call >= 0, "one of the calls " + Ranges.text(labels));
+        word.expect(!anyLines.contains(call), "a call other than any, such as an observe after it");
+        Fact fact = new Fact(call, name);
+        covered.forEach(testCase -> checkShown(word, fact, testCase.program()));
+        return fact;
+    }
+
+    private static void checkShown(LitmusWord word, Fact fact, Program program) {
+        Call call = program.calls().get(fact.call());
+        List<String> shown = Answer.names(call);
+        word.expect(!shown.isEmpty(), "a call that is not killed");
+        CallMeasure measure = CallMeasure.named(fact.name());
+        if (measure != null) {
+            measure.check(word, program, fact.call());
+            return;
+        }
+        word.expect(
+                shown.contains(fact.name()),
+                "a fact of " + call.type().text() + ": " + String.join(", ", shown) + "; or a measure: "
+                        + CallMeasure.NAMES);
+        if (fact.type() == Fact.Type.RESULT && Variant.repeats(program, call)) {
+            String onKernels =
+                    Variant.repeats(program.unchecked(), call) ? "" : " (on a kernel, not with setup unchecked=yes)";
+            throw word.unexpected("a fact of a later call: " + call.type().text()
+                    + " is repeated if fail-nth has failed it" + onKernels);
+        }
+    }
+}

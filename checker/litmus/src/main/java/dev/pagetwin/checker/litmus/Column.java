@@ -1,0 +1,43 @@
+package dev.pagetwin.checker.litmus;
+
+import dev.pagetwin.spec.monitor.Exemption;
+
+/** The runs of a litmus test on one kernel or design: a column of the table of outcomes. */
+public interface Column {
+    /** The runs of a case. A case that has not run has no outcomes. */
+    CaseRuns runsOf(Litmus.Case testCase);
+
+    /** Whether each run of a case was made, and has an outcome. */
+    boolean isComplete(Litmus.Case testCase);
+
+    /** What sets a run with an outcome apart from the other runs of its case. Empty if the case has only one. */
+    String describeRun(Litmus.Case testCase, Answer outcome);
+
+    /** Whether the outcomes are those that the model allows, and not those that a kernel has shown. */
+    default boolean isModel() {
+        return false;
+    }
+
+    /** Whether no outcome of a test has a known value for the fact with this name, in any call that asks for it. */
+    default boolean lacks(Litmus test, String name) {
+        for (Litmus.Case testCase : test.cases()) {
+            for (Fact fact : testCase.writtenFacts()) {
+                if (fact.name().equals(name)
+                        && !runsOf(testCase).outcomes().stream().allMatch(fact::isUnreadIn)) {
+                    return false;
+                }
+            }
+        }
+        return true;
+    }
+
+    /** Whether a case differs from the base's only by noise. */
+    default boolean isNoisy(Litmus.Case testCase) {
+        return false;
+    }
+
+    /** Whether a run has passed the TLB rules only by this exemption. */
+    default boolean needs(Exemption exemption) {
+        return false;
+    }
+}

@@ -1,0 +1,134 @@
+package dev.pagetwin.checker.litmus;
+
+import dev.pagetwin.spec.syscall.Arg;
+import dev.pagetwin.spec.syscall.Content;
+import dev.pagetwin.spec.syscall.Errno;
+import dev.pagetwin.spec.syscall.Observation;
+import java.util.Collection;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+
+/**
+ * Something that a call of a litmus test shows, such as its result, the tag that it read, or a bit of a PTE.
+ *
+ * @param call counted from 0
+ */
+public record Fact(int call, String name) {
+    /** The values that a fact can have. */
+    enum Type {
+        RESULT("0.." + Arg.PAGES.max(), "0"),
+        SIGNAL(String.join(",", Answer.SIGNALS), Answer.SIGNALS.get(Observation.Fault.NONE.ordinal())),
+        DATA("0.." + Content.TORN, Answer.NOTHING),
+        TAG("0.." + Arg.TAG.max(), Answer.NOTHING),
+        NODE("0,1", "0"),
+        MAPCOUNT("0.." + Arg.PAGES.max(), "0"),
+        ORDER("0..18", Answer.NOTHING),
+        MEASURE("a number", Answer.NOTHING),
+        FLAG(Answer.YES + "," + Answer.NO, Answer.NOTHING);
+
+        private final String range;
+
+        /** The value that goes without saying. */
+        private final String usual;
+
+        Type(String range, String usual) {
+            this.range = range;
+            this.usual = usual;
+        }
+
+        boolean isNumeric() {
+            return this != SIGNAL && this != FLAG;
+        }
+
+        boolean allows(List<String> values) {
+            if (this == MEASURE) {
+                return values.stream().allMatch(Fact::isNumber);
+            }
+            Set<String> possible = Set.copyOf(Ranges.expand(range));
+            return values.stream().allMatch(value -> possible.contains(value) || this == RESULT && Errno.isName(value));
+        }
+
+        /** The possible values, for an error message. */
+        String expected() {
+            return this == RESULT ? range + " or an error such as EINVAL" : range;
+        }
+    }
+
+    /** The facts that any of some outcomes has. Those of one call are in the order in which it shows them. */
+    public static Set<Fact> of(Collection<Answer> outcomes) {
+        Set<Fact> facts = new LinkedHashSet<>();
+        for (Answer outcome : outcomes) {
+            for (int call = 0; call < outcome.calls().size(); call++) {
+                for (String name : outcome.calls().get(call).keySet()) {
+                    facts.add(new Fact(call, name));
+                }
+            }
+        }
+        return facts;
+    }
+
+    static boolean isNumber(String value) {
+        return value.matches("-?\\d{1,18}");
+    }
+
+    /** Whether this fact is unknown for a page in one of some outcomes. */
+    public boolean isUnknownIn(Collection<Answer> outcomes) {
+        return outcomes.stream().anyMatch(outcome -> valuesIn(outcome).contains(Answer.UNKNOWN));
+    }
+
+    /** Whether this fact is unknown for every page of an outcome. */
+    boolean isUnreadIn(Answer outcome) {
+        return isAlways(Answer.UNKNOWN, outcome);
+    }
+
+    Type type() {
+        return switch (name) {
+            case Answer.RESULT -> Type.RESULT;
+            case Answer.SIGNAL -> Type.SIGNAL;
+            case "data" -> Type.DATA;
+            case "tag" -> Type.TAG;
+            case "node" -> Type.NODE;
+            case "mapcount", Answer.SWAP_COUNT -> Type.MAPCOUNT;
+            case Answer.ORDER -> Type.ORDER;
+            default -> CallMeasure.named(name) == null ? Type.FLAG : Type.MEASURE;
+        };
+    }
+
+    /** This fact's value for each page or granule, or one value if all are equal. */
+    public List<String> valuesIn(Answer outcome) {
+        return outcome.values(call, name);
+    }
+
+    boolean isIn(Answer outcome) {
+        return outcome.calls().get(call).containsKey(name);
+    }
+
+    String valueIn(Answer outcome, int page) {
+        List<String> values = valuesIn(outcome);
+        return values.get(page % values.size());
+    }
+
+    public boolean variesAmong(Collection<Answer> outcomes) {
+        return outcomes.stream().map(this::valuesIn).distinct().count() > 1;
+    }
+
+    /** Whether an outcome lacks this fact, or has the value that goes without saying. */
+    public boolean isUsualIn(Answer outcome) {
+        return isAlways(Answer.NOTHING, outcome)
+                || isAlways(Answer.UNKNOWN, outcome)
+                || isAlways(type().usual, outcome);
+    }
+
+    /** The fact as a claim would state it, such as {@code !cont} or {@code tag=1..4}. */
+    public String textIn(Answer outcome) {
+        if (isAlways(Answer.YES, outcome)) {
+            return name;
+        }
+        return isAlways(Answer.NO, outcome) ? "!" + name : name + "=" + Ranges.text(valuesIn(outcome));
+    }
+
+    private boolean isAlways(String value, Answer outcome) {
+        return valuesIn(outcome).equals(List.of(value));
+    }
+}

@@ -1,0 +1,183 @@
+package dev.pagetwin.checker.litmus;
+
+import dev.pagetwin.checker.common.text.Phrases;
+import dev.pagetwin.spec.syscall.CallType;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
+
+/** Reads one litmus test. Every case is built, so that each mistake shows before a kernel is built. */
+final class LitmusParser {
+    /** Half of what a kernel's executor takes, which leaves room for the calls that a sweep adds. */
+    private static final int MAX_CALLS = 2048;
+
+    /** The index of the values among the words of {@code for NAME in VALUES}. */
+    private static final int FOR_VALUES = 3;
+
+    private record ClaimLine(Claim.Kind kind, List<LitmusWord> words) {}
+
+    private final String name;
+    private final Sizes sizes;
+    private final Map<String, List<String>> variables = new LinkedHashMap<>();
+    private final List<LitmusWord> declarations = new ArrayList<>();
+    private final List<String> labels = new ArrayList<>();
+    private final List<List<LitmusWord>> calls = new ArrayList<>();
+    private final List<ClaimLine> claimLines = new ArrayList<>();
+    private final List<LitmusWord> shownWords = new ArrayList<>();
+    private final Map<Integer, AnyExpander.AnyLine> anyLines = new HashMap<>();
+    private List<LitmusWord> setup = List.of();
+    private List<Map<String, String>> combinations = List.of(Map.of());
+
+    LitmusParser(String name, Sizes sizes) {
+        this.sizes = sizes;
+        this.name = name;
+    }
+
+    Litmus parse(String text) {
+        List<String> lines = text.lines().toList();
+        for (int i = 0; i < lines.size(); i++) {
+            List<LitmusWord> words = LitmusWord.split(name, i + 1, lines.get(i));
+            if (!words.isEmpty()) {
+                addLine(words);
+            }
+        }
+        new LitmusWord(name, lines.size() + 1, 1, "the end of the file")
+                .expect(calls.size() > anyLines.size(), "a call such as mmap");
+
+        List<Litmus.Case> cases = buildCases();
+        ClaimParser claimParser = new ClaimParser(variables, labels, anyLines.keySet(), cases, sizes);
+        List<Claim> claims = claimLines.stream()
+                .map(line -> claimParser.parse(line.kind, line.words))
+                .toList();
+        List<String> callTexts = new ArrayList<>();
+        calls.forEach(call -> callTexts.add(LitmusWord.join(call).text()));
+        anyLines.forEach((index, line) -> callTexts.set(index, line.word().text()));
+        List<Fact> shown = shownWords.stream()
+                .flatMap(word -> claimParser.parseShow(word).stream())
+                .toList();
+        List<Litmus.Case> asking = cases.stream()
+                .map(testCase -> testCase.withFacts(NamedFacts.of(testCase, shown, claims)))
+                .toList();
+        return new Litmus(
+                name,
+                text,
+                sizes.pageSize(),
+                question(lines),
+                labels,
+                callTexts,
+                anyLines.isEmpty() ? asking : AnyExpander.expand(asking, anyLines),
+                claims,
+                Set.of());
+    }
+
+    /** The first paragraph of the comment at the top of the file. */
+    private static String question(List<String> lines) {
+        return lines.stream()
+                .takeWhile(line -> line.startsWith("#"))
+                .map(line -> line.substring(1).strip())
+                .takeWhile(line -> !line.isEmpty())
+                .collect(Collectors.joining(" "));
+    }
+
+    private void addLine(List<LitmusWord> words) {
+        LitmusWord first = words.get(0);
+        Claim.Kind claim = Claim.Kind.named(first.text());
+        if (claim != null) {
+            claimLines.add(new ClaimLine(claim, words));
+        } else if (first.text().equals("show")) {
+            LitmusWord.at(words, 1).expect(words.size() > 1, "CALL:FACT such as 5:faults");
+            shownWords.addAll(words.subList(1, words.size()));
+        } else if (first.text().equals("for")) {
+            addVariable(words);
+        } else if (first.text().equals(CallType.SETUP.text())) {
+            first.expect(setup.isEmpty() && calls.isEmpty(), "only one, before the calls");
+            setup = words;
+        } else {
+            addCall(words);
+        }
+    }
+
+    private void addCall(List<LitmusWord> words) {
+        LitmusWord first = words.get(0);
+        first.expect(!first.text().equals("cex"), "calls with no header; pagetwin replay runs a counterexample");
+        boolean labelled = first.text().matches("\\d+|\\w+:");
+        String label = labelled ? first.text().replace(":", "") : Integer.toString(calls.size() + 1);
+        if (labels.contains(label)) {
+            throw first.mistake("found a second call " + label + ", expected another name, as in a: read");
+        }
+        LitmusWord.at(words, 1).expect(!labelled || words.size() > 1, "a call such as mmap");
+        first.expect(calls.size() < MAX_CALLS, "at most " + Phrases.count(MAX_CALLS, "call"));
+        labels.add(label);
+        List<LitmusWord> call = labelled ? words.subList(1, words.size()) : words;
+        if (call.get(0).text().equals("any")) {
+            addAny(LitmusWord.join(call));
+        } else {
+            calls.add(call);
+        }
+    }
+
+    private void addAny(LitmusWord line) {
+        line.expect(line.text().matches("any( [1-9])?"), "any alone, or with a number of calls as in any 2");
+        int maxCalls =
+                line.text().equals("any") ? 1 : Integer.parseInt(line.text().substring("any ".length()));
+        anyLines.put(calls.size(), new AnyExpander.AnyLine(line, maxCalls));
+        calls.add(List.of(line.part(0, AnyExpander.PLACEHOLDER.text())));
+    }
+
+    private void addVariable(List<LitmusWord> words) {
+        LitmusWord variable = LitmusWord.at(words, 1);
+        variable.expect(
+                variable.text().matches("[A-Za-z]\\w*") && !variables.containsKey(variable.text()),
+                "a new name, as in for n in 1..4");
+        LitmusWord in = LitmusWord.at(words, 2);
+        in.expect(in.text().equals("in"), "in");
+
+        LitmusWord list = words.size() > FOR_VALUES
+                ? LitmusWord.join(words.subList(FOR_VALUES, words.size()))
+                : LitmusWord.at(words, FOR_VALUES);
+        List<String> values =
+                list
+                        .parse(() -> Ranges.expand(
+                                sizes.withNumericRanges(list.text().replace(", ", ","))))
+                        .stream()
+                        .distinct()
+                        .toList();
+        list.expect(
+                (long) combinations.size() * values.size() <= Litmus.MAX_CASES,
+                "at most " + Phrases.count(Litmus.MAX_CASES, "case") + " in all");
+        variables.put(variable.text(), values);
+        declarations.add(variable);
+        multiplyCombinations(variable.text(), values);
+    }
+
+    private void multiplyCombinations(String variable, List<String> values) {
+        List<Map<String, String>> product = new ArrayList<>();
+        for (Map<String, String> earlier : combinations) {
+            for (String value : values) {
+                Map<String, String> combination = new LinkedHashMap<>(earlier);
+                combination.put(variable, value);
+                product.add(combination);
+            }
+        }
+        combinations = product;
+    }
+
+    private List<Litmus.Case> buildCases() {
+        List<Litmus.Case> cases = new ArrayList<>();
+        Set<String> used = new HashSet<>();
+        for (Map<String, String> combination : combinations) {
+            CaseBuilder builder = new CaseBuilder(setup, calls, combination, sizes, anyLines.keySet());
+            cases.add(builder.build());
+            used.addAll(builder.usedVariables());
+        }
+        for (LitmusWord variable : declarations) {
+            variable.expect(used.contains(variable.text()), "a variable that a call uses, as $" + variable.text());
+        }
+        return cases;
+    }
+}

@@ -1,0 +1,66 @@
+package dev.pagetwin.checker.litmus;
+
+import dev.pagetwin.spec.syscall.CallType;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.BiFunction;
+
+/**
+ * The facts that a litmus test asks for.
+ *
+ * @param named the facts of its {@code show} lines and claims
+ * @param narrowed the calls of {@code observe} that a {@code show} line names, counted from 0. They have only named facts.
+ */
+public record NamedFacts(List<Fact> named, List<Integer> narrowed) {
+
+    static final NamedFacts NONE = new NamedFacts(List.of(), List.of());
+
+    static NamedFacts of(Litmus.Case testCase, List<Fact> shown, List<Claim> claims) {
+        Set<Fact> named = new LinkedHashSet<>(shown);
+        for (Claim claim : claims) {
+            if (claim.covers(testCase)) {
+                named.addAll(claim.facts());
+            }
+        }
+        List<Integer> narrowed = shown.stream()
+                .map(Fact::call)
+                .filter(call -> testCase.program().calls().get(call).type() == CallType.OBSERVE)
+                .toList();
+        return new NamedFacts(List.copyOf(named), narrowed);
+    }
+
+    /** These facts, for the program in which {@code any} stands for some calls. */
+    NamedFacts movedBy(AnyChoice choice) {
+        return new NamedFacts(
+                named.stream()
+                        .map(fact -> new Fact(choice.placeOf(fact.call()), fact.name()))
+                        .filter(fact -> fact.call() != Litmus.NO_CALL)
+                        .toList(),
+                narrowed.stream().map(choice::placeOf).toList());
+    }
+
+    /** Returns the outcome of a run that has {@code shown} some facts. {@code measures} gives the value of a cost or a counter. */
+    public Answer outcomeOf(Answer shown, BiFunction<CallMeasure, Fact, String> measures) {
+        List<Map<String, List<String>>> calls = new ArrayList<>();
+        for (int call = 0; call < shown.calls().size(); call++) {
+            Map<String, List<String>> facts = new LinkedHashMap<>();
+            if (!narrowed.contains(call)) {
+                facts.putAll(shown.calls().get(call));
+            }
+            for (Fact fact : named) {
+                if (fact.call() == call) {
+                    CallMeasure measure = CallMeasure.named(fact.name());
+                    facts.put(
+                            fact.name(),
+                            measure == null ? fact.valuesIn(shown) : List.of(measures.apply(measure, fact)));
+                }
+            }
+            calls.add(facts);
+        }
+        return new Answer(calls);
+    }
+}

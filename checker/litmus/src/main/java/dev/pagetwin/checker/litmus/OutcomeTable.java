@@ -1,0 +1,232 @@
+package dev.pagetwin.checker.litmus;
+
+import dev.pagetwin.checker.common.result.Output;
+import dev.pagetwin.checker.common.result.TestResult;
+import dev.pagetwin.checker.common.result.Verdict;
+import dev.pagetwin.checker.common.text.Phrases;
+import dev.pagetwin.spec.monitor.Exemption;
+import dev.pagetwin.spec.syscall.Program;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.BiFunction;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * The outcomes of a litmus test on a design, or on a kernel and its base, and what follows from them. Counts and delays differ between
+ * equivalent builds, so only the sets of outcomes are compared, case by case.
+ */
+public record OutcomeTable<C extends Column>(
+        Litmus test, C tested, @Nullable C base) {
+    /** Which kernels have an outcome. */
+    enum Side {
+        /** Both kernels have the outcome, or they cannot be compared. */
+        EITHER(""),
+        BASE("only on the base"),
+        PATCH("only with the patch"),
+        /** The outcome has unknown values, and another column has one with the same known values. */
+        PARTLY_KNOWN("agrees with another row as far as it is known"),
+        /** Linux shows the outcome, and the reference forbids it. */
+        GAP("a gap in pagetwin's model");
+
+        final String text;
+
+        Side(String text) {
+            this.text = text;
+        }
+    }
+
+    /** One row of the table. For each column, it says whether all cases of the row or none have the outcome, and have run. */
+    record Row(Answer outcome, Side side, List<Boolean> seenBy, List<Boolean> runBy) {}
+
+    /** The columns of the table: the base, if there is one, and the kernel under test. */
+    List<Column> columns() {
+        Column unpatched = base;
+        return unpatched == null ? List.of(tested) : List.of(unpatched, tested);
+    }
+
+    /** The rows, each with the cases that have its outcome. */
+    private Map<Row, List<Litmus.Case>> rows() {
+        return rows(test, this::runsOf, this::side);
+    }
+
+    private List<CaseRuns> runsOf(Litmus.Case testCase) {
+        return columns().stream().map(column -> column.runsOf(testCase)).toList();
+    }
+
+    static Map<Row, List<Litmus.Case>> rows(
+            Litmus test, Function<Litmus.Case, List<CaseRuns>> runsOf, BiFunction<Litmus.Case, Answer, Side> side) {
+        Map<Row, List<Litmus.Case>> rows = new LinkedHashMap<>();
+        for (Litmus.Case testCase : test.cases()) {
+            Set<Answer> outcomes = new LinkedHashSet<>();
+            List<CaseRuns> columns = runsOf.apply(testCase);
+            List<Boolean> runBy = columns.stream().map(CaseRuns::hasRun).toList();
+            columns.forEach(runs -> outcomes.addAll(runs.outcomes()));
+            for (Answer outcome : outcomes) {
+                List<Boolean> seenBy =
+                        columns.stream().map(runs -> runs.count(outcome) > 0).toList();
+                rows.computeIfAbsent(
+                                new Row(outcome, side.apply(testCase, outcome), seenBy, runBy),
+                                row -> new ArrayList<>())
+                        .add(testCase);
+            }
+        }
+        return rows;
+    }
+
+    private Side side(Litmus.Case testCase, Answer outcome) {
+        if (!isCompared(testCase)
+                || columns().stream().allMatch(column -> column.runsOf(testCase).has(outcome))) {
+            return Side.EITHER;
+        }
+        return tested.runsOf(testCase).has(outcome) ? Side.PATCH : Side.BASE;
+    }
+
+    private boolean isCompared(Litmus.Case testCase) {
+        Column unpatched = base;
+        return unpatched != null
+                && testCase.comparable()
+                && !tested.isNoisy(testCase)
+                && tested.isComplete(testCase)
+                && unpatched.isComplete(testCase);
+    }
+
+    /** How many cases cannot be compared with the base. */
+    public long uncompared() {
+        return test.cases().stream().filter(testCase -> !isCompared(testCase)).count();
+    }
+
+    /** How many cases have no outcome on the kernel under test. */
+    public long unanswered() {
+        return test.cases().stream()
+                .filter(testCase -> tested.runsOf(testCase).outcomes().isEmpty())
+                .count();
+    }
+
+    /** For each outcome of the kernel under test, the first program that had it. */
+    public List<Program> examples() {
+        Map<Answer, Program> first = new LinkedHashMap<>();
+        for (Litmus.Case testCase : test.cases()) {
+            tested.runsOf(testCase).tallies().forEach((outcome, tally) -> first.putIfAbsent(outcome, tally.program()));
+        }
+        return List.copyOf(first.values());
+    }
+
+    /** Says how the two kernels differ. Empty if they do not. */
+    public String change() {
+        List<String> parts = new ArrayList<>();
+        List<Row> rows = List.copyOf(rows().keySet());
+        for (Side side : List.of(Side.BASE, Side.PATCH)) {
+            long count = rows.stream().filter(row -> row.side == side).count();
+            if (count > 0) {
+                parts.add(Phrases.count(count, "outcome") + " " + side.text);
+            }
+        }
+        for (Exemption exemption : newExemptions()) {
+            parts.add("only the patch needs the exemption " + Output.lower(exemption) + " from the TLB rules");
+        }
+        return String.join(", ", parts);
+    }
+
+    private List<Exemption> newExemptions() {
+        Column unpatched = base;
+        if (unpatched == null || uncompared() > 0) {
+            return List.of();
+        }
+        List<Exemption> exemptions = new ArrayList<>();
+        for (Exemption exemption : Exemption.values()) {
+            // Only the kernel under test runs its schedules to the exit of their processes.
+            if (exemption != Exemption.DEAD_ASID && tested.needs(exemption) && !unpatched.needs(exemption)) {
+                exemptions.add(exemption);
+            }
+        }
+        return exemptions;
+    }
+
+    /** A result for each claim that does not hold, or cannot be judged. */
+    public List<TestResult> brokenClaims() {
+        return brokenClaims((result, run) -> result);
+    }
+
+    /** As {@link #brokenClaims()}. Each FAIL passes through {@code explain}, with a run that breaks its claim. */
+    public List<TestResult> brokenClaims(BiFunction<TestResult, BreakingRun, TestResult> explain) {
+        return judgeClaims(/* namesCases= */ true, explain);
+    }
+
+    /** As {@link #brokenClaims()}, for a test with a possible security bug. Naming the other cases would give its case away. */
+    public List<TestResult> brokenClaimsWithoutCases() {
+        return judgeClaims(/* namesCases= */ false, (result, run) -> result);
+    }
+
+    private List<TestResult> judgeClaims(boolean namesCases, BiFunction<TestResult, BreakingRun, TestResult> explain) {
+        List<TestResult> results = new ArrayList<>();
+        for (Claim claim : test.claims()) {
+            TestResult result = new ClaimCheck(test, claim, namesCases, explain).judge(tested, base);
+            if (result != null) {
+                results.add(result);
+            }
+        }
+        return results;
+    }
+
+    /** The result of a test in which no run has a new failure. */
+    public TestResult verdict(List<TestResult> brokenClaims, long runs, boolean interrupted) {
+        String counts = Phrases.count(examples().size(), "outcome") + " in "
+                + Phrases.count(runs, "run") + " of "
+                + Phrases.count(test.cases().size(), "case");
+        for (TestResult claim : brokenClaims) {
+            if (claim.isNewFailure()) {
+                TestResult failed = TestResult.of(test.name(), Verdict.FAIL, counts + "; a claim does not hold")
+                        .withSignature(claim.signature());
+                Supplier<String> pages = claim.html();
+                return pages == null ? failed : failed.withHtml(pages);
+            }
+        }
+        if (interrupted) {
+            return TestResult.of(test.name(), Verdict.INCONCLUSIVE, "interrupted");
+        }
+        if (unanswered() > 0) {
+            return TestResult.of(
+                    test.name(),
+                    Verdict.INCONCLUSIVE,
+                    "no outcome for " + Phrases.count(unanswered(), "case") + " of " + test.name());
+        }
+        for (TestResult claim : brokenClaims) {
+            if (claim.verdict() == Verdict.INCONCLUSIVE) {
+                return TestResult.of(test.name(), Verdict.INCONCLUSIVE, claim.message());
+            }
+        }
+        int held = test.claims().size() - brokenClaims.size();
+        if (held == 0) {
+            return TestResult.of(test.name(), Verdict.PASS, counts);
+        }
+        return TestResult.of(
+                test.name(),
+                Verdict.PASS,
+                counts + "; " + Phrases.count(held, "claim") + (held == 1 ? " holds" : " hold"));
+    }
+
+    /** A statement for each {@code exists} that a run bears out. Each names a case, as the table does. */
+    public List<String> witnesses() {
+        List<String> statements = new ArrayList<>();
+        for (Claim claim : test.claims()) {
+            String witness = new ClaimCheck(test, claim, /* namesCases= */ true, (result, run) -> result)
+                    .shortestWitness(tested);
+            if (witness != null) {
+                statements.add(witness);
+            }
+        }
+        return statements;
+    }
+
+    /** The table as text. Empty if no run has ended. */
+    public List<String> lines() {
+        return new OutcomeText(test, base == null ? List.of("runs") : List.of("base", "patch"), this::runsOf, rows())
+                .lines();
+    }
+}

@@ -1,0 +1,166 @@
+package dev.pagetwin.checker.litmus;
+
+import dev.pagetwin.checker.common.text.Wrap;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+import java.util.StringJoiner;
+import java.util.function.Function;
+import java.util.function.ToLongFunction;
+
+/** Prints an {@link OutcomeTable}: the calls with the facts that all outcomes share, and then a row with the other facts for each outcome. */
+final class OutcomeText {
+    private static final int MIN_COLUMN_WIDTH = 8;
+
+    /** A row of failed runs. {@code failedBy} says for each column whether it has failed for this reason. */
+    private record FailedRow(String reason, List<Boolean> failedBy) {}
+
+    private final Litmus test;
+    private final List<String> headings;
+    private final Function<Litmus.Case, List<CaseRuns>> runsOf;
+    private final Map<OutcomeTable.Row, List<Litmus.Case>> rows;
+    private final List<Answer> outcomes;
+    private final Set<Fact> named = new HashSet<>();
+    private final List<Fact> sharedFacts = new ArrayList<>();
+    private final List<Fact> varyingFacts = new ArrayList<>();
+
+    /** {@code runsOf} gives the runs of a case under each of the {@code headings}. */
+    OutcomeText(
+            Litmus test,
+            List<String> headings,
+            Function<Litmus.Case, List<CaseRuns>> runsOf,
+            Map<OutcomeTable.Row, List<Litmus.Case>> rows) {
+        this.test = test;
+        this.headings = headings;
+        this.runsOf = runsOf;
+        this.rows = rows;
+        this.outcomes = rows.keySet().stream().map(OutcomeTable.Row::outcome).toList();
+
+        test.cases().forEach(testCase -> named.addAll(testCase.writtenFacts()));
+        for (Fact fact : Fact.of(outcomes)) {
+            List<Answer> withCall = outcomesWith(fact.call(), outcomes);
+            if (fact.variesAmong(withCall)) {
+                varyingFacts.add(fact);
+            } else if (named.contains(fact) || !fact.isUsualIn(withCall.get(0))) {
+                sharedFacts.add(fact);
+            }
+        }
+    }
+
+    /** The outcomes in which a call has shown something. After some choices of {@code any}, it is not made. */
+    private static List<Answer> outcomesWith(int call, List<Answer> outcomes) {
+        return outcomes.stream()
+                .filter(outcome -> !outcome.calls().get(call).isEmpty())
+                .toList();
+    }
+
+    List<String> lines() {
+        Map<FailedRow, List<Litmus.Case>> failed = failedRows();
+        if (rows.isEmpty() && failed.isEmpty()) {
+            return List.of();
+        }
+        List<String> lines = new ArrayList<>();
+        for (int call = 0; call < test.calls().size(); call++) {
+            lines.addAll(callLines(call, failed.isEmpty() ? " -> always " : " -> in the runs that pass, "));
+        }
+        lines.add(aligned(headings) + "outcome");
+        rows.forEach((row, cases) -> lines.addAll(rowLines(row, cases)));
+        failed.forEach((row, cases) -> lines.addAll(Wrap.words(
+                counts(cases, runs -> runs.failure().equals(row.reason) ? runs.failed() : 0),
+                (row.reason.isEmpty() ? "FAILED" : "FAILED: " + row.reason) + forCases(cases))));
+        return lines;
+    }
+
+    private Map<FailedRow, List<Litmus.Case>> failedRows() {
+        Map<FailedRow, List<Litmus.Case>> failed = new LinkedHashMap<>();
+        for (Litmus.Case testCase : test.cases()) {
+            List<CaseRuns> columns = runsOf.apply(testCase);
+            for (String reason : columns.stream()
+                    .filter(runs -> runs.failed() > 0)
+                    .map(CaseRuns::failure)
+                    .distinct()
+                    .toList()) {
+                List<Boolean> failedBy = columns.stream()
+                        .map(runs -> runs.failed() > 0 && runs.failure().equals(reason))
+                        .toList();
+                failed.computeIfAbsent(new FailedRow(reason, failedBy), row -> new ArrayList<>())
+                        .add(testCase);
+            }
+        }
+        return failed;
+    }
+
+    /** A call with its shared facts, the false ones last. A call that shows nothing of interest has no line. */
+    private List<String> callLines(int call, String beforeFacts) {
+        List<String> shared = sharedFacts.stream()
+                .filter(fact -> fact.call() == call)
+                .map(fact -> fact.textIn(outcomesWith(call, outcomes).get(0)))
+                .sorted(Comparator.comparing(text -> text.startsWith("!")))
+                .toList();
+        if (shared.isEmpty() && varyingFacts.stream().noneMatch(fact -> fact.call() == call)) {
+            return List.of();
+        }
+        String facts = shared.isEmpty() ? "" : beforeFacts + String.join(" ", shared);
+        return Wrap.words("  " + test.labels().get(call) + ": ", test.calls().get(call) + facts);
+    }
+
+    private List<String> rowLines(OutcomeTable.Row row, List<Litmus.Case> cases) {
+        String nothingToShow = test.hasAny() ? "every check passes" : "every call succeeds";
+        StringJoiner facts = new StringJoiner(" ").setEmptyValue(sharedFacts.isEmpty() ? nothingToShow : "as above");
+        // Without its unknown facts, such a row would have nothing that sets it apart.
+        boolean onlyUnread = varyingFacts.stream().allMatch(fact -> isLeftOut(fact, row.outcome()));
+        for (int call = 0; call < test.calls().size(); call++) {
+            String label = test.labels().get(call);
+            if (row.outcome().calls().get(call).isEmpty()
+                    && !outcomesWith(call, outcomes).isEmpty()) {
+                facts.add("(call " + label + " is not made)");
+                continue;
+            }
+            for (Fact fact : varyingFacts) {
+                if (fact.call() == call && (onlyUnread || !isLeftOut(fact, row.outcome()))) {
+                    facts.add(label + ":" + fact.textIn(row.outcome()));
+                }
+            }
+        }
+        String side = row.side() == OutcomeTable.Side.EITHER ? "" : " (" + row.side().text + ")";
+        return Wrap.words(counts(cases, runs -> runs.count(row.outcome())), facts + forCases(cases) + side);
+    }
+
+    private boolean isLeftOut(Fact fact, Answer outcome) {
+        return !named.contains(fact) && fact.isUnreadIn(outcome);
+    }
+
+    /** The sum of a count over some cases, in each column. A column that has run none of them has a dash. */
+    private String counts(List<Litmus.Case> cases, ToLongFunction<CaseRuns> count) {
+        List<String> sums = new ArrayList<>();
+        for (int column = 0; column < headings.size(); column++) {
+            long sum = 0;
+            boolean hasRun = false;
+            for (Litmus.Case testCase : cases) {
+                CaseRuns runs = runsOf.apply(testCase).get(column);
+                sum += count.applyAsLong(runs);
+                hasRun |= runs.hasRun();
+            }
+            sums.add(hasRun ? String.format(Locale.ROOT, "%,d", sum) : "-");
+        }
+        return aligned(sums);
+    }
+
+    private String aligned(List<String> cells) {
+        StringBuilder line = new StringBuilder();
+        for (int i = 0; i < cells.size(); i++) {
+            int width = Math.max(MIN_COLUMN_WIDTH, headings.get(i).length() + 2);
+            line.append(" ".repeat(Math.max(1, width - cells.get(i).length()))).append(cells.get(i));
+        }
+        return line + "  ";
+    }
+
+    private String forCases(List<Litmus.Case> cases) {
+        return test.hasAny() || cases.size() < test.cases().size() ? " for " + test.describe(cases) : "";
+    }
+}

@@ -1,0 +1,115 @@
+package dev.pagetwin.checker.litmus;
+
+import dev.pagetwin.checker.common.text.Phrases;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.StringJoiner;
+import java.util.stream.IntStream;
+
+/** Lists of values as a litmus test writes them, such as {@code 1,15,32..47}. */
+final class Ranges {
+    private static final String NUMBER = "\\d{1,9}";
+    private static final String WORD = "[\\w+*/-]+(\\.[\\w-]+)*";
+
+    /** Fewer rising numbers are shorter as a list. */
+    private static final int SHORTEST_RANGE = 3;
+
+    private Ranges() {}
+
+    /**
+     * Returns each value of a list.
+     *
+     * @throws IllegalArgumentException with what was found and what was expected
+     */
+    static List<String> expand(String text) {
+        List<String> values = new ArrayList<>();
+        for (String part : text.split(",", -1)) {
+            if (part.matches(NUMBER + "\\.\\." + NUMBER)) {
+                values.addAll(expandRange(part));
+            } else if (part.matches(WORD)) {
+                values.add(part);
+            } else {
+                throw new IllegalArgumentException("found " + text + ", expected values such as 1,15,32..47");
+            }
+        }
+        return values;
+    }
+
+    private static List<String> expandRange(String range) {
+        String[] ends = range.split("\\.\\.");
+        int first = Integer.parseInt(ends[0]);
+        int last = Integer.parseInt(ends[1]);
+        if (last < first || last - first >= Litmus.MAX_CASES) {
+            throw new IllegalArgumentException("found " + range + ", expected a rising range of at most "
+                    + Phrases.count(Litmus.MAX_CASES, "value"));
+        }
+        return IntStream.rangeClosed(first, last).mapToObj(Integer::toString).toList();
+    }
+
+    /** Prints a list briefly. Four times the value 0 is {@code 0*4}, and a list that repeats is {@code (1..3)*4}. */
+    static String text(List<String> values) {
+        int size = values.size();
+        boolean uniform = Set.copyOf(values).size() == 1;
+        for (int period = 2; !uniform && period <= size / 2; period++) {
+            if (size % period == 0 && values.subList(period, size).equals(values.subList(0, size - period))) {
+                return "(" + text(values.subList(0, period)) + ")*" + size / period;
+            }
+        }
+        StringJoiner text = new StringJoiner(",");
+        int next = 0;
+        while (next < size) {
+            List<String> rest = values.subList(next, size);
+            String first = rest.get(0);
+            int rising = risingPrefix(rest);
+            if (rising >= SHORTEST_RANGE) {
+                text.add(first + ".." + rest.get(rising - 1));
+                next += rising;
+            } else {
+                int equal = (int) rest.stream().takeWhile(first::equals).count();
+                text.add(equal > 1 ? first + "*" + equal : first);
+                next += equal;
+            }
+        }
+        return text.toString();
+    }
+
+    /** How many consecutive numbers a list starts with. */
+    private static int risingPrefix(List<String> values) {
+        if (!values.get(0).matches(NUMBER)) {
+            return 0;
+        }
+        int first = Integer.parseInt(values.get(0));
+        int length = 1;
+        while (length < values.size() && values.get(length).equals(Integer.toString(first + length))) {
+            length++;
+        }
+        return length;
+    }
+
+    /** Prints cases as a few products, such as {@code to=33..47 n=1,15}. Each case has a value for each variable. */
+    static List<String> products(List<String> variables, List<Map<String, String>> cases) {
+        if (variables.isEmpty()) {
+            return List.of("");
+        }
+        String variable = variables.get(0);
+        Map<String, List<Map<String, String>>> casesByValue = new LinkedHashMap<>();
+        for (Map<String, String> values : cases) {
+            casesByValue
+                    .computeIfAbsent(values.getOrDefault(variable, ""), value -> new ArrayList<>())
+                    .add(values);
+        }
+        // Values of this variable share a product if the other variables have the same one.
+        Map<String, List<String>> valuesByRest = new LinkedHashMap<>();
+        casesByValue.forEach((value, matching) -> {
+            for (String rest : products(variables.subList(1, variables.size()), matching)) {
+                valuesByRest.computeIfAbsent(rest, absent -> new ArrayList<>()).add(value);
+            }
+        });
+        List<String> products = new ArrayList<>();
+        valuesByRest.forEach((rest, values) -> products.add((variable + "=" + text(values) + " " + rest).strip()));
+        return products;
+    }
+}

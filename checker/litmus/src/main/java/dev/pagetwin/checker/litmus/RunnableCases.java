@@ -1,0 +1,120 @@
+package dev.pagetwin.checker.litmus;
+
+import dev.pagetwin.checker.common.result.BadInput;
+import dev.pagetwin.checker.common.text.Phrases;
+import dev.pagetwin.spec.syscall.Call;
+import dev.pagetwin.spec.syscall.CallType;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.EnumSet;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * The part of a litmus test that a kernel or a design can run.
+ *
+ * @param test the test with only those cases
+ * @param skipped a statement for each reason why cases that the user has written are skipped
+ * @param leftOut statements on the calls that {@code any} does not stand for here
+ */
+public record RunnableCases(Litmus test, List<String> skipped, List<String> leftOut) {
+    /** Selects the cases for a page size in bytes. {@code whySkipped} is asked once about each, and returns null if it can run. */
+    public static RunnableCases of(Litmus parsed, int pageSize, Function<Litmus.Case, @Nullable String> whySkipped) {
+        Litmus written;
+        try {
+            written = parsed.forPageSize(pageSize);
+        } catch (BadInput mistake) {
+            String reason = "with " + pageSize / 1024 + " KB pages, " + mistake.getMessage();
+            return new RunnableCases(
+                    parsed.withCases(List.of()),
+                    List.of(statement(parsed.cases().size(), reason)),
+                    List.of());
+        }
+        List<Litmus.Case> runnable = new ArrayList<>();
+        Map<Map<String, String>, String> reasonByFamily = new HashMap<>();
+        Set<Map<String, String>> skippedAsWritten = new HashSet<>();
+        for (Litmus.Case testCase : written.cases()) {
+            // A choice such as exit would take the lacking call out of the test, and leave a PASS that means nothing.
+            if (skippedAsWritten.contains(testCase.values())) {
+                continue;
+            }
+            String reason = whySkipped.apply(testCase);
+            if (reason == null) {
+                runnable.add(testCase);
+                continue;
+            }
+            reasonByFamily.putIfAbsent(testCase.values(), reason);
+            if (testCase.choice().calls().isEmpty()) {
+                skippedAsWritten.add(testCase.values());
+            }
+        }
+        Litmus test = written.withRunnableCases(runnable, reasonByFamily.keySet());
+        runnable.forEach(testCase -> reasonByFamily.remove(testCase.values()));
+        List<String> skipped = new TreeSet<>(reasonByFamily.values())
+                .stream()
+                        .map(reason -> statement(Collections.frequency(reasonByFamily.values(), reason), reason))
+                        .toList();
+        return new RunnableCases(test, skipped, test.hasAny() ? leftOut(written.cases(), runnable) : List.of());
+    }
+
+    /** All statements on what does not run. */
+    public List<String> statements() {
+        return Stream.concat(skipped.stream(), leftOut.stream()).toList();
+    }
+
+    /** What the last line of a run says about the cases that do not run. */
+    public List<String> caveats() {
+        List<String> caveats = new ArrayList<>();
+        if (!skipped.isEmpty()) {
+            caveats.add("some cases were skipped");
+        }
+        if (!test.partial().isEmpty()) {
+            caveats.add("any left out some calls");
+        }
+        return caveats;
+    }
+
+    private static String statement(int cases, String reason) {
+        return Phrases.count(cases, "case") + " skipped: " + reason;
+    }
+
+    private static List<String> leftOut(List<Litmus.Case> written, List<Litmus.Case> runnable) {
+        Set<Call> ran = chosenCalls(runnable);
+        Set<CallType> typesRun = ran.stream().map(Call::type).collect(Collectors.toSet());
+        Set<CallType> undefined = EnumSet.allOf(CallType.class);
+        undefined.removeAll(AnyCalls.UNRELATED);
+        Set<String> lacking = new LinkedHashSet<>();
+        for (Call call : chosenCalls(written)) {
+            undefined.remove(call.type());
+            if (!ran.contains(call)) {
+                lacking.add(
+                        typesRun.contains(call.type())
+                                ? AnyChoice.text(call)
+                                : call.type().text());
+            }
+        }
+        List<String> statements = new ArrayList<>();
+        if (runnable.size() < written.size()) {
+            statements.add("any left out " + Phrases.count(written.size() - runnable.size(), "case")
+                    + " that cannot run here" + (lacking.isEmpty() ? "" : ": " + String.join(", ", lacking)));
+        }
+        statements.add("any left out what does not apply at its line: "
+                + undefined.stream().map(CallType::text).collect(Collectors.joining(", ")));
+        return statements;
+    }
+
+    private static Set<Call> chosenCalls(List<Litmus.Case> cases) {
+        Set<Call> calls = new LinkedHashSet<>();
+        cases.forEach(testCase -> calls.addAll(testCase.choice().calls()));
+        return calls;
+    }
+}

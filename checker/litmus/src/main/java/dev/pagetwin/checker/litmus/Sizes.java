@@ -1,0 +1,114 @@
+package dev.pagetwin.checker.litmus;
+
+import dev.pagetwin.spec.monitor.ContpteRule;
+import java.util.List;
+import java.util.function.UnaryOperator;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * Computes the sizes of a litmus test, such as {@code 2*cont-1} or {@code pmd/2}, in pages.
+ *
+ * @param pageSize in bytes
+ */
+public record Sizes(int pageSize) {
+    /** The page sizes of arm64. */
+    static final List<Sizes> ALL = List.of(new Sizes(4 << 10), new Sizes(16 << 10), new Sizes(64 << 10));
+
+    private static final String OPERAND = "-?(\\d{1,9}|cont|pmd)";
+    private static final Pattern BRACKETS = Pattern.compile("(?<![\\w)])\\(([\\w+*/-]+)\\)(?![\\w(])");
+    private static final Pattern EXPRESSION = Pattern.compile(OPERAND + "([-+*/]" + OPERAND + "){0,20}");
+
+    /**
+     * Returns the value of an expression. Any other text stays as it is.
+     *
+     * @throws IllegalArgumentException if it divides by 0, or overflows
+     */
+    String pages(String text) {
+        String flat = text;
+        for (Matcher inner = BRACKETS.matcher(flat); inner.find(); inner.reset(flat)) {
+            flat = inner.replaceAll(found -> pages(String.valueOf(found.group(1))));
+        }
+        if (!EXPRESSION.matcher(flat).matches()) {
+            return text;
+        }
+        try {
+            int sum = 0;
+            for (String term : ("+" + flat).split("(?<=\\w)(?=[-+])")) {
+                int product = product(term.substring(1));
+                sum = Math.addExact(sum, term.startsWith("-") ? -product : product);
+            }
+            return Integer.toString(sum);
+        } catch (ArithmeticException e) {
+            throw new IllegalArgumentException("found " + text + ", expected a size such as 2*cont or pmd/2", e);
+        }
+    }
+
+    /**
+     * As {@link #pages}, where a folio order is wanted: a size with {@code cont} or {@code pmd} stands for its order.
+     *
+     * @throws IllegalArgumentException if no folio has that size
+     */
+    String order(String text) {
+        String value = pages(text);
+        if (value.equals(text) || !text.contains("cont") && !text.contains("pmd")) {
+            return value;
+        }
+        int pages = Integer.parseInt(value);
+        if (Integer.bitCount(pages) != 1) {
+            throw new IllegalArgumentException("found " + text + ", expected the size of a folio, such as 2*cont");
+        }
+        return Integer.toString(Integer.numberOfTrailingZeros(pages));
+    }
+
+    /** Returns a variable's value as it can stand in an expression: twice {@code cont-1} is {@code 2*(cont-1)}. */
+    static String asOperand(String value) {
+        return EXPRESSION.matcher(value).matches() && !value.matches(OPERAND) ? "(" + value + ")" : value;
+    }
+
+    /** Returns a list such as {@code 1,cont..2*cont} with numbers at the ends of its ranges. */
+    String withNumericRanges(String list) {
+        return Stream.of(list.split(",", -1))
+                .map(part -> part.contains("..") ? mapValues(part, this::pages) : part)
+                .collect(Collectors.joining(","));
+    }
+
+    /** Applies {@link #pages} or {@link #order} to each value of a list, and to each end of its ranges. */
+    static String mapValues(String list, UnaryOperator<String> compute) {
+        return Pattern.compile("[^,.]+")
+                .matcher(list)
+                .replaceAll(value -> Matcher.quoteReplacement(compute.apply(value.group())));
+    }
+
+    /** Returns a counter's name with the size that sysfs has for {@code hugepages-cont} or {@code hugepages-pmd}. */
+    public String counter(String name) {
+        String resolved = name;
+        for (String size : List.of("cont", "pmd")) {
+            resolved = resolved.replace("-" + size + ".", "-" + pageSize / 1024 * operand(size) + "kB.");
+        }
+        return resolved;
+    }
+
+    private int product(String term) {
+        int product = 1;
+        for (String factor : ("*" + term).split("(?=[*/])")) {
+            int operand = operand(factor.substring(1));
+            product = factor.startsWith("*") ? Math.multiplyExact(product, operand) : product / operand;
+        }
+        return product;
+    }
+
+    private int operand(String text) {
+        return switch (text) {
+            case "cont" -> ContpteRule.blockSize(pageShift(), pageShift());
+            case "pmd" -> pageSize / Long.BYTES;
+            default -> text.startsWith("-") ? -operand(text.substring(1)) : Integer.parseInt(text);
+        };
+    }
+
+    private int pageShift() {
+        return Integer.numberOfTrailingZeros(pageSize);
+    }
+}

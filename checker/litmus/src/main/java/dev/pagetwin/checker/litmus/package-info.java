@@ -1,0 +1,2 @@
+/** The litmus language: tests, their cases and claims, and the table of their outcomes on models and kernels. */
+package dev.pagetwin.checker.litmus;

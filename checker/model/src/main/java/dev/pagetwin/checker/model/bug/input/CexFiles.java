@@ -1,0 +1,195 @@
+package dev.pagetwin.checker.model.bug.input;
+
+import dev.pagetwin.checker.common.result.BadInput;
+import dev.pagetwin.checker.common.result.Output;
+import dev.pagetwin.checker.model.bug.SeededBug;
+import dev.pagetwin.checker.model.bug.SeededBugs;
+import dev.pagetwin.checker.model.cex.CexException;
+import dev.pagetwin.checker.model.cex.CexFile;
+import dev.pagetwin.checker.model.cex.Counterexample;
+import dev.pagetwin.checker.model.cex.Counterexamples;
+import dev.pagetwin.checker.model.cex.MimeDecoder;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Stream;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/** Reads and writes counterexample files. */
+public final class CexFiles {
+    private CexFiles() {}
+
+    /**
+     * Reads a file, or standard input for {@code -}.
+     *
+     * @throws BadInput if the input cannot be read, or is not a valid counterexample of model steps
+     */
+    public static CexFile read(Path file) {
+        return input(file).steps();
+    }
+
+    /** The bytes of a counterexample in either format. Standard input can be read only once. */
+    public record Input(String name, byte[] bytes) {
+        /**
+         * Whether the file or mail holds a kernel's counterexample, which has system calls in place of steps.
+         *
+         * @throws BadInput if the input is a malformed mail
+         */
+        public boolean hasSystemCalls() {
+            try {
+                return bytes.length <= Counterexamples.MAX_BYTES
+                        && MimeDecoder.decode(name, bytes).stream()
+                                .flatMap(text -> text.replace('\u00a0', ' ').lines())
+                                .anyMatch(Counterexamples.SYSCALLS_HEADER.asMatchPredicate());
+            } catch (CexException e) {
+                throw new BadInput(String.valueOf(e.getMessage()));
+            }
+        }
+
+        /**
+         * The step-level counterexample.
+         *
+         * @throws BadInput if the input is not a valid counterexample of model steps
+         */
+        public CexFile steps() {
+            try {
+                return new CexFile(name, new String(bytes, StandardCharsets.UTF_8), Counterexamples.parse(name, bytes));
+            } catch (CexException e) {
+                throw new BadInput(String.valueOf(e.getMessage()));
+            }
+        }
+    }
+
+    /**
+     * Like {@link #read}, without parsing.
+     *
+     * @throws BadInput if the path is neither a readable file nor the name of a seeded bug
+     */
+    public static Input input(Path file) {
+        if (Files.isDirectory(file)) {
+            throw new BadInput(file + ": found a directory, expected a counterexample file");
+        }
+        try {
+            if (file.toString().equals("-")) {
+                return new Input("standard input", System.in.readNBytes(Counterexamples.MAX_BYTES + 1));
+            }
+            Path path = named(file);
+            try (InputStream in = Files.newInputStream(path)) {
+                return new Input(path.toString(), in.readNBytes(Counterexamples.MAX_BYTES + 1));
+            }
+        } catch (NoSuchFileException e) {
+            String name = file.toString();
+            throw name.matches("[a-z0-9-]+")
+                    ? BadInput.unknown(
+                            "FILE",
+                            name,
+                            "a file or the name of a bug",
+                            SeededBugs.ALL.stream().map(SeededBug::id).toList(),
+                            "list bugs")
+                    : new BadInput(file + ": cannot be read, " + Output.reason(e));
+        } catch (IOException e) {
+            throw new BadInput(file + ": cannot be read, " + Output.reason(e));
+        }
+    }
+
+    /**
+     * Replaces a file atomically.
+     *
+     * @throws BadInput if the file cannot be written
+     */
+    public static void write(Path file, Counterexample cex) {
+        try {
+            Counterexamples.save(file, cex);
+        } catch (IOException e) {
+            throw new BadInput(file + ": cannot be written, " + Output.reason(e));
+        }
+    }
+
+    /**
+     * Reports a problem of the file, if there is one.
+     *
+     * @throws BadInput if {@code wrong} is not null
+     */
+    public static void check(CexFile file, @Nullable String wrong) {
+        if (wrong != null) {
+            throw new BadInput(file.name() + ": " + wrong);
+        }
+    }
+
+    /**
+     * Expands arguments to files; directories are searched recursively.
+     *
+     * @throws BadInput if a directory cannot be read, or holds no counterexample
+     */
+    public static List<Path> files(List<Path> arguments) {
+        List<Path> files = new ArrayList<>();
+        for (Path given : arguments) {
+            Path argument = named(given);
+            if (Files.isDirectory(argument)) {
+                files.addAll(below(argument));
+            } else {
+                files.add(argument);
+            }
+        }
+        return files.stream().distinct().toList();
+    }
+
+    /** Resolves an argument as an existing path, a seeded bug's name or a committed file, in that order. */
+    public static Path named(Path argument) {
+        if (Files.exists(argument)) {
+            return argument;
+        }
+        SeededBug bug = SeededBugs.named(argument.toString());
+        if (bug != null) {
+            Path workingDirectory = Path.of("").toAbsolutePath();
+            return bug.file().startsWith(workingDirectory) ? workingDirectory.relativize(bug.file()) : bug.file();
+        }
+        Path committed = Counterexamples.directory();
+        boolean below = argument.getNameCount() > 1 && argument.startsWith("counterexamples");
+        Path inCorpus = below
+                ? committed.resolve(argument.subpath(1, argument.getNameCount()).toString())
+                : committed;
+        return (below || argument.equals(Path.of("counterexamples"))) && Files.exists(inCorpus) ? inCorpus : argument;
+    }
+
+    /**
+     * Every counterexample below a directory, in order; at least one.
+     *
+     * @throws BadInput if a directory cannot be read, or holds no counterexample
+     */
+    public static List<Path> below(Path directory) {
+        return below(directory, Counterexamples.ENDING);
+    }
+
+    /**
+     * The files below a directory whose names have this ending, sorted.
+     *
+     * @throws BadInput if the directory cannot be read, or has no such file
+     */
+    public static List<Path> below(Path directory, String ending) {
+        if (!Files.isDirectory(directory)) {
+            String found = Files.exists(directory) ? "a file" : "nothing";
+            throw new BadInput(directory + ": found " + found + ", expected a directory of counterexamples");
+        }
+        try (Stream<Path> paths = Files.walk(directory)) {
+            List<Path> files = paths.filter(file -> file.toString().endsWith(ending))
+                    .filter(Files::isRegularFile)
+                    .sorted()
+                    .toList();
+            if (files.isEmpty()) {
+                throw new BadInput(directory + ": found no " + ending + " file, expected at least one");
+            }
+            return files;
+        } catch (IOException e) {
+            throw new BadInput(directory + ": cannot be read, " + Output.reason(e));
+        } catch (UncheckedIOException e) {
+            throw new BadInput(directory + ": cannot be read, " + Output.reason(new IOException(e.getCause())));
+        }
+    }
+}

@@ -1,0 +1,97 @@
+package dev.pagetwin.checker.model.bug.input;
+
+import dev.pagetwin.checker.common.cluster.Cluster;
+import dev.pagetwin.checker.common.result.BadInput;
+import dev.pagetwin.checker.model.bug.SeededBug;
+import dev.pagetwin.checker.model.bug.SeededBugs;
+import dev.pagetwin.checker.model.design.ClassPath;
+import dev.pagetwin.checker.model.design.DesignException;
+import dev.pagetwin.checker.model.design.Designs;
+import dev.pagetwin.checker.model.design.UserDesign;
+import dev.pagetwin.checker.model.twin.Compare;
+import dev.pagetwin.checker.model.twin.Design;
+import java.io.Serializable;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.UUID;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * A serialisable reference to a design (an implementation under test), for remote workers.
+ *
+ * @param bug the id of the seeded bug that supplies the design, or null
+ * @param name the design's name or class name
+ * @param classpath the class path of a user-supplied design
+ * @param compare how the design is judged
+ * @param shipped the contents of the class path, or null if the workers can read it themselves
+ */
+public record DesignName(
+        @Nullable String bug,
+        String name,
+        List<String> classpath,
+        Compare compare,
+        @Nullable ShippedClasses shipped) implements Serializable {
+    private static final long serialVersionUID = 1L;
+
+    /** A design whose classes are not shipped. */
+    public DesignName(@Nullable String bug, String name, List<String> classpath, Compare compare) {
+        this(bug, name, classpath, compare, null);
+    }
+
+    /** A design that is compared strictly. */
+    public DesignName(@Nullable String bug, String name, List<String> classpath) {
+        this(bug, name, classpath, Compare.STATE);
+    }
+
+    /**
+     * The same design for workers that cannot read the class path.
+     *
+     * @throws BadInput if the class path cannot be read here
+     */
+    public DesignName shippedTo(Cluster cluster) {
+        if (classpath.isEmpty()) {
+            return this;
+        }
+        ShippedClasses classes = new ShippedClasses(UUID.randomUUID(), cluster.share(ClassPath.pack(paths())));
+        return new DesignName(bug, name, classpath, compare, classes);
+    }
+
+    private List<Path> paths() {
+        return classpath.stream().map(Path::of).toList();
+    }
+
+    /**
+     * Resolves the reference. A process loads a shipped design only once.
+     *
+     * @throws BadInput if the design's class cannot be loaded
+     * @throws IllegalArgumentException if the seeded bug is unknown
+     */
+    public Design design() {
+        String id = bug;
+        if (id != null) {
+            return named(id).design();
+        }
+        Design builtIn = Designs.named(name);
+        if (builtIn != null) {
+            return builtIn;
+        }
+        try {
+            return shipped == null ? UserDesign.load(name, paths()) : shipped.load(name);
+        } catch (DesignException e) {
+            throw new BadInput("on a worker: " + e.getMessage());
+        }
+    }
+
+    /**
+     * Looks up a seeded bug.
+     *
+     * @throws IllegalArgumentException if the id is unknown
+     */
+    public static SeededBug named(String id) {
+        SeededBug bug = SeededBugs.named(id);
+        if (bug == null) {
+            throw new IllegalArgumentException("no bug " + id);
+        }
+        return bug;
+    }
+}

@@ -1,0 +1,31 @@
+package dev.pagetwin.checker.model.bug.input;
+
+import dev.pagetwin.checker.common.result.BadInput;
+import dev.pagetwin.checker.common.text.Phrases;
+import dev.pagetwin.checker.litmus.Litmus;
+import dev.pagetwin.checker.model.cex.Counterexamples;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+
+/** Reads litmus tests, also the committed ones by their names. */
+public final class LitmusFiles {
+    private LitmusFiles() {}
+
+    /**
+     * Reads a file, or standard input for {@code -}.
+     *
+     * @throws BadInput if it cannot be read, or at its first mistake
+     */
+    public static Litmus read(Path file) {
+        if (!Files.exists(file) && !file.toString().equals("-")) {
+            throw new BadInput(file + ": found no such file, expected a test");
+        }
+        CexFiles.Input input = CexFiles.input(file);
+        if (input.bytes().length > Counterexamples.MAX_BYTES) {
+            throw new BadInput(input.name() + ": found more than " + Phrases.count(Counterexamples.MAX_BYTES, "byte")
+                    + ", expected a litmus test");
+        }
+        return Litmus.parse(input.name(), new String(input.bytes(), StandardCharsets.UTF_8));
+    }
+}

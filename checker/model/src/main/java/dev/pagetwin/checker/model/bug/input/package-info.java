@@ -1,0 +1,2 @@
+/** Finds and reads the counterexamples that a user names. */
+package dev.pagetwin.checker.model.bug.input;

@@ -1,0 +1,88 @@
+package dev.pagetwin.checker.model.cex.shrink;
+
+import dev.pagetwin.spec.op.Load;
+import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.op.OpKind;
+import dev.pagetwin.spec.op.Ops;
+import dev.pagetwin.spec.op.PteRace;
+import dev.pagetwin.spec.op.Raced;
+import dev.pagetwin.spec.state.Id;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.function.BiFunction;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/** Non-destructive edits of operation lists. */
+final class Edit {
+    private Edit() {}
+
+    /** Applies a function to every argument of an operation. */
+    static Op map(Op op, BiFunction<OpKind.Arg, @Nullable Object, @Nullable Object> change) {
+        if (op instanceof Raced raced) {
+            PteRace race = raced.race();
+            Load place = (Load) map(new Load(race.mm(), race.va()), change);
+            return new Raced(
+                    map(raced.alone(), change),
+                    new PteRace(race.access(), place.mm(), place.va(), race.beforeWrite(), race.number()));
+        }
+        OpKind kind = Ops.kindOf(op);
+        List<@Nullable Object> values = new ArrayList<>();
+        boolean same = true;
+        for (OpKind.Arg arg : kind.args()) {
+            Object old = arg.of(op);
+            Object value = change.apply(arg, old);
+            same &= value == old;
+            values.add(value);
+        }
+        return same ? op : kind.make(values);
+    }
+
+    /** The operation with one value replaced. */
+    static Op with(Op op, OpKind.Arg target, @Nullable Object value) {
+        return map(op, (arg, old) -> arg == target ? value : old);
+    }
+
+    /** The list with one operation replaced. */
+    static List<Op> with(List<Op> ops, int place, Op op) {
+        List<Op> copy = new ArrayList<>(ops);
+        copy.set(place, op);
+        return copy;
+    }
+
+    /** Replaces one id with another throughout the list. */
+    static List<Op> merged(List<Op> ops, Id from, Id to) {
+        return ops.stream()
+                .map(op -> map(op, (arg, old) -> from.equals(old) ? to : old))
+                .toList();
+    }
+
+    /** The list with two ids exchanged. */
+    static List<Op> swapped(List<Op> ops, Id a, Id b) {
+        return ops.stream()
+                .map(op -> map(op, (arg, old) -> {
+                    if (a.equals(old)) {
+                        return b;
+                    }
+                    return b.equals(old) ? a : old;
+                }))
+                .toList();
+    }
+
+    /** The ids of the list, in the order of first use. */
+    static List<Id> ids(List<Op> ops) {
+        Set<Id> ids = new LinkedHashSet<>();
+        for (Op op : ops) {
+            for (OpKind.Arg arg : Ops.kindOf(op).args()) {
+                if (arg.of(op) instanceof Id id) {
+                    ids.add(id);
+                }
+            }
+            if (op instanceof Raced raced) {
+                ids.addAll(List.of(raced.race().mm(), raced.race().va()));
+            }
+        }
+        return List.copyOf(ids);
+    }
+}

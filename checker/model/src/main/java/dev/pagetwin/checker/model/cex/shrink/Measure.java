@@ -1,0 +1,67 @@
+package dev.pagetwin.checker.model.cex.shrink;
+
+import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.op.OpKind;
+import dev.pagetwin.spec.op.Ops;
+import dev.pagetwin.spec.op.PteRace;
+import dev.pagetwin.spec.op.Raced;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+
+/**
+ * The size of a trace. Every accepted edit reduces it, so shrinking terminates. Ids are counted rather than summed
+ * because their numbers are arbitrary; renumbering by first use minimises {@code order}.
+ *
+ * @param length the number of operations
+ * @param ids the number of distinct ids
+ * @param weight the sum of the ranks of all other values; a null id counts as 1, and a race by its moment and address
+ * @param order the concatenated sort keys of the operations
+ */
+record Measure(int length, int ids, long weight, List<Integer> order) implements Comparable<Measure> {
+    static Measure of(List<Op> ops, Simplicity simplicity) {
+        Set<Object> ids = new HashSet<>();
+        long weight = 0;
+        List<Integer> order = new ArrayList<>();
+        for (Op op : ops) {
+            for (OpKind.Arg arg : Ops.kindOf(op).args()) {
+                Object value = arg.of(op);
+                if (!Simplicity.isId(arg)) {
+                    weight += simplicity.rank(arg, op);
+                } else if (value == null) {
+                    weight++;
+                } else {
+                    ids.add(value);
+                }
+            }
+            if (op instanceof Raced raced) {
+                PteRace race = raced.race();
+                weight += 2L * race.number()
+                        + (race.beforeWrite() ? 0 : 1)
+                        + race.va().index();
+            }
+            order.addAll(simplicity.key(op));
+        }
+        return new Measure(ops.size(), ids.size(), weight, order);
+    }
+
+    @Override
+    public int compareTo(Measure other) {
+        int first = Integer.compare(length, other.length);
+        int second = first != 0 ? first : Integer.compare(ids, other.ids);
+        int third = second != 0 ? second : Long.compare(weight, other.weight);
+        return third != 0 ? third : compare(order, other.order);
+    }
+
+    /** Lexicographic comparison. */
+    static int compare(List<Integer> a, List<Integer> b) {
+        for (int i = 0; i < Math.min(a.size(), b.size()); i++) {
+            int c = Integer.compare(a.get(i), b.get(i));
+            if (c != 0) {
+                return c;
+            }
+        }
+        return Integer.compare(a.size(), b.size());
+    }
+}

@@ -1,0 +1,60 @@
+package dev.pagetwin.checker.model.cex.shrink;
+
+import dev.pagetwin.spec.Bounds;
+import dev.pagetwin.spec.op.Op;
+import java.util.List;
+
+/**
+ * Shrinks a failing list of operations to fewer steps, fewer ids, simpler values and a canonical order, preserving the
+ * failure. Deterministic, and idempotent unless the budget runs out.
+ */
+public final class Minimiser {
+    private Minimiser() {}
+
+    /**
+     * Shrinks while preserving the given failure.
+     *
+     * @throws IllegalArgumentException if the operations do not produce that failure
+     */
+    public static MinimisedRun minimise(
+            Bounds bounds, List<Op> ops, FailureIdentity keep, Trial trial, ShrinkBudget budget) {
+        Simplicity simplicity = new Simplicity(bounds);
+        ShortestRun best = new ShortestRun(ops, trial, keep, simplicity, budget);
+        Values values = new Values(simplicity);
+        List<Pass> cheap = List.of(
+                Drop::chunks,
+                Values::races,
+                Rename::byFirstUse,
+                Rename::pairs,
+                values::singleArguments,
+                values::everywhere,
+                new Reorder(simplicity)::run);
+        List<Pass> expensive = List.of(
+                Drop::ranges,
+                Drop::smallGroups,
+                values::argumentPairs,
+                Reorder::anywhere,
+                Rename::inRanges,
+                new InsertedSteps(bounds, simplicity)::run,
+                new CombinedEdits(values)::run);
+        boolean again = true;
+        while (again && !best.exhausted()) {
+            again = runEach(cheap, best) || first(expensive, best);
+        }
+        return new MinimisedRun(best.ops(), best.run(), best.trials(), ops.size(), best.exhausted());
+    }
+
+    /** Runs all passes; returns whether any made progress. */
+    private static boolean runEach(List<Pass> passes, ShortestRun best) {
+        boolean taken = false;
+        for (Pass pass : passes) {
+            taken |= !best.exhausted() && pass.run(best);
+        }
+        return taken;
+    }
+
+    /** Runs passes until one makes progress. */
+    private static boolean first(List<Pass> passes, ShortestRun best) {
+        return passes.stream().anyMatch(pass -> !best.exhausted() && pass.run(best));
+    }
+}

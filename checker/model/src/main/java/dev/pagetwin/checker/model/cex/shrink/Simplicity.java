@@ -1,0 +1,85 @@
+package dev.pagetwin.checker.model.cex.shrink;
+
+import dev.pagetwin.spec.Bounds;
+import dev.pagetwin.spec.op.Exit;
+import dev.pagetwin.spec.op.Fork;
+import dev.pagetwin.spec.op.Madvise;
+import dev.pagetwin.spec.op.Mprotect;
+import dev.pagetwin.spec.op.Munmap;
+import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.op.OpKind;
+import dev.pagetwin.spec.op.Ops;
+import dev.pagetwin.spec.op.Swapoff;
+import dev.pagetwin.spec.state.Id;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/** Ranks argument values for shrinking; rank 0 is the simplest. */
+final class Simplicity {
+    /** Arguments ranked in reverse: counterexamples read best on tagged, writable memory. */
+    private static final Set<String> LAST_FIRST = Set.of("mte", "prot");
+
+    /** Calls that continue in later steps. They sort late, to stay next to those steps. */
+    private static final Set<Class<? extends Op>> MULTI_STEP_CALLS =
+            Set.of(Munmap.class, Mprotect.class, Madvise.class, Fork.class, Exit.class, Swapoff.class);
+
+    private final Bounds bounds;
+    private final Map<OpKind.Arg, List<@Nullable Object>> values = new HashMap<>();
+
+    Simplicity(Bounds bounds) {
+        this.bounds = bounds;
+    }
+
+    /** All values, simplest first. */
+    List<@Nullable Object> values(OpKind.Arg arg) {
+        return values.computeIfAbsent(arg, a -> {
+            List<@Nullable Object> domain = new ArrayList<>(a.domain(bounds));
+            if (LAST_FIRST.contains(a.name())) {
+                Collections.reverse(domain);
+            }
+            return domain;
+        });
+    }
+
+    /** The rank of an operation's argument. */
+    int rank(OpKind.Arg arg, Op op) {
+        Object value = arg.of(op);
+        List<@Nullable Object> simplest = values(arg);
+        if (value instanceof Id id && id.index() < simplest.size()) {
+            return id.index();
+        }
+        for (int rank = 0; rank < simplest.size(); rank++) {
+            if (Objects.equals(simplest.get(rank), value)) {
+                return rank;
+            }
+        }
+        throw new IllegalArgumentException(op + " is not within the bounds");
+    }
+
+    /** Whether the argument is an id; all ids are equally simple. */
+    static boolean isId(OpKind.Arg arg) {
+        return Id.class.isAssignableFrom(arg.type());
+    }
+
+    /** The sort key: mm, operation, arguments. Operations without an mm sort last, so user space acts first. */
+    List<Integer> key(Op op) {
+        OpKind kind = Ops.kindOf(op);
+        List<Integer> key = new ArrayList<>();
+        key.add(Integer.MAX_VALUE);
+        key.add(Ops.KINDS.indexOf(kind) + (MULTI_STEP_CALLS.contains(kind.type()) ? Ops.KINDS.size() : 0));
+        for (OpKind.Arg arg : kind.args()) {
+            int rank = rank(arg, op);
+            key.add(rank);
+            if (arg.name().equals("mm")) {
+                key.set(0, rank);
+            }
+        }
+        return key;
+    }
+}

@@ -1,0 +1,116 @@
+package dev.pagetwin.checker.model.cex.shrink;
+
+import dev.pagetwin.spec.Bounds;
+import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.op.OpKind;
+import dev.pagetwin.spec.op.Ops;
+import dev.pagetwin.spec.op.Raced;
+import dev.pagetwin.spec.state.Id;
+import dev.pagetwin.spec.state.Offset;
+import dev.pagetwin.spec.state.Pfn;
+import dev.pagetwin.spec.state.Va;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.IntUnaryOperator;
+import java.util.stream.IntStream;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/** Steps with the bounds that they run in, and the edits that change both. */
+public record SizedRun(Bounds bounds, List<Op> ops) {
+    /** The run without the races of all steps but the last. */
+    SizedRun withOnlyTheLastRace() {
+        return new SizedRun(
+                bounds, Edit.with(ops.stream().map(Raced::without).toList(), ops.size() - 1, ops.get(ops.size() - 1)));
+    }
+
+    /** The steps in other bounds. A number that no longer fits becomes the highest that does. */
+    SizedRun within(Bounds other) {
+        Map<OpKind.Arg, List<@Nullable Object>> domains = new HashMap<>();
+        List<Op> fitted = new ArrayList<>();
+        for (Op op : ops) {
+            boolean exists = true;
+            for (OpKind.Arg arg : Ops.kindOf(op).args()) {
+                exists &= domains.computeIfAbsent(arg, key -> key.domain(other)).size() > (arg.nullable() ? 1 : 0);
+            }
+            if (exists) {
+                Op clamped = Edit.map(
+                        op,
+                        (arg, old) -> clamp(
+                                movedWithTagStorage(old, other),
+                                domains.computeIfAbsent(arg, key -> key.domain(other)),
+                                arg));
+                fitted.add(withLengthInRange(clamped, other));
+            }
+        }
+        return new SizedRun(other, fitted);
+    }
+
+    private static @Nullable Object clamp(@Nullable Object value, List<@Nullable Object> domain, OpKind.Arg arg) {
+        int last = domain.size() - (arg.nullable() ? 2 : 1);
+        boolean fits = value instanceof Id id ? id.index() <= last : value == null || domain.contains(value);
+        return fits ? value : domain.get(last);
+    }
+
+    private @Nullable Object movedWithTagStorage(@Nullable Object value, Bounds other) {
+        if (value instanceof Pfn frame
+                && bounds.regions().size() == 1
+                && other.regions().size() == 1
+                && bounds.regions().get(0).stores(frame.index())) {
+            return frame.plus(
+                    other.regions().get(0).tagStart() - bounds.regions().get(0).tagStart());
+        }
+        return value;
+    }
+
+    private static Op withLengthInRange(Op op, Bounds bounds) {
+        int room = bounds.vas();
+        for (OpKind.Arg arg : Ops.kindOf(op).args()) {
+            if (arg.of(op) instanceof Va va) {
+                room = Math.min(room, bounds.vas() - va.index());
+            }
+            if (arg.of(op) instanceof Offset offset) {
+                room = Math.min(room, bounds.offsets() - offset.index());
+            }
+        }
+        int longest = room;
+        return Edit.map(
+                op,
+                (arg, old) -> (arg.name().equals("len") || arg.name().equals("size"))
+                                && old instanceof Integer length
+                                && length > longest
+                        ? longest
+                        : old);
+    }
+
+    /** The ids of one type without the gaps between them. They move in aligned groups of this size. */
+    SizedRun compacted(Class<? extends Id> type, int group) {
+        int[] used =
+                indices(type).map(index -> index / group).distinct().sorted().toArray();
+        return renumbered(type, index -> Arrays.binarySearch(used, index / group) * group + index % group);
+    }
+
+    /** The ids of one type moved down together, which keeps their distances and their alignment to this size. */
+    SizedRun shifted(Class<? extends Id> type, int group) {
+        int lowest = indices(type).min().orElse(0) / group * group;
+        return renumbered(type, index -> index - lowest);
+    }
+
+    private IntStream indices(Class<? extends Id> type) {
+        return Edit.ids(ops).stream().filter(type::isInstance).mapToInt(Id::index);
+    }
+
+    private SizedRun renumbered(Class<? extends Id> type, IntUnaryOperator newIndex) {
+        return new SizedRun(
+                bounds,
+                ops.stream()
+                        .map(op -> Edit.map(
+                                op,
+                                (arg, old) -> old instanceof Id id && type.isInstance(id)
+                                        ? Rename.withIndex(id, newIndex.applyAsInt(id.index()))
+                                        : old))
+                        .toList());
+    }
+}

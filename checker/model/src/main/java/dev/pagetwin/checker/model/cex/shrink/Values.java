@@ -1,0 +1,159 @@
+package dev.pagetwin.checker.model.cex.shrink;
+
+import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.op.OpKind;
+import dev.pagetwin.spec.op.Ops;
+import dev.pagetwin.spec.op.PteRace;
+import dev.pagetwin.spec.op.Raced;
+import dev.pagetwin.spec.state.Id;
+import dev.pagetwin.spec.state.Va;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.TreeSet;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/** Shrink passes that change argument values. */
+final class Values {
+    /** The number of simplest values tried, in addition to half the current rank and the rank below it. */
+    private static final int FEW = 16;
+
+    private final Simplicity simplicity;
+
+    Values(Simplicity simplicity) {
+        this.simplicity = simplicity;
+    }
+
+    /** The arguments of the operation at an index; empty if out of range. */
+    static List<OpKind.Arg> args(ShortestRun best, int place) {
+        return place < best.size() ? Ops.kindOf(best.ops().get(place)).args() : List.of();
+    }
+
+    /** Whether the operation at an index still has this argument; the trace may have changed. */
+    static boolean has(ShortestRun best, int place, OpKind.Arg arg) {
+        return args(best, place).contains(arg);
+    }
+
+    /** The values to try, simplest first, excluding the current one. */
+    List<@Nullable Object> alternatives(ShortestRun best, int place, OpKind.Arg arg) {
+        List<@Nullable Object> candidates = simplicity.values(arg);
+        if (!has(best, place, arg)) {
+            return List.of();
+        }
+        int own = simplicity.rank(arg, best.ops().get(place));
+        TreeSet<Integer> ranks = new TreeSet<>();
+        for (int rank = 0; rank < Math.min(candidates.size(), FEW); rank++) {
+            ranks.add(rank);
+        }
+        ranks.add(own / 2);
+        ranks.add(Math.max(0, own - 1));
+        List<@Nullable Object> values = new ArrayList<>();
+        for (int rank : ranks) {
+            if (rank != own) {
+                values.add(candidates.get(rank));
+            }
+        }
+        return values;
+    }
+
+    /** Changes one argument to a simpler value, or one that makes later steps redundant. */
+    boolean singleArguments(ShortestRun best) {
+        boolean taken = false;
+        for (int i = 0; i < best.size(); i++) {
+            for (OpKind.Arg arg : args(best, i)) {
+                for (@Nullable Object value : alternatives(best, i, arg)) {
+                    if (has(best, i, arg) && !best.exhausted()) {
+                        taken |= best.offer(
+                                Edit.with(best.ops(), i, Edit.with(best.ops().get(i), arg, value)));
+                    }
+                }
+            }
+        }
+        return taken;
+    }
+
+    /** Drops a race, or moves it to an earlier moment or a lower address. */
+    static boolean races(ShortestRun best) {
+        boolean taken = false;
+        for (int i = 0; i < best.size(); i++) {
+            if (best.ops().get(i) instanceof Raced raced) {
+                int place = i;
+                taken |= simpler(raced).stream().anyMatch(op -> best.offer(Edit.with(best.ops(), place, op)));
+            }
+        }
+        return taken;
+    }
+
+    private static List<Op> simpler(Raced raced) {
+        PteRace race = raced.race();
+        List<Op> simpler = new ArrayList<>(List.of(raced.alone()));
+        for (int number = 1; number <= Math.min(FEW, race.number()); number++) {
+            for (int va : List.of(0, race.va().index() / 2, race.va().index())) {
+                for (boolean beforeWrite : List.of(true, race.beforeWrite())) {
+                    simpler.add(new Raced(
+                            raced.alone(), new PteRace(race.access(), race.mm(), Va.of(va), beforeWrite, number)));
+                }
+            }
+        }
+        return simpler;
+    }
+
+    /** Changes two arguments of one operation, such as a page fault's page and write flag. */
+    boolean argumentPairs(ShortestRun best) {
+        boolean taken = false;
+        for (int i = 0; i < best.size() && best.isShort(); i++) {
+            List<OpKind.Arg> args = args(best, i);
+            for (int first = 0; first < args.size(); first++) {
+                for (int second = first + 1; second < args.size(); second++) {
+                    taken |= argumentPairs(best, i, args.get(first), args.get(second));
+                }
+            }
+        }
+        return taken;
+    }
+
+    private boolean argumentPairs(ShortestRun best, int place, OpKind.Arg first, OpKind.Arg second) {
+        boolean taken = false;
+        List<Id> used = Edit.ids(best.ops());
+        for (@Nullable Object firstValue : alternatives(best, place, first)) {
+            for (@Nullable Object other : alternatives(best, place, second)) {
+                boolean known = introducesNoId(firstValue, used) && introducesNoId(other, used);
+                if (known && has(best, place, first) && has(best, place, second) && !best.exhausted()) {
+                    Op op = Edit.with(Edit.with(best.ops().get(place), first, firstValue), second, other);
+                    taken |= best.offer(Edit.with(best.ops(), place, op));
+                }
+            }
+        }
+        return taken;
+    }
+
+    private static boolean introducesNoId(@Nullable Object value, List<Id> used) {
+        return !(value instanceof Id id) || used.contains(id);
+    }
+
+    /** Replaces all occurrences of an argument value together, such as a tag that is stored and later checked. */
+    boolean everywhere(ShortestRun best) {
+        boolean taken = false;
+        for (int i = 0; i < best.size(); i++) {
+            for (OpKind.Arg arg : args(best, i)) {
+                for (@Nullable Object value : alternatives(best, i, arg)) {
+                    if (!Simplicity.isId(arg) && has(best, i, arg) && !best.exhausted()) {
+                        taken |= best.offer(
+                                replaced(best.ops(), arg, arg.of(best.ops().get(i)), value));
+                    }
+                }
+            }
+        }
+        return taken;
+    }
+
+    private static List<Op> replaced(List<Op> ops, OpKind.Arg sample, @Nullable Object from, @Nullable Object to) {
+        return ops.stream()
+                .map(op -> Edit.map(op, (arg, old) -> sameDomain(arg, sample) && Objects.equals(old, from) ? to : old))
+                .toList();
+    }
+
+    private static boolean sameDomain(OpKind.Arg a, OpKind.Arg b) {
+        return a.name().equals(b.name()) && a.type() == b.type();
+    }
+}

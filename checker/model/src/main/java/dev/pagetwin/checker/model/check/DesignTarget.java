@@ -1,0 +1,121 @@
+package dev.pagetwin.checker.model.check;
+
+import dev.pagetwin.checker.common.result.BadInput;
+import dev.pagetwin.checker.common.result.RunContext;
+import dev.pagetwin.checker.common.result.RunResult;
+import dev.pagetwin.checker.common.result.Target;
+import dev.pagetwin.checker.common.result.TestResult;
+import dev.pagetwin.checker.common.result.Verdict;
+import dev.pagetwin.checker.model.bug.SeededBug;
+import dev.pagetwin.checker.model.bug.SeededBugs;
+import dev.pagetwin.checker.model.bug.input.CexFiles;
+import dev.pagetwin.checker.model.cex.CexFile;
+import dev.pagetwin.checker.model.cex.Counterexample;
+import dev.pagetwin.checker.model.cex.ReplayCost;
+import dev.pagetwin.checker.model.cex.shrink.FailureIdentity;
+import dev.pagetwin.checker.model.design.Designs;
+import dev.pagetwin.checker.model.explain.Hunt;
+import dev.pagetwin.checker.model.twin.Compare;
+import dev.pagetwin.checker.model.twin.Design;
+import dev.pagetwin.checker.model.twin.Divergence;
+import dev.pagetwin.checker.model.twin.Twin;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * A target that runs in this process, in lockstep with the specification: a Java design, or C compiled to WebAssembly.
+ *
+ * @param design null for the self-test: check uses the reference, replay and shrink use each file's seeded bug
+ * @param compare how check and replay judge the design
+ * @param exhaustive the search with which shrink proves a length minimal, or null
+ */
+public record DesignTarget(
+        @Nullable Design design,
+        Compare compare,
+        RandomCheck.Settings settings,
+        @Nullable Explorer exhaustive) implements Target {
+    @Override
+    public RunResult check(RunContext context) {
+        return new RandomCheck(design, compare, settings, context).run();
+    }
+
+    @Override
+    public RunResult replay(List<Path> files, RunContext context) {
+        Replays replays = Replays.of(files, design, compare, context);
+        replays.showDesignOutput();
+        replays.unreadable().forEach(context.errors());
+        List<TestResult> tests = new ArrayList<>(replays.tests());
+        List<String> summary = List.of();
+        Design given = design;
+        if (given != null) {
+            summary = SourceNotes.withCoverage(given, summary, tests.stream().anyMatch(TestResult::isNewFailure));
+            tests.addAll(Failures.gaps("coverage", SourceNotes.untested(given)));
+        }
+        return new RunResult(tests, summary);
+    }
+
+    /**
+     * @throws BadInput if the file is unreadable or malformed, its design is unknown, or its model is too large for an
+     *     exhaustive search
+     */
+    @Override
+    public RunResult shrink(Path file, RunContext context) {
+        CexFile read = CexFiles.read(file);
+        Counterexample cex = read.counterexample();
+        Design subject = designOf(cex, design);
+        if (subject == null) {
+            throw new BadInput(read.name() + ": " + unknown(cex));
+        }
+        CexFiles.check(read, exhaustive != null ? ReplayCost.tooManyOperations(cex) : null);
+        Shrinking shrinking = new Shrinking(file, read, context);
+        Divergence found =
+                Twin.run(cex.bounds(), subject, cex.compare(), cex.ops()).divergence();
+        if (!FailureIdentity.of(cex.divergence()).keeps(found)) {
+            return shrinking.unchanged(
+                    Verdict.FAIL,
+                    "does not reproduce: " + (found == null ? "all steps pass" : "it " + found.summary()));
+        }
+        Explorer explorer = exhaustive;
+        Counterexample shrunk = explorer == null
+                ? Hunt.shrunk(cex, subject, context.stop())
+                : explorer.shortest(read, subject, context);
+        if (shrunk == null) {
+            return shrinking.unchanged(
+                    Verdict.INCONCLUSIVE,
+                    "not proven minimal: " + (context.stop().requested() ? "interrupted" : "a limit was reached"));
+        }
+        return shrinking.write(
+                shrunk.steps().equals(cex.steps())
+                        ? shrunk
+                        : Hunt.withRecomputedHarm(shrunk, cex, subject, context.stop()),
+                explorer != null);
+    }
+
+    /**
+     * The given design, else the one that the file names; null if that is unknown.
+     *
+     * @throws BadInput if a design is given for a seeded bug's counterexample
+     */
+    public static @Nullable Design designOf(Counterexample cex, @Nullable Design given) {
+        String id = cex.bug();
+        if (id == null) {
+            return given != null ? given : Designs.named(cex.design());
+        }
+        if (given != null) {
+            throw new BadInput(cex.id() + ": found a counterexample of the seeded bug " + id
+                    + ", expected one of your design; pagetwin replay runs its steps against your code");
+        }
+        SeededBug bug = SeededBugs.named(id);
+        return bug == null ? null : bug.design();
+    }
+
+    /** The error message for a file whose design is unknown. */
+    public static String unknown(Counterexample cex) {
+        String bug = cex.bug();
+        return bug == null
+                ? "found design " + cex.design() + ", expected one known here; give yours with --design and --classpath"
+                : "found bug " + bug + ", expected a seeded bug; see pagetwin list bugs";
+    }
+}

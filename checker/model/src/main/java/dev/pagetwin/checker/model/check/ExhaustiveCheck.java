@@ -1,0 +1,197 @@
+package dev.pagetwin.checker.model.check;
+
+import dev.pagetwin.checker.common.result.BadInput;
+import dev.pagetwin.checker.common.result.Output;
+import dev.pagetwin.checker.common.result.RunContext;
+import dev.pagetwin.checker.common.result.RunResult;
+import dev.pagetwin.checker.common.result.TestResult;
+import dev.pagetwin.checker.common.result.Verdict;
+import dev.pagetwin.checker.common.text.Phrases;
+import dev.pagetwin.checker.model.bug.SeededBug;
+import dev.pagetwin.checker.model.bug.input.DesignName;
+import dev.pagetwin.checker.model.cex.Counterexample;
+import dev.pagetwin.checker.model.cex.Counterexamples;
+import dev.pagetwin.checker.model.design.DesignPresets;
+import dev.pagetwin.checker.model.design.Designs;
+import dev.pagetwin.checker.model.design.PresetSelection;
+import dev.pagetwin.checker.model.explain.Hunt;
+import dev.pagetwin.checker.model.explore.ExplorationResult;
+import dev.pagetwin.checker.model.explore.PairModelSource;
+import dev.pagetwin.checker.model.explore.Question;
+import dev.pagetwin.checker.model.report.ExploreReport;
+import dev.pagetwin.checker.model.report.RecordedRun;
+import dev.pagetwin.checker.model.report.html.RunPages;
+import dev.pagetwin.checker.model.report.html.Throughput;
+import dev.pagetwin.checker.model.twin.Compare;
+import dev.pagetwin.checker.model.twin.Design;
+import dev.pagetwin.checker.model.twin.DesignOutput;
+import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.preset.Preset;
+import dev.pagetwin.spec.preset.Presets;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * Compares a design with the specification in every reachable state of some presets.
+ *
+ * @param wanted the seeded bug to look for, or null for any divergence
+ * @param depth the maximum number of steps
+ * @param maxStates the number of states of a preset beyond which no further level is expanded
+ * @param table the file for the table of results, or null
+ */
+public record ExhaustiveCheck(
+        Design design,
+        Compare compare,
+        @Nullable SeededBug wanted,
+        List<String> presets,
+        boolean specOnly,
+        boolean symmetry,
+        int depth,
+        long maxStates,
+        @Nullable Path table) {
+    /**
+     * Searches up to the first failure. {@code engine} describes the threads or the cluster for the report.
+     *
+     * @throws BadInput if a preset is unknown, or the table cannot be written
+     */
+    public RunResult run(
+            Explorer explorer, @Nullable Remote remote, String engine, boolean verbose, RunContext context) {
+        Throughput throughput = new Throughput();
+        List<Question> questions = questions();
+        List<ExplorationResult> rows = new ArrayList<>();
+        for (Question question : questions) {
+            ExplorationResult row = remote == null
+                    ? explorer.explore(question, context.stop(), context.progress(), throughput)
+                    : explorer.explore(
+                            question, modelSource(question, remote), remote.cluster(), context.progress(), throughput);
+            rows.add(row);
+            if (row.failing() != null || context.stop().requested()) {
+                break;
+            }
+        }
+        ExplorationResult end = rows.get(rows.size() - 1);
+        Counterexample cex = counterexample(end, wanted);
+        boolean failed = end.failing() != null;
+        List<String> left = questions.stream()
+                .skip(failed ? questions.size() : rows.size())
+                .map(question -> question.preset().name())
+                .toList();
+        ExploreReport report = new ExploreReport(
+                subject() + ", " + engine,
+                SourceNotes.withCoverage(design, notes(questions, rows), failed),
+                wanted == null && design == Designs.reference(),
+                rows,
+                cex,
+                cex == null ? null : cex.id() + Counterexamples.ENDING,
+                left,
+                SourceNotes.untested(design));
+        if (table != null) {
+            Output.write(table, report.table());
+        }
+        List<TestResult> tests = new ArrayList<>(report.tests());
+        if (cex != null) {
+            DesignOutput.show(cex.bounds(), design, cex.compare(), cex.ops());
+            tests.add(Failures.found(cex, RecordedRun.of(cex, design), List.of(), context));
+        }
+        if (tests.stream()
+                .anyMatch(test -> test.isNewFailure() && context.baseline().accepts(test.signature()))) {
+            tests.add(TestResult.of(
+                    "search", Verdict.INCONCLUSIVE, "an exhaustive search cannot continue past a known failure"));
+        }
+        return new RunResult(
+                tests,
+                verbose || wanted != null || design == Designs.reference() ? report.lines() : report.briefLines(),
+                report.conclusion(),
+                report.json(),
+                last -> RunPages.of(report, Failures.link(cex), throughput).html(last));
+    }
+
+    private List<Preset> selectedPresets() {
+        if (presets.isEmpty()) {
+            return wanted == null ? Presets.exhaustible() : List.of(Presets.get(wanted.preset()));
+        }
+        return PresetSelection.of("--preset", presets);
+    }
+
+    private List<Question> questions() {
+        List<Question> questions = new ArrayList<>();
+        List<Preset> applying = DesignPresets.applying(selectedPresets(), design);
+        for (Preset preset : specOnly || wanted != null ? applying : DesignPresets.onEachCpu(applying, design)) {
+            Preset fitting = wanted == null
+                    ? DesignPresets.forExhaustiveSearch(preset, design)
+                    : DesignPresets.fitting(preset, design);
+            Question unbounded = Question.all(fitting, specOnly ? null : design, symmetric())
+                    .comparing(compare)
+                    .within(depth)
+                    .upTo(maxStates);
+            // A wrong result follows a state that already differs, and the search does not go past such a state.
+            boolean stops = wanted == null || wanted.compare() == Compare.RESULTS;
+            questions.add(wanted == null || stops ? unbounded : unbounded.onlyMatching(wanted::shownBy));
+        }
+        if (!specOnly) {
+            Explorer.checkSaves(design, questions.get(0).preset());
+        }
+        if (depth == Question.ANY && maxStates == Long.MAX_VALUE) {
+            design.checkFinite();
+        }
+        return questions;
+    }
+
+    /** A serializable description of the search, for cluster workers. */
+    private PairModelSource modelSource(Question question, Remote remote) {
+        DesignName name = wanted == null ? remote.design() : new DesignName(wanted.id(), "", List.of());
+        String bugId = wanted == null || wanted.compare() == Compare.RESULTS ? null : wanted.id();
+        return new PairModelSource(
+                question.preset().name(),
+                specOnly ? null : name,
+                name,
+                question.symmetry(),
+                question.depth(),
+                question.maxStates(),
+                bugId);
+    }
+
+    private boolean symmetric() {
+        return symmetry && (specOnly || design.savesTagsBySlot());
+    }
+
+    private String subject() {
+        String subject = "design " + design.name() + (wanted == null ? "" : " with bug " + wanted.id());
+        return (specOnly ? "the specification alone" : subject) + ", symmetry " + (symmetric() ? "on" : "off");
+    }
+
+    private List<String> notes(List<Question> questions, List<ExplorationResult> rows) {
+        List<String> notes = new ArrayList<>(symmetryNotes(questions));
+        notes.addAll(DesignPresets.notes(selectedPresets(), design));
+        long differing = rows.stream().mapToLong(ExplorationResult::differing).sum();
+        if (differing > 0) {
+            notes.add("chooses otherwise than the reference in " + Phrases.count(differing, "transition")
+                    + "; see --strict");
+        }
+        return notes;
+    }
+
+    private List<String> symmetryNotes(List<Question> questions) {
+        if (symmetry && !symmetric()) {
+            return List.of("symmetry is off: the design may keep more than the saved tags of each swap slot");
+        }
+        List<String> without = questions.stream()
+                .filter(question -> symmetric() && !question.symmetry())
+                .map(question -> question.preset().name())
+                .toList();
+        return without.isEmpty()
+                ? List.of()
+                : List.of("symmetry is off where contpte or dynamic tag storage is used: " + Phrases.first(3, without));
+    }
+
+    private static @Nullable Counterexample counterexample(ExplorationResult last, @Nullable SeededBug wanted) {
+        List<Op> failing = last.failing();
+        Design design = last.question().design();
+        if (failing == null || design == null) {
+            return null;
+        }
+        return Hunt.shortest(design, last.compare(), wanted, last.question().preset(), failing);
+    }
+}

@@ -1,0 +1,117 @@
+package dev.pagetwin.checker.model.check;
+
+import dev.pagetwin.checker.common.result.BadInput;
+import dev.pagetwin.checker.common.result.Output;
+import dev.pagetwin.checker.common.result.Progress;
+import dev.pagetwin.checker.common.result.RunContext;
+import dev.pagetwin.checker.common.stop.Stop;
+import dev.pagetwin.checker.common.stop.Unsupported;
+import dev.pagetwin.checker.model.cex.CexFile;
+import dev.pagetwin.checker.model.cex.Counterexample;
+import dev.pagetwin.checker.model.design.UserDesign;
+import dev.pagetwin.checker.model.explain.Proof;
+import dev.pagetwin.checker.model.explore.Exploration;
+import dev.pagetwin.checker.model.explore.ExplorationResult;
+import dev.pagetwin.checker.model.explore.PairModelSource;
+import dev.pagetwin.checker.model.explore.Question;
+import dev.pagetwin.checker.model.explore.engine.Options;
+import dev.pagetwin.checker.model.explore.engine.Search;
+import dev.pagetwin.checker.model.explore.engine.SearchProgress;
+import dev.pagetwin.checker.model.explore.engine.SearchResult;
+import dev.pagetwin.checker.model.random.cluster.SearchCluster;
+import dev.pagetwin.checker.model.report.html.Throughput;
+import dev.pagetwin.checker.model.twin.Compare;
+import dev.pagetwin.checker.model.twin.Design;
+import dev.pagetwin.checker.model.twin.Thrown;
+import dev.pagetwin.spec.preset.Preset;
+import java.io.IOException;
+import java.util.Locale;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/** Runs exhaustive searches. */
+public record Explorer(Options options) {
+    /** Rejects a design that does not boot, or whose state cannot be copied. */
+    static void checkSaves(Design design, Preset preset) {
+        try {
+            design.boot(preset.bounds()).snapshot();
+        } catch (RuntimeException | LinkageError e) {
+            Unsupported.rethrow(e);
+            throw new BadInput("design " + design.name() + ": does not boot or save its state in " + preset.name()
+                    + ", " + Thrown.describe(e));
+        }
+    }
+
+    /** Searches on a cluster. {@code modelSource} must describe the same model as {@code question}. */
+    ExplorationResult explore(
+            Question question,
+            PairModelSource modelSource,
+            SearchCluster cluster,
+            Progress reporter,
+            Throughput throughput) {
+        return explore(question, Options.defaults(), reporter, throughput, (model, watched) -> {
+            String remote = modelSource.model().name();
+            if (!remote.equals(model.name())) {
+                throw new IllegalStateException("the workers would search " + remote + ", not " + model.name());
+            }
+            return cluster.explore(modelSource, watched.observer());
+        });
+    }
+
+    /** Searches on threads. */
+    ExplorationResult explore(Question question, Stop stop, Progress reporter, Throughput throughput) {
+        Options local = options.withStop(stop);
+        return explore(question, local, reporter, throughput, (model, watched) -> new Search(model, watched).run());
+    }
+
+    private static ExplorationResult explore(
+            Question question,
+            Options options,
+            Progress reporter,
+            Throughput throughput,
+            Exploration.Searcher<IOException> searcher) {
+        String name = question.preset().name();
+        throughput.at(name, 0);
+        Options watched = options.withObserver(progress -> {
+            throughput.at(name, progress.distinct());
+            show(name, progress, reporter);
+        });
+        try {
+            return Exploration.of(question, watched, searcher);
+        } catch (IllegalArgumentException e) {
+            throw new BadInput("--preset " + name + ": " + e.getMessage());
+        } catch (IOException e) {
+            throw new BadInput("--preset " + name + ": cannot continue, " + Output.reason(e));
+        }
+    }
+
+    /** Reports the progress of a search. */
+    public static void show(String name, SearchProgress p, Progress reporter) {
+        String left = p.left() < 0 ? "" : String.format(Locale.ROOT, ", about %,d left", p.left());
+        String status = String.format(
+                Locale.ROOT,
+                "%s, depth %d, %,d states, %,.0f/s%s",
+                name,
+                p.depth(),
+                p.distinct(),
+                p.statesPerSecond(),
+                left);
+        reporter.at(status, p.distinct(), p.left() < 0 ? 0 : p.distinct() + p.queue() + p.left());
+    }
+
+    /** The shortest counterexample with the same failure, or null if a limit ended the search. */
+    @Nullable
+    Counterexample shortest(CexFile file, Design design, RunContext context) {
+        Counterexample cex = file.counterexample();
+        if (cex.compare() == Compare.RESULTS) {
+            throw new BadInput(file.name() + ": found compare " + Output.lower(cex.compare())
+                    + ", expected state: --exhaustive compares states");
+        }
+        Proof proof = new Proof(cex, design);
+        Question question = proof.question(!(design instanceof UserDesign));
+        checkSaves(design, question.preset());
+        ExplorationResult answer = explore(question, context.stop(), context.progress(), new Throughput());
+        return answer.failing() != null || answer.outcome().status() == SearchResult.Status.EXHAUSTED
+                ? proof.proven(answer)
+                : null;
+    }
+}

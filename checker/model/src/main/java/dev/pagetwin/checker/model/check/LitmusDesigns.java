@@ -1,0 +1,171 @@
+package dev.pagetwin.checker.model.check;
+
+import dev.pagetwin.checker.common.result.RunContext;
+import dev.pagetwin.checker.common.result.RunResult;
+import dev.pagetwin.checker.common.result.TestResult;
+import dev.pagetwin.checker.common.result.Verdict;
+import dev.pagetwin.checker.common.text.Wrap;
+import dev.pagetwin.checker.litmus.JointTable;
+import dev.pagetwin.checker.litmus.Litmus;
+import dev.pagetwin.checker.model.cex.Counterexample;
+import dev.pagetwin.checker.model.cex.Texts;
+import dev.pagetwin.checker.model.check.litmus.DesignColumn;
+import dev.pagetwin.checker.model.check.litmus.DesignFailure;
+import dev.pagetwin.checker.model.design.Designs;
+import dev.pagetwin.checker.model.report.RecordedRun;
+import dev.pagetwin.checker.model.twin.Compare;
+import dev.pagetwin.checker.model.twin.Design;
+import dev.pagetwin.checker.model.twin.DesignOutput;
+import dev.pagetwin.checker.model.twin.Divergence;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.StringJoiner;
+import java.util.function.Predicate;
+
+/** Runs litmus tests on designs, alone or beside kernels. Use it for one run. */
+public final class LitmusDesigns {
+    /** A design, how it is judged, and the heading of its column. */
+    public record Judged(String heading, Design design, Compare compare) {}
+
+    /** How many of a test's different failures are shrunk. The table lists all. */
+    private static final int MAX_SHRUNK = 5;
+
+    /** The length of a counterexample's id that leaves room for a number. */
+    private static final int MAX_ID_STEM = 55;
+
+    private final List<Judged> designs;
+    private final RunContext context;
+    private final Set<String> counterexampleIds = new HashSet<>();
+    private final Set<String> caveats = new LinkedHashSet<>();
+
+    /** One result for each test and design. The last line counts these, and not their claims, counterexamples and tables. */
+    private final List<TestResult> verdicts = new ArrayList<>();
+
+    public LitmusDesigns(List<Judged> designs, RunContext context) {
+        this.designs = designs;
+        this.context = context;
+    }
+
+    /** Runs tests without a kernel. */
+    public RunResult run(List<Litmus> tests) {
+        List<TestResult> results = new ArrayList<>();
+        for (Litmus test : tests) {
+            if (context.stop().requested()) {
+                break;
+            }
+            if (designs.size() == 1) {
+                DesignColumn column = column(test, designs.get(0));
+                results.addAll(judge(designs.get(0), column, testCase -> false, column.lines()));
+                continue;
+            }
+            JointTable table = new JointTable();
+            List<TestResult> ofColumns = addColumns(test, table);
+            results.addAll(ofColumns);
+            if (!table.isEmpty()) {
+                results.add(table.result(ofColumns));
+            }
+        }
+        List<String> notes = addCoverage(results);
+        StringJoiner conclusion = new StringJoiner("; ").add(new RunResult(verdicts, List.of()).counts());
+        caveats.forEach(conclusion::add);
+        return new RunResult(results, notes, conclusion.toString(), null, null);
+    }
+
+    /**
+     * Adds a column for each design to the kernels' tables, which are keyed by the names of their tests. The conclusion has
+     * only the caveats.
+     */
+    public RunResult runBeside(List<Litmus> tests, Map<String, JointTable> tables) {
+        List<TestResult> results = new ArrayList<>();
+        for (Litmus test : tests) {
+            results.addAll(addColumns(test, tables.computeIfAbsent(test.name(), name -> new JointTable())));
+        }
+        List<String> notes = addCoverage(results);
+        return new RunResult(results, notes, String.join(", ", caveats), null, null);
+    }
+
+    /** Adds a result for code of a design that has not run, and returns the notes on coverage. */
+    private List<String> addCoverage(List<TestResult> results) {
+        boolean failed = results.stream().anyMatch(TestResult::isNewFailure);
+        List<String> notes = List.of();
+        for (Judged judged : designs) {
+            List<TestResult> gaps = Failures.gaps("coverage", SourceNotes.untested(judged.design));
+            results.addAll(gaps);
+            verdicts.addAll(gaps);
+            notes = SourceNotes.withCoverage(judged.design, notes, failed);
+        }
+        return notes;
+    }
+
+    private List<TestResult> addColumns(Litmus test, JointTable table) {
+        DesignColumn reference = null;
+        if (!table.isEmpty()) {
+            reference = DesignColumn.run(test, Designs.reference(), Compare.STATE, context.progress(), context.stop());
+            table.markGaps(DesignColumn.PAGE_SIZE, reference::allowed);
+        }
+        List<TestResult> results = new ArrayList<>();
+        for (Judged judged : designs) {
+            DesignColumn column =
+                    reference != null && judged.design == Designs.reference() ? reference : column(test, judged);
+            if (!column.table().test().cases().isEmpty()) {
+                table.add(judged.heading, column.table());
+            }
+            for (TestResult result : judge(judged, column, table::hasGap, column.notes())) {
+                results.add(result.withName(result.name() + " on " + judged.heading));
+            }
+        }
+        return results;
+    }
+
+    private DesignColumn column(Litmus test, Judged judged) {
+        return DesignColumn.run(test, judged.design, judged.compare, context.progress(), context.stop());
+    }
+
+    /** The results of the design's failures, of the test, and of its claims. */
+    private List<TestResult> judge(
+            Judged judged, DesignColumn column, Predicate<Litmus.Case> hasGap, List<String> detail) {
+        List<TestResult> results = new ArrayList<>();
+        for (DesignFailure failure : column.failures()) {
+            results.add(results.size() < MAX_SHRUNK ? shrunk(judged, failure) : unshrunk(failure));
+        }
+        List<TestResult> claims = column.brokenClaims(hasGap);
+        TestResult verdict = column.verdict(claims).withDetail(String.join("\n", detail));
+        verdicts.add(verdict);
+        caveats.addAll(column.caveats());
+        boolean diverged = !results.isEmpty();
+        // With one signature, the test and its first failure count as one, also in a baseline.
+        results.add(diverged ? verdict.withSignature(results.get(0).signature()) : verdict);
+        claims.stream().filter(claim -> !diverged || claim.isNewFailure()).forEach(results::add);
+        return results;
+    }
+
+    private TestResult shrunk(Judged judged, DesignFailure failure) {
+        context.progress().at("shrinking a failure of " + judged.heading, 0, 0);
+        Counterexample found = failure.shrunk(judged.design, judged.compare, context.stop());
+        Counterexample cex = found.named(unusedId(found.id()), found.title());
+        DesignOutput.show(cex.bounds(), judged.design, cex.compare(), cex.ops());
+        List<String> notes = new ArrayList<>(SourceNotes.description(judged.design, cex));
+        notes.addAll(Wrap.words("", failure.origin()));
+        return Failures.found(cex, RecordedRun.of(cex, judged.design), notes, context);
+    }
+
+    private static TestResult unshrunk(DesignFailure failure) {
+        Divergence divergence = Texts.clean(failure.run().divergence());
+        return TestResult.of(failure.origin(), Verdict.FAIL, divergence.summary() + "; not shrunk")
+                .withSignature(Failures.signature(divergence));
+    }
+
+    private String unusedId(String wanted) {
+        String stem =
+                wanted.substring(0, Math.min(wanted.length(), MAX_ID_STEM)).replaceFirst("-$", "");
+        String id = wanted;
+        for (int number = 2; !counterexampleIds.add(id); number++) {
+            id = stem + "-" + number;
+        }
+        return id;
+    }
+}

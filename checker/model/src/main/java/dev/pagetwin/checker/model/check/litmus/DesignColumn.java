@@ -1,0 +1,313 @@
+package dev.pagetwin.checker.model.check.litmus;
+
+import dev.pagetwin.checker.common.result.Progress;
+import dev.pagetwin.checker.common.result.TestResult;
+import dev.pagetwin.checker.common.result.Verdict;
+import dev.pagetwin.checker.common.stop.Stop;
+import dev.pagetwin.checker.common.text.Phrases;
+import dev.pagetwin.checker.common.text.Wrap;
+import dev.pagetwin.checker.litmus.Answer;
+import dev.pagetwin.checker.litmus.CaseRuns;
+import dev.pagetwin.checker.litmus.Column;
+import dev.pagetwin.checker.litmus.Fact;
+import dev.pagetwin.checker.litmus.Litmus;
+import dev.pagetwin.checker.litmus.OutcomeTable;
+import dev.pagetwin.checker.litmus.RunnableCases;
+import dev.pagetwin.checker.litmus.Variant;
+import dev.pagetwin.checker.model.script.litmus.CaseResult;
+import dev.pagetwin.checker.model.script.litmus.CaseRunner;
+import dev.pagetwin.checker.model.twin.Compare;
+import dev.pagetwin.checker.model.twin.Design;
+import dev.pagetwin.spec.op.Ops;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.StringJoiner;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** The runs of a litmus test on one design. */
+public final class DesignColumn implements Column {
+    /** The page size in bytes that gives {@code cont} and {@code pmd} their values on the model. */
+    public static final int PAGE_SIZE = 4096;
+
+    private final CaseRunner runner;
+    private final RunnableCases runnable;
+    private final Map<Object, CaseResult> results;
+    private final Map<Object, CaseRuns> runs = new HashMap<>();
+    private final Stop stop;
+    private long keptRuns;
+    private long filteredRuns;
+
+    private DesignColumn(CaseRunner runner, RunnableCases runnable, Map<Object, CaseResult> results, Stop stop) {
+        this.runner = runner;
+        this.runnable = runnable;
+        this.results = results;
+        this.stop = stop;
+    }
+
+    /** Runs every case of a test. A failure does not end it, since the table is to say which cases fail. */
+    public static DesignColumn run(Litmus test, Design design, Compare compare, Progress progress, Stop stop) {
+        CaseRunner runner = new CaseRunner(design, compare);
+        Map<Object, CaseResult> results = new LinkedHashMap<>();
+        String activity = test.fileName() + " on " + design.name();
+        RunnableCases runnable = RunnableCases.of(test, PAGE_SIZE, testCase -> {
+            if (stop.requested()) {
+                return "interrupted";
+            }
+            progress.at(activity, results.size(), test.cases().size());
+            // The runner reads all pages back by itself.
+            CaseResult result = runner.run(test, testCase.withProgram(testCase.withoutReadBack()));
+            results.put(testCase.key(), result);
+            return result.skipReason();
+        });
+        DesignColumn column = new DesignColumn(runner, runnable, results, stop);
+        Litmus.families(runnable.test().cases()).forEach(column::addFamily);
+        return column;
+    }
+
+    /** Adds the runs that meet the assumptions. If none does, all stay: the table then shows why the test is inconclusive. */
+    private void addFamily(List<Litmus.Case> family) {
+        Litmus test = runnable.test();
+        boolean filters = meetsAssumptions(family);
+        for (Litmus.Case testCase : family) {
+            CaseResult result = resultOf(testCase);
+            CaseRuns kept = runsOf(testCase);
+            Variant variant = Variant.exactly(testCase.program());
+            result.outcomes().forEach((ofProgram, count) -> {
+                Answer outcome = testCase.choice().asWritten(ofProgram);
+                if (filters && test.rulesOut(testCase, outcome)) {
+                    filteredRuns += count;
+                } else {
+                    kept.add(variant, testCase.program(), outcome, count);
+                    keptRuns += count;
+                }
+            });
+            kept.addFailures(
+                    result.failures().stream()
+                            .map(DesignFailure::reasonOf)
+                            .distinct()
+                            .collect(Collectors.joining(", or ")),
+                    result.failedRuns());
+            if (result.incomplete() != null || result.failedRuns() > 0) {
+                kept.markIncomplete();
+            }
+        }
+    }
+
+    private CaseResult resultOf(Litmus.Case testCase) {
+        return Optional.ofNullable(results.get(testCase.key())).orElseThrow();
+    }
+
+    private List<Answer> outcomesOf(Litmus.Case testCase) {
+        return resultOf(testCase).outcomes().keySet().stream()
+                .map(testCase.choice()::asWritten)
+                .toList();
+    }
+
+    /** All outcomes of a case, whatever the test assumes. Empty unless all of its runs were made and have passed. */
+    public List<Answer> allowed(Litmus.Case testCase) {
+        return results.containsKey(testCase.key()) && isComplete(testCase) ? outcomesOf(testCase) : List.of();
+    }
+
+    @Override
+    public CaseRuns runsOf(Litmus.Case testCase) {
+        return runs.computeIfAbsent(testCase.key(), key -> new CaseRuns());
+    }
+
+    @Override
+    public boolean isComplete(Litmus.Case testCase) {
+        return !runsOf(testCase).isIncomplete() && !stop.requested();
+    }
+
+    @Override
+    public String describeRun(Litmus.Case testCase, Answer outcome) {
+        if (resultOf(testCase).outcomes().size() == 1) {
+            return "";
+        }
+        return resultOf(testCase).witnesses().entrySet().stream()
+                .filter(witness -> testCase.choice().asWritten(witness.getKey()).equals(outcome))
+                .map(witness -> witness.getValue().ops())
+                .min(Comparator.comparingInt(List::size))
+                .map(ops -> ops.stream()
+                        .map(op -> Ops.kindOf(op).name())
+                        .collect(Collectors.joining(", ", "the steps ", "")))
+                .orElse("");
+    }
+
+    @Override
+    public boolean isModel() {
+        return true;
+    }
+
+    /** The table of the cases that have runs left. */
+    public OutcomeTable<DesignColumn> table() {
+        return table(testCase -> true);
+    }
+
+    private OutcomeTable<DesignColumn> table(Predicate<Litmus.Case> chosen) {
+        Litmus test = runnable.test();
+        return new OutcomeTable<>(
+                test.withCases(test.cases().stream()
+                        .filter(chosen)
+                        .filter(testCase -> runsOf(testCase).hasRun()
+                                || resultOf(testCase).outcomes().isEmpty())
+                        .toList()),
+                this,
+                null);
+    }
+
+    /** The first failure for each reason. With {@code any}, that is one with the fewest calls. */
+    public List<DesignFailure> failures() {
+        Map<String, DesignFailure> byReason = new LinkedHashMap<>();
+        for (Litmus.Case testCase : runnable.test().cases()) {
+            for (CaseResult.FailedRun run : resultOf(testCase).failures()) {
+                byReason.putIfAbsent(DesignFailure.reasonOf(run), new DesignFailure(runnable.test(), testCase, run));
+            }
+        }
+        return List.copyOf(byReason.values());
+    }
+
+    /** A result for each claim that does not hold, or cannot be judged. No claim fails only because the model {@code hasGap}. */
+    public List<TestResult> brokenClaims(Predicate<Litmus.Case> hasGap) {
+        List<Litmus.Case> cases = runnable.test().cases();
+        if (cases.isEmpty()) {
+            return List.of();
+        }
+        List<TestResult> claims = new ArrayList<>(table().brokenClaims());
+        if (cases.stream().anyMatch(hasGap)) {
+            Set<String> failing = table(hasGap.negate()).brokenClaims().stream()
+                    .filter(TestResult::isNewFailure)
+                    .map(TestResult::name)
+                    .collect(Collectors.toSet());
+            claims.replaceAll(claim -> claim.isNewFailure() && !failing.contains(claim.name())
+                    ? TestResult.of(
+                            claim.name(), Verdict.INCONCLUSIVE, claim.message() + ", where pagetwin's model has a gap")
+                    : claim);
+        }
+        return claims;
+    }
+
+    /** The result of the test, given its {@link #brokenClaims}. */
+    public TestResult verdict(List<TestResult> brokenClaims) {
+        Litmus test = runnable.test();
+        if (test.cases().isEmpty()) {
+            return TestResult.of(test.name(), Verdict.SKIP, String.join("; ", runnable.skipped()));
+        }
+        long failed =
+                runs.values().stream().filter(caseRuns -> caseRuns.failed() > 0).count();
+        if (failed > 0) {
+            return TestResult.of(
+                    test.name(),
+                    Verdict.FAIL,
+                    "the design fails in " + failed + " of "
+                            + Phrases.count(test.cases().size(), "case"));
+        }
+        TestResult byClaims = table().verdict(brokenClaims, keptRuns, stop.requested());
+        return byClaims.verdict() == Verdict.PASS ? withinLimits(byClaims) : byClaims;
+    }
+
+    /** Whether the {@code assume} lines rule out every run of some case. That is the test's mistake, and no limit of the model. */
+    public boolean assumesTooMuch() {
+        return Litmus.families(runnable.test().cases()).stream()
+                .anyMatch(family -> family.stream().allMatch(this::isComplete) && !meetsAssumptions(family));
+    }
+
+    private boolean meetsAssumptions(List<Litmus.Case> family) {
+        Litmus test = runnable.test();
+        return family.stream()
+                .anyMatch(testCase ->
+                        outcomesOf(testCase).stream().anyMatch(outcome -> !test.rulesOut(testCase, outcome)));
+    }
+
+    /** A test passes only as far as the model could answer it. */
+    private TestResult withinLimits(TestResult passed) {
+        for (CaseResult result : results.values()) {
+            String incomplete = result.incomplete();
+            if (incomplete != null) {
+                return TestResult.of(passed.name(), Verdict.INCONCLUSIVE, incomplete);
+            }
+        }
+        List<String> lacking = unknownFacts().stream()
+                .filter(name -> lacks(runnable.test(), name))
+                .toList();
+        if (!lacking.isEmpty()) {
+            return TestResult.of(
+                    passed.name(),
+                    Verdict.SKIP,
+                    "the model lacks the fact " + String.join(", and ", lacking) + " here");
+        }
+        StringJoiner message = new StringJoiner("; ").add(passed.message());
+        caveats().forEach(message::add);
+        return TestResult.of(passed.name(), Verdict.PASS, message.toString());
+    }
+
+    /** The names of the facts that the test asks for, and that are unknown somewhere in the table. */
+    private List<String> unknownFacts() {
+        return runnable.test().cases().stream()
+                .flatMap(testCase -> testCase.writtenFacts().stream()
+                        .filter(fact -> fact.isUnknownIn(runsOf(testCase).outcomes())))
+                .map(Fact::name)
+                .distinct()
+                .toList();
+    }
+
+    private long injectedRuns() {
+        return results.values().stream().mapToLong(CaseResult::injectedRuns).sum();
+    }
+
+    /** What the last line of a run says about the limits of this answer. */
+    public List<String> caveats() {
+        List<String> caveats = new ArrayList<>(runnable.caveats());
+        if (!unknownFacts().isEmpty()) {
+            caveats.add("some facts are unknown");
+        }
+        if (injectedRuns() == 0
+                && runnable.test().cases().stream().anyMatch(testCase -> testCase.injected() != Litmus.NO_CALL)) {
+            caveats.add("fail-nth injected no failure in a test");
+        }
+        return caveats;
+    }
+
+    /** The test's question, its table and the {@link #notes}. */
+    public List<String> lines() {
+        return Stream.of(runnable.test().questionLines(), table().lines(), notes())
+                .flatMap(List::stream)
+                .toList();
+    }
+
+    /** The lines that say what the runs have reached and left out, since a wrong question passes. */
+    public List<String> notes() {
+        OutcomeTable<DesignColumn> table = table();
+        if (table.test().cases().isEmpty()) {
+            return List.of();
+        }
+        Set<String> statements = new LinkedHashSet<>(table.witnesses());
+        if (!stop.requested()) {
+            statements.addAll(EndState.describe(table.test(), runner));
+        }
+        if (injectedRuns() > 0) {
+            statements.add("fail-nth injected " + Phrases.count(injectedRuns(), "failure"));
+        }
+        if (filteredRuns > 0) {
+            statements.add("assume left out " + Phrases.count(filteredRuns, "run"));
+        }
+        for (List<Litmus.Case> family : Litmus.families(runnable.test().cases())) {
+            // A setting has had an effect if it had one after any of the choices.
+            Set<String> common = new LinkedHashSet<>(resultOf(family.get(0)).notes());
+            family.forEach(testCase -> common.retainAll(resultOf(testCase).notes()));
+            statements.addAll(common);
+        }
+        statements.addAll(runnable.statements());
+        return statements.stream()
+                .flatMap(statement -> Wrap.words("  - ", statement).stream())
+                .toList();
+    }
+}

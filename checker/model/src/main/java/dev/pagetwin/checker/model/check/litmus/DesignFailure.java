@@ -1,0 +1,48 @@
+package dev.pagetwin.checker.model.check.litmus;
+
+import dev.pagetwin.checker.common.result.Output;
+import dev.pagetwin.checker.common.stop.Stop;
+import dev.pagetwin.checker.litmus.Litmus;
+import dev.pagetwin.checker.model.cex.Counterexample;
+import dev.pagetwin.checker.model.design.ReferenceBug;
+import dev.pagetwin.checker.model.explain.Hunt;
+import dev.pagetwin.checker.model.random.RandomSearch;
+import dev.pagetwin.checker.model.script.litmus.CaseResult;
+import dev.pagetwin.checker.model.twin.Compare;
+import dev.pagetwin.checker.model.twin.Design;
+import dev.pagetwin.checker.model.twin.Divergence;
+import dev.pagetwin.spec.preset.Preset;
+import java.util.List;
+import java.util.Set;
+
+/** A run of a litmus test in which a design diverges from the specification. */
+public record DesignFailure(Litmus test, Litmus.Case testCase, CaseResult.FailedRun run) {
+    /** The promises that a run breaks or, if there are none, what differs. */
+    static String reasonOf(CaseResult.FailedRun run) {
+        Divergence divergence = run.divergence();
+        if (!divergence.broken().isEmpty() || divergence.differences().isEmpty()) {
+            return divergence.brief();
+        }
+        return divergence.brief() + " in "
+                + divergence.differences().get(0).path().replaceAll("[0-9]+", "n");
+    }
+
+    /** Names the test and the case. */
+    public String origin() {
+        String values = test.describe(List.of(testCase));
+        return "found by " + Output.oneLine(test.name()) + (values.isEmpty() ? "" : " for " + values);
+    }
+
+    /**
+     * Shrinks the run.
+     *
+     * @throws ReferenceBug if the reference implementation fails the same steps
+     */
+    public Counterexample shrunk(Design design, Compare compare, Stop stop) {
+        Preset preset = new Preset(test.fileName(), test.name(), run.bounds(), Preset.MORE, Set.of());
+
+        return new Hunt(0, stop)
+                .chainOfOwnOps(design, compare, new RandomSearch.Found(preset, run.ops(), run.divergence()))
+                .withSource("a litmus test");
+    }
+}

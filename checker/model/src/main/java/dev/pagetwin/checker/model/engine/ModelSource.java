@@ -1,9 +1,0 @@
-package dev.pagetwin.checker.model.engine;
-
-import java.io.Serializable;
-
-/** A serialisable model factory for remote workers. Equal sources create equal models. */
-@FunctionalInterface
-public interface ModelSource extends Serializable {
-    Model model();
-}

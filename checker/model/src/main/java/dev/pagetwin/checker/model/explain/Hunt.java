@@ -1,0 +1,353 @@
+package dev.pagetwin.checker.model.explain;
+
+import dev.pagetwin.checker.common.result.Progress;
+import dev.pagetwin.checker.common.stop.Stop;
+import dev.pagetwin.checker.common.stop.Unsupported;
+import dev.pagetwin.checker.model.bug.SeededBug;
+import dev.pagetwin.checker.model.bug.SeededBugs;
+import dev.pagetwin.checker.model.cex.Counterexample;
+import dev.pagetwin.checker.model.cex.Counterexample.End;
+import dev.pagetwin.checker.model.cex.Minimal;
+import dev.pagetwin.checker.model.cex.ReplayCost;
+import dev.pagetwin.checker.model.cex.shrink.FailureIdentity;
+import dev.pagetwin.checker.model.cex.shrink.MinimisedRun;
+import dev.pagetwin.checker.model.cex.shrink.Minimiser;
+import dev.pagetwin.checker.model.cex.shrink.NoFailureToShrink;
+import dev.pagetwin.checker.model.cex.shrink.ShrinkBudget;
+import dev.pagetwin.checker.model.cex.shrink.SizeShrinker;
+import dev.pagetwin.checker.model.cex.shrink.SizedRun;
+import dev.pagetwin.checker.model.design.ReferenceBug;
+import dev.pagetwin.checker.model.random.Limit;
+import dev.pagetwin.checker.model.random.RandomSearch;
+import dev.pagetwin.checker.model.twin.Compare;
+import dev.pagetwin.checker.model.twin.Design;
+import dev.pagetwin.checker.model.twin.Divergence;
+import dev.pagetwin.checker.model.twin.ModelSize;
+import dev.pagetwin.checker.model.twin.Run;
+import dev.pagetwin.checker.model.twin.Twin;
+import dev.pagetwin.spec.Bounds;
+import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.op.OpKind;
+import dev.pagetwin.spec.op.Ops;
+import dev.pagetwin.spec.op.Raced;
+import dev.pagetwin.spec.preset.Preset;
+import dev.pagetwin.spec.preset.Presets;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Set;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/** Produces a counterexample: finds a failing run, shrinks it and describes it. */
+public final class Hunt {
+    /** Maximum length of a counterexample id. */
+    private static final int LONGEST = 60;
+
+    /** Minimum step budget for finding a user-visible effect: one or two seconds. */
+    private static final long MIN = 20_000;
+
+    private final long seed;
+    private final Stop stop;
+
+    /** Creates a cancellable search. Cancellation also ends shrinking. */
+    public Hunt(long seed, Stop stop) {
+        this.seed = seed;
+        this.stop = stop;
+    }
+
+    /**
+     * The result of searching for a seeded bug.
+     *
+     * @param bug the seeded bug
+     * @param steps the number of steps executed
+     * @param counterexample the shrunk run, or null if the bug was not reproduced within the limit
+     * @param found the run before shrinking; empty if there is none
+     */
+    public record Detected(
+            SeededBug bug, long steps, @Nullable Counterexample counterexample, List<Op> found) {}
+
+    /** Runs random tests in the seeded bug's preset until one reproduces it, then shrinks that run. */
+    public Detected bug(SeededBug bug, Compare compare, Limit limit, Progress progress) {
+        Preset preset = Presets.get(bug.preset());
+        RandomSearch search = new RandomSearch(preset, bug.design(), compare);
+        RandomSearch.Found found = search.run(seed, limit.or(stop), progress, run -> bug.shownBy(run.divergence()));
+        long steps = search.coverage().steps();
+        if (found == null) {
+            return new Detected(bug, steps, null, List.of());
+        }
+        FailureIdentity keep = new FailureIdentity(found.divergence().failure(), bug.mustBreak());
+        MinimisedRun minimised = minimised(preset.bounds(), bug.design(), compare, found.ops(), keep, stop);
+        Counterexample raw = counterexample(bug.id(), bug.design().name(), preset, compare, minimised, "seed " + seed);
+        return new Detected(
+                bug, steps, about(bug, described(raw, bug.design(), preset, Math.max(MIN, steps))), found.ops());
+    }
+
+    private static Counterexample about(SeededBug bug, Counterexample raw) {
+        // Replay looks the bug up by id. A bug outside the catalogue is replayed on its design alone.
+        return (SeededBugs.named(bug.id()) == null ? raw : raw.withBug(bug.id())).named(bug.id(), bug.title());
+    }
+
+    /**
+     * Builds a simplified counterexample from a shortest trace of the exhaustive search. {@code bug} is null unless the
+     * bug is seeded.
+     *
+     * @throws Unsupported if the trace does not fail when it is replayed from boot
+     */
+    public static Counterexample shortest(
+            Design design, Compare compare, @Nullable SeededBug bug, Preset preset, List<Op> ops) {
+        ReferenceBug.ruleOut(preset.bounds(), design, ops);
+        String id = id(design, preset, "-explored");
+        boolean shows = bug != null && bug.compare() != Compare.RESULTS;
+        Counterexample raw =
+                proven(id, design, compare, preset, ops, bug == null || !shows ? List.of() : bug.mustBreak());
+        return bug == null ? raw : about(bug, raw);
+    }
+
+    /**
+     * Describes a failing run whose steps the user has chosen, and keeps them all. {@code bug} is null unless the bug is seeded.
+     *
+     * @throws ReferenceBug if the reference implementation fails the same steps
+     */
+    public static Counterexample byHand(Design design, Compare compare, @Nullable String bug, Bounds bounds, Run run) {
+        ReferenceBug.ruleOut(bounds, design, run.ops());
+        String suffix = "by-hand";
+        String id = name(bug == null ? design.name() : bug, LONGEST - suffix.length() - 1) + "-" + suffix;
+        Minimal minimal = new Minimal(run.ops().size(), null, Minimal.Claim.BY_HAND);
+        Counterexample raw = Counterexample.found(
+                id, name(design.name(), LONGEST), suffix, bounds, compare, run, minimal, "pagetwin show --serve");
+        End end = End.of(raw, design);
+        SeededBug seeded = bug == null ? null : SeededBugs.named(bug);
+        return raw.named(id, seeded == null ? raw.title() : seeded.title())
+                .withBug(bug)
+                .withEnd(end)
+                .withDescription(DescriptionDraft.of(raw.steps(), end), "");
+    }
+
+    private static Counterexample proven(
+            String id, Design design, Compare compare, Preset preset, List<Op> ops, List<String> mustBreak) {
+        Run run;
+        Minimal minimal;
+        if (compare == Compare.PROGRESS) {
+            // The search reports the state that is stuck. An earlier one may already have no way out.
+            Run stalled = Twin.run(preset.bounds(), design, compare, ops);
+            FailureIdentity keep = FailureIdentity.of(reproduced(stalled.divergence(), design));
+            MinimisedRun shrunk = minimisedWithin(preset, design, compare, stalled.ops(), keep);
+            run = shrunk.run();
+            minimal = claim(shrunk, ops.size());
+        } else {
+            run = plain(preset, design, compare, ops, mustBreak);
+            minimal = new Minimal(ops.size(), null, Minimal.Claim.SHORTEST);
+        }
+        Counterexample raw = Counterexample.found(
+                id,
+                name(design.name(), LONGEST),
+                name(preset),
+                preset.bounds(),
+                compare,
+                run,
+                minimal,
+                "exhaustive search");
+        End end = End.of(raw, design);
+        return raw.withEnd(end).withDescription(DescriptionDraft.of(raw.steps(), end), "");
+    }
+
+    /**
+     * The preset's simplest run of the same length that has the same failure class and violates the given properties.
+     *
+     * @throws Unsupported if the run does not fail at its last operation
+     */
+    public static Run plain(Preset preset, Design design, Compare compare, List<Op> ops, List<String> mustBreak) {
+        Run found = Twin.run(preset.bounds(), design, compare, ops);
+        Divergence divergence = reproduced(found.ops().size() == ops.size() ? found.divergence() : null, design);
+        FailureIdentity keep = new FailureIdentity(divergence.failure(), mustBreak);
+        MinimisedRun plain = minimisedWithin(preset, design, compare, ops, keep);
+        // The search has ruled out every shorter run with the wanted failure.
+        return plain.ops().size() == ops.size() ? plain.run() : found;
+    }
+
+    /**
+     * Shrinks a run in which a design diverges from the specification, then extends it until user space sees an effect.
+     *
+     * @throws ReferenceBug if the reference implementation fails the same steps
+     */
+    public Counterexample design(Design design, Compare compare, RandomSearch.Found found) {
+        return shrunkAndDescribed(design, compare, found, op -> true, "-seed" + seed)
+                .withSource("seed " + seed);
+    }
+
+    /**
+     * Like {@link #design}, for a chain that jqwik found with this search's seed.
+     *
+     * @param allowed the operations that the run may use up to its divergence
+     * @throws ReferenceBug if the reference implementation fails the same steps
+     */
+    public Counterexample chain(Design design, Compare compare, RandomSearch.Found found, Predicate<Op> allowed) {
+        return shrunkAndDescribed(design, compare, found, allowed, "").withSource("jqwik, seed " + seed);
+    }
+
+    private Counterexample shrunkAndDescribed(
+            Design design, Compare compare, RandomSearch.Found found, Predicate<Op> allowed, String idSuffix) {
+        RandomSearch.Found smaller = withSmallerSizes(design, compare, found, allowed, stop);
+        Preset preset = smaller.preset();
+        Bounds bounds = preset.bounds();
+        MinimisedRun minimised =
+                shrinker(design, compare, smaller, allowed, stop).minimise();
+        ReferenceBug.ruleOut(bounds, design, minimised.ops());
+        Counterexample raw = counterexample(
+                        id(design, preset, idSuffix),
+                        name(design.name(), LONGEST),
+                        preset,
+                        compare,
+                        minimised,
+                        "random search")
+                .withMinimal(claim(minimised, found.ops().size()));
+        // Random steps would not come near the failure in a large machine, and each try replays the whole run.
+        boolean searchesHarm = !ModelSize.isLarge(bounds) && raw.steps().size() <= SizeShrinker.LONG_RUN;
+        return described(raw, design, preset, searchesHarm ? MIN : 0);
+    }
+
+    /** The failure in bounds that are no larger than it needs, and without the pages that take no part. */
+    public static RandomSearch.Found withSmallerSizes(
+            Design design, Compare compare, RandomSearch.Found found, Predicate<Op> allowed, Stop stop) {
+        Bounds bounds = found.preset().bounds();
+        if (!SizeShrinker.appliesTo(bounds, found.ops().size())) {
+            return found;
+        }
+        SizedRun smaller = shrinker(design, compare, found, allowed, stop).shrink();
+        Run replay = Twin.run(smaller.bounds(), design, compare, smaller.ops());
+        Divergence divergence = replay.divergence();
+        return divergence == null
+                ? found
+                : new RandomSearch.Found(found.preset().withBounds(smaller.bounds()), replay.ops(), divergence);
+    }
+
+    private static SizeShrinker shrinker(
+            Design design, Compare compare, RandomSearch.Found found, Predicate<Op> allowed, Stop stop) {
+        return new SizeShrinker(
+                new SizedRun(found.preset().bounds(), found.ops()),
+                design,
+                compare,
+                FailureIdentity.of(found.divergence()),
+                allowed,
+                stop);
+    }
+
+    /** Joins the names. If they are too long, the design's is cut first. */
+    private static String id(Design design, Preset preset, String suffix) {
+        String end = "-" + name(preset.name() + suffix, LONGEST - 10);
+        return name(design.name(), LONGEST - end.length()) + end;
+    }
+
+    /** The name of a preset in a counterexample file. */
+    private static String name(Preset preset) {
+        String features = String.join("+", preset.features());
+        return features.isEmpty() || features.length() > LONGEST ? name(preset.name(), LONGEST) : features;
+    }
+
+    /** Converts a design, class or preset name to the kebab case used in counterexample files. */
+    private static String name(String design, int longest) {
+        String words = design.replaceAll("(?<=[a-z0-9])(?=[A-Z])", "-")
+                .toLowerCase(Locale.ROOT)
+                .replaceAll("[^a-z0-9]+", "-")
+                .replaceAll("^-", "");
+        String name = words.substring(0, Math.min(words.length(), longest)).replaceAll("-$", "");
+        return name.isEmpty() ? "design" : name;
+    }
+
+    private static MinimisedRun minimised(
+            Bounds bounds, Design design, Compare compare, List<Op> ops, FailureIdentity keep, Stop stop) {
+        ShrinkBudget budget = ReplayCost.shrinking(bounds, ops.size()).or(stop);
+        try {
+            return Minimiser.minimise(bounds, ops, keep, list -> Twin.run(bounds, design, compare, list), budget);
+        } catch (NoFailureToShrink e) {
+            throw design.notRepeated();
+        }
+    }
+
+    /** Shrinks with the preset's operations alone: the kernel that it stands for may lack the others. */
+    private static MinimisedRun minimisedWithin(
+            Preset preset, Design design, Compare compare, List<Op> ops, FailureIdentity keep) {
+        Set<Op> enabled = new HashSet<>();
+        preset.alphabet().forEach(enabled::addAll);
+        Bounds bounds = preset.bounds();
+        try {
+            return Minimiser.minimise(
+                    bounds,
+                    ops,
+                    keep,
+                    list -> Twin.run(
+                            bounds,
+                            design,
+                            compare,
+                            list.stream()
+                                    .filter(op -> enabled.contains(Raced.without(op)))
+                                    .toList()),
+                    ReplayCost.shrinking(bounds, ops.size()));
+        } catch (NoFailureToShrink e) {
+            throw design.notRepeated();
+        }
+    }
+
+    private static Counterexample counterexample(
+            String id, String design, Preset preset, Compare compare, MinimisedRun minimised, String source) {
+        Minimal minimal = claim(minimised, minimised.from());
+        return Counterexample.found(
+                id, design, name(preset), preset.bounds(), compare, minimised.run(), minimal, source);
+    }
+
+    private Counterexample described(Counterexample raw, Design design, Preset preset, long steps) {
+        Counterexample harm =
+                HarmSearch.withHarm(raw, design, preset, Limit.ofSteps(steps).or(stop));
+        return harm.withDescription(DescriptionDraft.of(harm.steps(), harm.end()), "");
+    }
+
+    /** Shrinks a counterexample until done or cancelled. Returns the same object if nothing changes. */
+    public static Counterexample shrunk(Counterexample cex, Design design, Stop stop) {
+        FailureIdentity keep = FailureIdentity.of(cex.divergence());
+        MinimisedRun minimised = minimised(cex.bounds(), design, cex.compare(), cex.ops(), keep, stop);
+        if (minimised.ops().equals(cex.ops())) {
+            return cex;
+        }
+        Integer from = cex.minimal().from();
+        return cex.withRun(minimised.run(), claim(minimised, from == null ? minimised.from() : from));
+    }
+
+    /** Recomputes the user-visible effect of a counterexample whose steps have changed. */
+    public static Counterexample withRecomputedHarm(
+            Counterexample changed, Counterexample before, Design design, Stop stop) {
+        End old = before.end();
+        List<Op> ops = old == null
+                ? List.of()
+                : old.steps().stream().map(Counterexample.Step::op).toList();
+        End end = End.of(changed, design, ops);
+        Preset widened = new Preset(changed.preset(), "counterexample bounds", changed.bounds(), Preset.MORE, Set.of());
+        return end == null
+                ? HarmSearch.withHarm(
+                        changed, design, widened, Limit.ofSteps(MIN).or(stop))
+                : changed.withEnd(end);
+    }
+
+    private static Minimal claim(MinimisedRun minimised, int from) {
+        Minimal.Claim claim = minimised.exhausted() ? Minimal.Claim.UNFINISHED : Minimal.Claim.ONE_MINIMAL;
+        return new Minimal(minimised.ops().size(), from, claim);
+    }
+
+    private static Divergence reproduced(@Nullable Divergence replayed, Design design) {
+        if (replayed == null) {
+            throw design.notRepeated();
+        }
+        return replayed;
+    }
+
+    /**
+     * Shrinks a failure of the user's own test. With operations that the test does not use, shrinking could end at another bug.
+     *
+     * @throws ReferenceBug if the reference implementation fails the same steps
+     */
+    public Counterexample chainOfOwnOps(Design design, Compare compare, RandomSearch.Found found) {
+        Set<OpKind> kinds = found.ops().stream().map(op -> Ops.kindOf(op)).collect(Collectors.toSet());
+        return chain(design, compare, found, op -> kinds.contains(Ops.kindOf(op)));
+    }
+}

@@ -1,0 +1,84 @@
+package dev.pagetwin.checker.model.explain;
+
+import dev.pagetwin.checker.model.bug.SeededBug;
+import dev.pagetwin.checker.model.bug.SeededBugs;
+import dev.pagetwin.checker.model.cex.Counterexample;
+import dev.pagetwin.checker.model.cex.Minimal;
+import dev.pagetwin.checker.model.cex.shrink.FailureIdentity;
+import dev.pagetwin.checker.model.explore.ExplorationResult;
+import dev.pagetwin.checker.model.explore.Question;
+import dev.pagetwin.checker.model.twin.Compare;
+import dev.pagetwin.checker.model.twin.Design;
+import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.op.Raced;
+import dev.pagetwin.spec.preset.Preset;
+import dev.pagetwin.spec.preset.Presets;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+
+/** Uses exhaustive search to prove that a counterexample is the shortest within its bounds, among the runs without a race if it has none. */
+public final class Proof {
+    private final Counterexample cex;
+    private final Design design;
+    private final FailureIdentity keep;
+
+    /**
+     * Prepares the proof.
+     *
+     * @param design the implementation that the counterexample runs on
+     * @throws IllegalArgumentException if the counterexample does not compare states
+     */
+    public Proof(Counterexample cex, Design design) {
+        if (cex.compare() == Compare.RESULTS) {
+            throw new IllegalArgumentException("only a counterexample that compares states can be proven shortest");
+        }
+        this.cex = cex;
+        this.design = design;
+        String id = cex.bug();
+        SeededBug bug = id == null ? null : SeededBugs.named(id);
+        this.keep = bug == null
+                ? FailureIdentity.of(cex.divergence())
+                : new FailureIdentity(cex.divergence().failure(), bug.mustBreak());
+    }
+
+    /** The search for a shorter run with the same failure. Unnecessary for a one-step counterexample. */
+    public Question question(boolean symmetry) {
+        int fewer = Math.max(1, cex.steps().size() - 1);
+        // A race can stand for a step of its own, and would make the run shorter but no simpler.
+        boolean races = cex.ops().stream().anyMatch(Raced.class::isInstance);
+        return Question.all(races ? preset() : preset().withoutRaces(), design, symmetry)
+                .comparing(cex.compare())
+                .onlyMatching(keep::keeps)
+                .within(fewer);
+    }
+
+    /** The counterexample's preset if it matches the steps and bounds; otherwise all operations within the bounds. */
+    private Preset preset() {
+        Preset named = Presets.named(cex.preset());
+        if (named != null && named.bounds().equals(cex.bounds())) {
+            Set<Op> alphabet = new HashSet<>();
+            named.alphabet().forEach(alphabet::addAll);
+            if (alphabet.containsAll(cex.ops().stream().map(Raced::without).toList())) {
+                return named;
+            }
+        }
+        return new Preset(cex.preset(), "counterexample bounds", cex.bounds(), Preset.MORE, Set.of());
+    }
+
+    /**
+     * The counterexample, or a shorter one if found, marked as proven shortest.
+     *
+     * @param answer the result of exploring {@link #question}; must not have hit a resource limit
+     */
+    public Counterexample proven(ExplorationResult answer) {
+        List<Op> shorter = answer.failing();
+        Integer from = cex.minimal().from();
+        int steps = cex.steps().size();
+        if (shorter == null || steps == 1) {
+            return cex.withMinimal(new Minimal(steps, from, Minimal.Claim.SHORTEST));
+        }
+        Minimal minimal = new Minimal(shorter.size(), from == null ? steps : from, Minimal.Claim.SHORTEST);
+        return cex.withRun(Hunt.plain(preset(), design, cex.compare(), shorter, keep.broken()), minimal);
+    }
+}

@@ -1,0 +1,92 @@
+package dev.pagetwin.checker.model.explore;
+
+import dev.pagetwin.checker.model.explore.engine.Model;
+import dev.pagetwin.checker.model.twin.Binding;
+import dev.pagetwin.checker.model.twin.StepChecker;
+import dev.pagetwin.spec.Machine;
+import dev.pagetwin.spec.op.Actor;
+import dev.pagetwin.spec.op.Finishing;
+import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.op.Ops;
+import dev.pagetwin.spec.op.Teardown;
+import dev.pagetwin.spec.preset.Preset;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+
+/** All operations of a preset, numbered as the search engine's actions. */
+final class ActionTable {
+    private final Binding[] bindings;
+    private final Op[] ops;
+    private final int[] kinds;
+    private final int[] kindEnds;
+    private final boolean[] onlyObserves;
+    private final boolean[] finishes;
+
+    ActionTable(Preset preset) {
+        List<Op> moves = new ArrayList<>();
+        List<Integer> numbers = new ArrayList<>();
+        List<List<Op>> alphabet = preset.alphabet();
+        for (int kind = 0; kind < alphabet.size(); kind++) {
+            for (Op op : alphabet.get(kind)) {
+                moves.add(op);
+                numbers.add(kind);
+            }
+        }
+        ops = moves.toArray(Op[]::new);
+        bindings = moves.stream().map(Binding::of).toArray(Binding[]::new);
+        kinds = numbers.stream().mapToInt(Integer::intValue).toArray();
+        onlyObserves = new boolean[bindings.length];
+        finishes = new boolean[bindings.length];
+        kindEnds = new int[bindings.length];
+        for (int i = bindings.length - 1; i >= 0; i--) {
+            kindEnds[i] = i + 1 < bindings.length && kinds[i + 1] == kinds[i] ? kindEnds[i + 1] : i + 1;
+            finishes[i] = Finishing.isStep(ops[i]);
+            onlyObserves[i] = Ops.KINDS.get(kinds[i]).actor() == Actor.OBSERVATION;
+        }
+        if (bindings.length > Model.MAX_ACTIONS) {
+            throw new IllegalArgumentException(preset.name() + " has " + bindings.length
+                    + " operations; an exhaustive search takes at most " + Model.MAX_ACTIONS);
+        }
+    }
+
+    int size() {
+        return kinds.length;
+    }
+
+    Binding get(int action) {
+        return bindings[action];
+    }
+
+    /** {@link StepChecker#rejectsAlike} for all operations. */
+    boolean rejectsAlike(StepChecker judge, Machine spec, int[] reasons) {
+        return judge.rejectsAlike(ops, bindings, kindEnds, spec, reasons);
+    }
+
+    Op op(int action) {
+        return ops[action];
+    }
+
+    /** The index of the operation's kind in {@link Ops#KINDS}. */
+    int kind(int action) {
+        return kinds[action];
+    }
+
+    /** Whether the operation only observes the state. */
+    boolean onlyObserves(int action) {
+        return onlyObserves[action];
+    }
+
+    /** Whether the operation is one of {@link Finishing#steps}. */
+    boolean finishes(int action) {
+        return finishes[action];
+    }
+
+    boolean tearsDown(int action) {
+        return Teardown.uses(ops[action]);
+    }
+
+    List<String> names() {
+        return Arrays.stream(ops).map(Op::toString).toList();
+    }
+}

@@ -1,0 +1,70 @@
+package dev.pagetwin.checker.model.explore;
+
+import dev.pagetwin.checker.model.explore.engine.Model;
+import dev.pagetwin.checker.model.explore.engine.Options;
+import dev.pagetwin.checker.model.explore.engine.Search;
+import dev.pagetwin.checker.model.explore.engine.SearchResult;
+import dev.pagetwin.checker.model.explore.engine.TraceNotRepeated;
+import dev.pagetwin.checker.model.twin.Design;
+import dev.pagetwin.spec.op.Op;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/** Runs the exhaustive search for a {@link Question}. */
+public final class Exploration {
+    private Exploration() {}
+
+    /**
+     * A search back end, local or distributed.
+     *
+     * @param <E> how the back end fails; a local search has no checked exception
+     */
+    @FunctionalInterface
+    public interface Searcher<E extends Exception> {
+        /**
+         * Searches as {@link Search} does.
+         *
+         * @throws E if the cluster fails
+         */
+        SearchResult search(Model model, Options options) throws E;
+    }
+
+    /** Explores until all states are visited, a matching failure is found or a limit is reached. */
+    public static ExplorationResult of(Question question, Options options) {
+        return of(question, options, (model, watched) -> new Search(model, watched).run());
+    }
+
+    /**
+     * Explores using the given back end.
+     *
+     * @throws E if the back end's cluster fails
+     */
+    public static <E extends Exception> ExplorationResult of(Question question, Options options, Searcher<E> searcher)
+            throws E {
+        long startNanos = System.nanoTime();
+        AtomicLong max = new AtomicLong();
+        PairModel model = new PairModel(question);
+        Options watched = options.withObserver(progress -> {
+            max.accumulateAndGet(progress.memory(), Math::max);
+            options.observer().at(progress);
+        });
+        SearchResult outcome;
+        try {
+            outcome = searcher.search(model, watched);
+        } catch (TraceNotRepeated e) {
+            Design design = question.design();
+            throw design == null ? e : design.notRepeated();
+        }
+        return new ExplorationResult(
+                question, outcome, failing(model, outcome), max.get(), System.nanoTime() - startNanos);
+    }
+
+    private static @Nullable List<Op> failing(PairModel model, SearchResult outcome) {
+        SearchResult.Violation violation = outcome.violation();
+        if (violation == null) {
+            return null;
+        }
+        return model.steps(violation.trace());
+    }
+}

@@ -1,0 +1,226 @@
+package dev.pagetwin.checker.model.explore;
+
+import dev.pagetwin.checker.model.explore.engine.SearchResult;
+import dev.pagetwin.checker.model.twin.Compare;
+import dev.pagetwin.spec.id.Rejection;
+import dev.pagetwin.spec.invariant.Liveness;
+import dev.pagetwin.spec.monitor.Monitors;
+import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.op.OpKind;
+import dev.pagetwin.spec.op.Ops;
+import dev.pagetwin.spec.preset.Preset;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.stream.IntStream;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * The result and coverage of an exhaustive search.
+ *
+ * @param outcome the engine's result
+ * @param failing a shortest operation sequence that ends in a matching failure, or null if none was found
+ * @param bytes peak memory use of the tables and queue
+ * @param nanos elapsed nanoseconds
+ */
+public record ExplorationResult(
+        Question question, SearchResult outcome, @Nullable List<Op> failing, long bytes, long nanos) {
+    /** Whether every reachable state was visited. */
+    public boolean isExhausted() {
+        return outcome.status() == SearchResult.Status.EXHAUSTED && statesAtDepthLimit() == 0;
+    }
+
+    /** The comparison with which {@link #failing} replays. */
+    public Compare compare() {
+        SearchResult.Violation violation = outcome.violation();
+        return violation != null && violation.ofProgress() ? Compare.PROGRESS : question.compare();
+    }
+
+    /** The number of states that tested a property: those with work in progress, or the idle ones for teardown. */
+    public long tested(Liveness property) {
+        return counter(CoverageCounters.liveness(property));
+    }
+
+    /** The number of states whose progress did not follow from a transition of the preset, and was searched for. */
+    public long progressSearched() {
+        return counter(CoverageCounters.PROGRESS_SEARCHED);
+    }
+
+    /** The number of states whose progress check gave up at its limit. */
+    public long progressUndecided() {
+        return counter(CoverageCounters.PROGRESS_UNDECIDED);
+    }
+
+    /** Whether the {@link Liveness} properties are proven for every reachable state. */
+    public boolean provesProgress() {
+        return isExhausted() && unwanted() == 0 && progressUndecided() == 0;
+    }
+
+    /** The depth of the deepest state. */
+    public int depth() {
+        return outcome.levels().size() - 1;
+    }
+
+    /** The number of states in which no operation changes anything. */
+    public long stuck() {
+        return counter(CoverageCounters.STUCK);
+    }
+
+    /** The number of states left unexpanded at the depth limit. */
+    public long statesAtDepthLimit() {
+        return counter(CoverageCounters.CUT);
+    }
+
+    /** The number of diverging steps that {@link Question#wanted} filtered out. */
+    public long unwanted() {
+        return counter(CoverageCounters.UNWANTED);
+    }
+
+    /** The number of steps in which the design chose otherwise than the reference. */
+    public long differing() {
+        return counter(CoverageCounters.DIFFERING);
+    }
+
+    /** The names of the broken monitors that only ask for review. */
+    public List<String> forReview() {
+        return IntStream.range(0, Monitors.FOR_REVIEW.size())
+                .filter(i -> counter(CoverageCounters.REVIEWS + i) > 0)
+                .mapToObj(i -> Monitors.FOR_REVIEW.get(i).name())
+                .toList();
+    }
+
+    /** The number of states in which the features of a generated preset meet on one page. */
+    public long met() {
+        return counter(CoverageCounters.MET);
+    }
+
+    /** Whether a generated preset was exhausted although its features never met. */
+    public boolean featuresNeverMet() {
+        return isExhausted() && met() == 0 && !question.preset().features().isEmpty();
+    }
+
+    /** The design's own conditions that hold in no state. */
+    public List<String> conditionsNeverMet() {
+        List<String> names = question.sometimes();
+        return names.stream()
+                .filter(name -> counter(CoverageCounters.SOMETIMES + names.indexOf(name)) == 0)
+                .toList();
+    }
+
+    private long counter(int number) {
+        return outcome.counters().get(number);
+    }
+
+    /** Coverage counts by name: property preconditions, races, and the rejections that were given. */
+    public Map<String, Long> coverageCounts() {
+        Map<String, Long> counts = new TreeMap<>();
+        for (int i = 0; i < CoverageCounters.STUCK; i++) {
+            if (i < CoverageCounters.REJECTIONS || counter(i) > 0) {
+                counts.put(CoverageCounters.NAMES.get(i), counter(i));
+            }
+        }
+        return counts;
+    }
+
+    /** The execution count of each operation in the preset. */
+    public Map<String, Long> taken() {
+        Map<String, Long> taken = new TreeMap<>();
+        eachAction((kind, op, n) -> taken.merge(kind.name(), n, Long::sum));
+        return taken;
+    }
+
+    /** The preset's operations that never ran. */
+    public List<String> operationsNeverTaken() {
+        return withoutCount(taken());
+    }
+
+    /** Argument values never covered, such as {@code fault page=none}, for operations that did run. */
+    public List<String> argumentsNeverTaken() {
+        Set<String> idle = Set.copyOf(operationsNeverTaken());
+        Map<String, Long> taken = new TreeMap<>();
+        eachAction((kind, op, n) -> {
+            for (OpKind.Arg arg : kind.args()) {
+                if (!idle.contains(kind.name())) {
+                    taken.merge(Preset.text(kind, arg, op), n, Long::sum);
+                }
+            }
+        });
+        return withoutCount(taken);
+    }
+
+    /** How often the precondition of each property held. */
+    public Map<String, Long> preconditions() {
+        return CoverageCounters.ofPreconditions(outcome.counters());
+    }
+
+    /** Properties whose precondition never held, so that they passed vacuously. */
+    public List<String> preconditionsNeverMet() {
+        Map<String, Long> counts = preconditions();
+        if (question.design() == null) {
+            // Hardware monitors need an implementation; the specification has no hardware.
+            counts.keySet().removeAll(CoverageCounters.MONITORED);
+        }
+        return withoutCount(counts);
+    }
+
+    /** Races that never occurred. */
+    public List<String> racesNeverReached() {
+        return withoutCount(CoverageCounters.ofRaces(outcome.counters()));
+    }
+
+    /** The count of each declared rejection, keyed by operation and reason. */
+    public Map<String, Long> rejections() {
+        Set<String> enabled = taken().keySet();
+        Map<String, Long> counts = new LinkedHashMap<>();
+        for (int kind = 0; kind < Ops.KINDS.size(); kind++) {
+            OpKind opKind = Ops.KINDS.get(kind);
+            for (Rejection reason : enabled.contains(opKind.name()) ? opKind.rejections() : Set.<Rejection>of()) {
+                counts.put(opKind.name() + " " + reason.text(), counter(CoverageCounters.rejection(kind, reason)));
+            }
+        }
+        return counts;
+    }
+
+    /** Declared rejections that never occurred. */
+    public List<String> rejectionsNeverGiven() {
+        return withoutCount(rejections());
+    }
+
+    /** The names with a zero count. */
+    public static List<String> withoutCount(Map<String, Long> counts) {
+        List<String> neverCounted = new ArrayList<>();
+        counts.forEach((name, n) -> {
+            if (n == 0) {
+                neverCounted.add(name);
+            }
+        });
+        return neverCounted;
+    }
+
+    /** Receives an operation, its kind and its execution count. */
+    private interface ActionVisitor {
+        void visit(OpKind kind, Op op, long n);
+    }
+
+    private void eachAction(ActionVisitor visitor) {
+        List<List<Op>> alphabet = question.preset().alphabet();
+        int action = 0;
+        for (int kind = 0; kind < alphabet.size(); kind++) {
+            for (Op op : alphabet.get(kind)) {
+                visitor.visit(
+                        Ops.KINDS.get(kind), op, outcome.actions().get(action++).taken());
+            }
+        }
+    }
+
+    /** Why the search ended, as tables show it: {@code exhausted}, {@code FAIL} or {@code limit}. */
+    public String ending() {
+        if (isExhausted()) {
+            return "exhausted";
+        }
+        return failing() == null ? "limit" : "FAIL";
+    }
+}

@@ -1,0 +1,212 @@
+package dev.pagetwin.checker.model.explore;
+
+import dev.pagetwin.spec.Bounds;
+import dev.pagetwin.spec.Machine;
+import dev.pagetwin.spec.id.FolioLock;
+import dev.pagetwin.spec.id.Prot;
+import dev.pagetwin.spec.id.SlotState;
+import dev.pagetwin.spec.id.SwapDeviceState;
+import dev.pagetwin.spec.id.TagState;
+import dev.pagetwin.spec.id.ZapReason;
+import dev.pagetwin.spec.state.AccessFlag;
+import dev.pagetwin.spec.state.Call;
+import dev.pagetwin.spec.state.Content;
+import dev.pagetwin.spec.state.Destination;
+import dev.pagetwin.spec.state.FileEntry;
+import dev.pagetwin.spec.state.Folio;
+import dev.pagetwin.spec.state.IdMap;
+import dev.pagetwin.spec.state.Leaf;
+import dev.pagetwin.spec.state.Mm;
+import dev.pagetwin.spec.state.MmId;
+import dev.pagetwin.spec.state.Offset;
+import dev.pagetwin.spec.state.Page;
+import dev.pagetwin.spec.state.Pfn;
+import dev.pagetwin.spec.state.PinnedPage;
+import dev.pagetwin.spec.state.Pte;
+import dev.pagetwin.spec.state.SharedFile;
+import dev.pagetwin.spec.state.Slot;
+import dev.pagetwin.spec.state.SlotId;
+import dev.pagetwin.spec.state.Tags;
+import dev.pagetwin.spec.state.Va;
+import dev.pagetwin.spec.state.Vma;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/** Reads what {@link MachineEncoder} writes, in the same order. Not thread-safe. */
+final class MachineDecoder {
+    private final Machine boot;
+    private final Bounds bounds;
+    private final Mm emptyMm;
+    private final int idBits;
+    private final Bits in = new Bits();
+
+    MachineDecoder(Bounds bounds) {
+        this.boot = Machine.boot(bounds);
+        this.bounds = bounds;
+        this.emptyMm = Mm.empty(bounds.vaIds());
+        this.idBits = MachineEncoder.idBits(bounds);
+    }
+
+    /** Decodes the state at the start of these words. */
+    Machine get(long[] words, int from, int length) {
+        in.load(words, from, length);
+        IdMap<MmId, Mm> mms = IdMap.of(bounds.mmIds(), id -> flag() ? mm() : null);
+        IdMap<Pfn, Folio> folios = boot.folios();
+        IdMap<Pfn, Page> pages = boot.pages();
+        for (int i = 0; i < bounds.pages(); i++) {
+            if (flag()) {
+                folios = folios.with(Pfn.of(i), folio());
+            }
+            pages = pages.with(Pfn.of(i), page());
+        }
+        IdMap<SlotId, Slot> slots = IdMap.of(bounds.slotIds(), id -> new Slot(SlotState.values()[nibble()], page()));
+        SharedFile file = file();
+        return new Machine(
+                bounds,
+                mms,
+                file,
+                folios,
+                pages,
+                slots,
+                IdMap.of(bounds.deviceIds(), id -> SwapDeviceState.values()[nibble()]));
+    }
+
+    /** The length in words of the state that was decoded last. */
+    int wordsRead() {
+        return in.wordsRead();
+    }
+
+    private Mm mm() {
+        IdMap<Va, Vma> vmas = emptyMm.vmas();
+        IdMap<Va, Pte> ptes = emptyMm.ptes();
+        IdMap<Va, Content> ghost = emptyMm.ghost();
+        IdMap<Va, PinnedPage> pins = emptyMm.pins();
+        IdMap<Va, Leaf> leaves = emptyMm.leaves();
+        for (int i = 0; i < bounds.vas(); i++) {
+            Va va = Va.of(i);
+            if (flag()) {
+                vmas = vmas.with(va, vma());
+            }
+            Pte pte = pte();
+            if (pte != null) {
+                ptes = ptes.with(va, pte);
+            }
+            boolean hasGhost = flag();
+            boolean hasPin = flag();
+            boolean hasLeaf = flag();
+            if (hasGhost) {
+                ghost = ghost.with(va, content());
+            }
+            if (hasPin) {
+                pins = pins.with(va, new PinnedPage(pfn(), flag(), flag()));
+            }
+            if (hasLeaf) {
+                leaves = leaves.with(va, new Leaf(nibble()));
+            }
+        }
+        return new Mm(vmas, ptes, ghost, flag() ? call() : null, pins, leaves);
+    }
+
+    private Vma vma() {
+        return new Vma(prot(), flag(), flag() ? Offset.of(number()) : null, flag(), flag(), flag());
+    }
+
+    private @Nullable Pte pte() {
+        return switch (nibble()) {
+            case 0 -> null;
+            case 1 -> new Pte.Present(pfn(), prot(), flag(), flag(), AccessFlag.values()[nibble()], flag());
+            case 2 -> new Pte.Swap(slot(), flag());
+            case 3 -> new Pte.Migration(pfn(), Pte.Migration.Kind.values()[nibble()], flag());
+            case 4 -> new Pte.Zero(flag(), flag());
+            default -> throw new IllegalStateException("unknown type of PTE");
+        };
+    }
+
+    private Call call() {
+        return switch (nibble()) {
+            case 0 -> new Call.SwappingIn(va(), slot(), flag() ? pfn() : null, flag());
+            case 1 -> new Call.Reserving(va(), pfn(), pfn(), nibble(), flag());
+            case 2 -> new Call.Protecting(va(), va(), flag(), flag());
+            case 3 -> new Call.Moving(va(), number(), va(), number(), flag() ? va() : null, flag());
+            case 4 -> new Call.Forking(MmId.of(number()), va());
+            case 5 -> new Call.Zapping(va(), va(), ZapReason.values()[nibble()]);
+            case 6 -> new Call.Collapsing(va(), nibble(), pfn(), flag());
+            case 7 -> new Call.Copying(va(), pfn(), pfn(), flag());
+            case 8 -> new Call.Poking(pfn());
+            case 9 -> new Call.Installing(va(), slot(), pfn());
+            default -> throw new IllegalStateException("unknown type of call");
+        };
+    }
+
+    private Folio folio() {
+        return new Folio(
+                nibble(),
+                FolioLock.values()[nibble()],
+                flag() ? new Destination(pfn(), flag(), flag()) : null,
+                flag(),
+                flag(),
+                flag() ? slot() : null,
+                flag(),
+                flag());
+    }
+
+    private Page page() {
+        return new Page(nibble(), tags(), TagState.values()[nibble()], flag(), flag());
+    }
+
+    private Content content() {
+        return new Content(nibble(), tags(), flag());
+    }
+
+    private Tags tags() {
+        byte[] tags = new byte[bounds.granules()];
+        for (int granule = 0; granule < tags.length; granule++) {
+            tags[granule] = (byte) nibble();
+        }
+        return Tags.of(tags);
+    }
+
+    private SharedFile file() {
+        SharedFile file = boot.file();
+        for (int i = 0; i < bounds.offsets(); i++) {
+            Offset offset = Offset.of(i);
+            file = switch (nibble()) {
+                case 0 -> file;
+                case 1 -> file.with(offset, new FileEntry.Resident(pfn()));
+                case 2 -> file.with(offset, new FileEntry.Swapped(slot()));
+                default -> throw new IllegalStateException("unknown type of page cache entry");
+            };
+            file = file.withGhost(offset, content());
+        }
+        return file;
+    }
+
+    // ---- single values
+
+    private Prot prot() {
+        return Prot.values()[nibble()];
+    }
+
+    private Pfn pfn() {
+        return Pfn.of(number());
+    }
+
+    private SlotId slot() {
+        return SlotId.of(number());
+    }
+
+    private Va va() {
+        return Va.of(number());
+    }
+
+    private int number() {
+        return in.get(idBits);
+    }
+
+    private int nibble() {
+        return in.get(MachineEncoder.NIBBLE);
+    }
+
+    private boolean flag() {
+        return in.get(1) == 1;
+    }
+}

@@ -1,0 +1,315 @@
+package dev.pagetwin.checker.model.explore;
+
+import dev.pagetwin.spec.Bounds;
+import dev.pagetwin.spec.Machine;
+import dev.pagetwin.spec.state.Call;
+import dev.pagetwin.spec.state.Content;
+import dev.pagetwin.spec.state.Destination;
+import dev.pagetwin.spec.state.FileEntry;
+import dev.pagetwin.spec.state.Folio;
+import dev.pagetwin.spec.state.Leaf;
+import dev.pagetwin.spec.state.Mm;
+import dev.pagetwin.spec.state.MmId;
+import dev.pagetwin.spec.state.Offset;
+import dev.pagetwin.spec.state.Page;
+import dev.pagetwin.spec.state.Pfn;
+import dev.pagetwin.spec.state.PinnedPage;
+import dev.pagetwin.spec.state.Pte;
+import dev.pagetwin.spec.state.SlotId;
+import dev.pagetwin.spec.state.SwapDeviceId;
+import dev.pagetwin.spec.state.Tags;
+import dev.pagetwin.spec.state.Va;
+import dev.pagetwin.spec.state.Vma;
+import java.util.Collections;
+import java.util.List;
+import org.checkerframework.checker.nullness.qual.EnsuresNonNullIf;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * Encodes specification states as bit strings, which {@link MachineDecoder} reads. Two states are equal exactly if their
+ * encodings are. {@code MachineEncoderTest} fails if a component of the state is missing here. Not thread-safe.
+ */
+final class MachineEncoder {
+    /** The width of an enum constant, a tag, a data value, a folio order and the type of a call. */
+    static final int NIBBLE = 4;
+
+    private final Bounds bounds;
+    private final int idBits;
+    private final AnnotatedBits out;
+
+    MachineEncoder(Bounds bounds, AnnotatedBits out) {
+        this.bounds = bounds;
+        this.idBits = idBits(bounds);
+        this.out = out;
+    }
+
+    /** The width of an id, and of a length in pages. */
+    static int idBits(Bounds b) {
+        return Bits.width(Collections.max(List.of(b.mms(), b.vas() + 1, b.pages(), b.slots(), b.offsets())));
+    }
+
+    /**
+     * Appends a state, in the sections that {@link Canonicalizer} reorders.
+     *
+     * @throws IllegalArgumentException if the state has other bounds
+     */
+    void put(Machine m) {
+        if (m.bounds() != bounds && !m.bounds().equals(bounds)) {
+            throw new IllegalArgumentException("found " + m.bounds() + ", expected " + bounds);
+        }
+        for (int i = 0; i < bounds.mms(); i++) {
+            out.beginSection();
+            mm(m.mms().get(MmId.of(i)));
+        }
+        for (int i = 0; i < bounds.pages(); i++) {
+            out.beginSection();
+            folio(m.folios().get(Pfn.of(i)));
+            page(m.page(Pfn.of(i)));
+        }
+        for (int i = 0; i < bounds.slots(); i++) {
+            out.beginSection();
+            nibble(m.slot(SlotId.of(i)).state().ordinal());
+            page(m.slot(SlotId.of(i)).expected());
+        }
+        out.beginSection();
+        for (int i = 0; i < bounds.offsets(); i++) {
+            fileEntry(m.file().entries().get(Offset.of(i)));
+            content(m.file().ghost().at(Offset.of(i)));
+        }
+        for (int i = 0; i < bounds.devices(); i++) {
+            nibble(m.devices().at(SwapDeviceId.of(i)).ordinal());
+        }
+    }
+
+    private void mm(@Nullable Mm mm) {
+        if (!present(mm)) {
+            return;
+        }
+        for (int i = 0; i < bounds.vas(); i++) {
+            Va va = Va.of(i);
+            vma(mm.vmas().get(va));
+            pte(mm.ptes().get(va));
+            Content ghost = mm.ghost().get(va);
+            PinnedPage pin = mm.pins().get(va);
+            Leaf leaf = mm.leaves().get(va);
+            flags(ghost != null, pin != null, leaf != null);
+            if (ghost != null) {
+                content(ghost);
+            }
+            if (pin != null) {
+                pfn(pin.page());
+                flags(pin.write(), pin.placed());
+            }
+            if (leaf != null) {
+                nibble(leaf.order());
+            }
+        }
+        Call call = mm.call();
+        if (present(call)) {
+            call(call);
+        }
+    }
+
+    private void vma(@Nullable Vma vma) {
+        if (present(vma)) {
+            nibble(vma.prot().ordinal());
+            Offset offset = vma.offset();
+            flags(vma.mte(), offset != null);
+            if (offset != null) {
+                number(offset.index());
+            }
+            flags(vma.locked(), vma.dontCopy(), vma.wipeOnFork());
+        }
+    }
+
+    private void pte(@Nullable Pte pte) {
+        if (pte == null) {
+            nibble(0);
+        } else if (pte instanceof Pte.Present present) {
+            nibble(1);
+            pfn(present.page());
+            nibble(present.prot().ordinal());
+            flags(present.tagged(), present.dirty());
+            nibble(present.age().ordinal());
+            flag(present.waits());
+        } else if (pte instanceof Pte.Swap swap) {
+            nibble(2);
+            slot(swap.slot());
+            flag(swap.exclusive());
+        } else if (pte instanceof Pte.Migration migration) {
+            nibble(3);
+            pfn(migration.page());
+            nibble(migration.kind().ordinal());
+            flag(migration.dirty());
+        } else if (pte instanceof Pte.Zero zero) {
+            nibble(4);
+            flags(zero.readable(), zero.tagged());
+        } else {
+            throw new IllegalStateException("no encoding for " + pte);
+        }
+    }
+
+    private void call(Call call) {
+        if (call instanceof Call.SwappingIn fault) {
+            nibble(0);
+            va(fault.va());
+            slot(fault.slot());
+            optionalPfn(fault.page());
+            flag(fault.bypass());
+        } else if (call instanceof Call.Reserving fault) {
+            nibble(1);
+            va(fault.va());
+            pfn(fault.page());
+            pfn(fault.next());
+            nibble(fault.tries());
+            flag(fault.allocating());
+        } else if (call instanceof Call.Protecting mprotect) {
+            nibble(2);
+            va(mprotect.next());
+            va(mprotect.last());
+            flags(mprotect.clearing(), mprotect.sawUntagged());
+        } else if (call instanceof Call.Moving mremap) {
+            nibble(3);
+            va(mremap.from());
+            number(mremap.len());
+            va(mremap.to());
+            number(mremap.size());
+            optionalVa(mremap.next());
+            flag(mremap.back());
+        } else if (call instanceof Call.Forking fork) {
+            nibble(4);
+            out.putId(IdKinds.MM, fork.child().index(), idBits);
+            va(fork.next());
+        } else if (call instanceof Call.Zapping zap) {
+            nibble(5);
+            va(zap.first());
+            va(zap.last());
+            nibble(zap.reason().ordinal());
+        } else if (call instanceof Call.Collapsing collapse) {
+            nibble(6);
+            va(collapse.va());
+            nibble(collapse.order());
+            pfn(collapse.to());
+            flag(collapse.copied());
+        } else if (call instanceof Call.Copying fault) {
+            nibble(7);
+            va(fault.va());
+            pfn(fault.from());
+            pfn(fault.to());
+            flag(fault.unshare());
+        } else if (call instanceof Call.Poking poke) {
+            nibble(8);
+            pfn(poke.page());
+        } else if (call instanceof Call.Installing fault) {
+            nibble(9);
+            va(fault.va());
+            slot(fault.slot());
+            pfn(fault.page());
+        } else {
+            throw new IllegalStateException("no encoding for " + call);
+        }
+    }
+
+    private void folio(@Nullable Folio folio) {
+        if (!present(folio)) {
+            return;
+        }
+        nibble(folio.order());
+        nibble(folio.lock().ordinal());
+        Destination to = folio.to();
+        if (present(to)) {
+            pfn(to.page());
+            flags(to.moved(), to.empty());
+        }
+        SlotId slot = folio.slot();
+        flags(folio.dirty(), folio.writeback(), slot != null);
+        if (slot != null) {
+            slot(slot);
+        }
+        flags(folio.lazyFree(), folio.ksm());
+    }
+
+    private void page(Page page) {
+        nibble(page.data());
+        tags(page.tags());
+        nibble(page.tagState().ordinal());
+        flags(page.exclusive(), page.reserved());
+    }
+
+    private void content(Content content) {
+        nibble(content.data());
+        tags(content.tags());
+        flag(content.discardable());
+    }
+
+    private void tags(Tags tags) {
+        for (int granule = 0; granule < tags.granules(); granule++) {
+            nibble(tags.get(granule));
+        }
+    }
+
+    private void fileEntry(@Nullable FileEntry entry) {
+        if (entry == null) {
+            nibble(0);
+        } else if (entry instanceof FileEntry.Resident resident) {
+            nibble(1);
+            pfn(resident.page());
+        } else {
+            nibble(2);
+            slot(((FileEntry.Swapped) entry).slot());
+        }
+    }
+
+    // ---- single values
+
+    private void optionalPfn(@Nullable Pfn pfn) {
+        if (present(pfn)) {
+            pfn(pfn);
+        }
+    }
+
+    private void optionalVa(@Nullable Va va) {
+        if (present(va)) {
+            va(va);
+        }
+    }
+
+    private void pfn(Pfn pfn) {
+        out.putId(IdKinds.PAGE, pfn.index(), idBits);
+    }
+
+    private void slot(SlotId slot) {
+        out.putId(IdKinds.SLOT, slot.index(), idBits);
+    }
+
+    private void va(Va va) {
+        number(va.index());
+    }
+
+    private void number(int value) {
+        out.putChecked(value, idBits);
+    }
+
+    private void nibble(int value) {
+        out.putChecked(value, NIBBLE);
+    }
+
+    /** Writes whether there is a value, and returns the same. */
+    @EnsuresNonNullIf(expression = "#1", result = true)
+    private boolean present(@Nullable Object value) {
+        flag(value != null);
+        return value != null;
+    }
+
+    private void flag(boolean value) {
+        out.put(value ? 1 : 0, 1);
+    }
+
+    private void flags(boolean first, boolean second) {
+        out.put((first ? 1 : 0) | (second ? 2 : 0), 2);
+    }
+
+    private void flags(boolean first, boolean second, boolean third) {
+        out.put((first ? 1 : 0) | (second ? 2 : 0) | (third ? 4 : 0), 3);
+    }
+}

@@ -1,0 +1,94 @@
+package dev.pagetwin.checker.model.explore;
+
+import dev.pagetwin.checker.model.explore.engine.Expander;
+import dev.pagetwin.checker.model.explore.engine.Model;
+import dev.pagetwin.checker.model.explore.engine.ShortestTrace;
+import dev.pagetwin.checker.model.twin.Design;
+import dev.pagetwin.spec.op.Op;
+import java.util.List;
+import java.util.stream.Stream;
+
+/**
+ * Adapts a {@link Question} to the search engine. A state is the specification's state plus the implementation's, if
+ * any.
+ */
+public final class PairModel implements Model {
+    /** Cache capacity: a sixteenth of the heap at 32 bytes per state. Older states are evicted. */
+    private static final int MAX_CHECKED_STATES =
+            (int) Math.min(1 << 26, Long.highestOneBit(Runtime.getRuntime().maxMemory() / 16 / 32));
+
+    private final Question question;
+    private final ActionTable moves;
+    private final List<String> actions;
+    private final List<String> counters;
+    private final CheckedStateCache checkedStates;
+
+    /** @throws IllegalArgumentException if the preset has too many operations */
+    public PairModel(Question question) {
+        this(question, MAX_CHECKED_STATES);
+    }
+
+    /** @param capacity the capacity of the cache of compared states, a power of two; does not affect counts */
+    PairModel(Question question, int capacity) {
+        this.checkedStates = new CheckedStateCache(capacity);
+        this.question = question;
+        this.moves = new ActionTable(question.preset());
+        this.actions = moves.names();
+        this.counters = Stream.concat(CoverageCounters.NAMES.stream(), question.sometimes().stream())
+                .toList();
+    }
+
+    @Override
+    public String name() {
+        Design design = question.design();
+        String sides = design == null ? "specification" : "specification and " + design.name();
+        String depth = question.depth() == Question.ANY ? "" : ", " + question.depth() + " steps";
+        return question.preset().name() + " " + question.preset().bounds() + ", " + moves.size() + " operations, "
+                + sides + ", symmetry " + (question.symmetry() ? "on" : "off") + depth;
+    }
+
+    @Override
+    public List<String> actions() {
+        return actions;
+    }
+
+    @Override
+    public List<String> counters() {
+        return counters;
+    }
+
+    @Override
+    public long maxStates() {
+        return question.maxStates();
+    }
+
+    @Override
+    public Keys keys() {
+        return Keys.FINGERPRINT;
+    }
+
+    @Override
+    public int payloadWords() {
+        return VARIABLE;
+    }
+
+    @Override
+    public Expander expander() {
+        return question.design() == null
+                ? new SpecExpander(question, moves, checkedStates.forAnotherWorker())
+                : new PairExpander(question, moves, question.design(), checkedStates.forAnotherWorker());
+    }
+
+    /** The operation that an action stands for. */
+    public Op op(int action) {
+        return moves.op(action);
+    }
+
+    /** The operations of a trace, with their races. */
+    List<Op> steps(ShortestTrace trace) {
+        if (question.preset().hasRaces() && expander() instanceof PairExpander pair) {
+            return StepFinder.stepsOf(trace, pair);
+        }
+        return trace.steps().stream().map(step -> op(step.action())).toList();
+    }
+}

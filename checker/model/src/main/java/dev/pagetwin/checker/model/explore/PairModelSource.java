@@ -1,0 +1,58 @@
+package dev.pagetwin.checker.model.explore;
+
+import dev.pagetwin.checker.model.bug.input.DesignName;
+import dev.pagetwin.checker.model.design.DesignPresets;
+import dev.pagetwin.checker.model.explore.engine.Model;
+import dev.pagetwin.checker.model.explore.engine.ModelSource;
+import dev.pagetwin.spec.preset.Preset;
+import dev.pagetwin.spec.preset.Presets;
+import java.util.List;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * A serialisable {@link Question} for remote workers.
+ *
+ * @param preset the preset name
+ * @param design the implementation under test, or null for the specification alone
+ * @param fits the design whose tag-saving policy the preset adopts
+ * @param symmetry whether to merge states that differ only in the numbering of ids
+ * @param depth the maximum number of steps
+ * @param maxStates the number of states beyond which no further level is expanded
+ * @param bugId the seeded bug whose divergences to report, or null for all
+ */
+public record PairModelSource(
+        String preset,
+        @Nullable DesignName design,
+        DesignName fits,
+        boolean symmetry,
+        int depth,
+        long maxStates,
+        @Nullable String bugId)
+        implements ModelSource {
+    private static final long serialVersionUID = 1L;
+
+    @Override
+    public Model model() {
+        return new PairModel(question());
+    }
+
+    /** Resolves the names into search parameters. */
+    public Question question() {
+        Preset named = Presets.get(preset);
+        DesignName wanted = design;
+        Preset fitting = fits.bug() == null
+                ? DesignPresets.forExhaustiveSearch(named, fits.design())
+                : DesignPresets.fitting(named, fits.design());
+        Question unbounded = new Question(
+                fitting,
+                wanted == null ? null : wanted.design(),
+                fits.compare(),
+                symmetry,
+                depth,
+                maxStates,
+                unused -> true,
+                List.of());
+        String bug = bugId;
+        return bug == null ? unbounded : unbounded.onlyMatching(DesignName.named(bug)::shownBy);
+    }
+}

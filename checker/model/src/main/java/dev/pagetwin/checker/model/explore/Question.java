@@ -1,0 +1,85 @@
+package dev.pagetwin.checker.model.explore;
+
+import dev.pagetwin.checker.model.twin.Compare;
+import dev.pagetwin.checker.model.twin.Design;
+import dev.pagetwin.checker.model.twin.Divergence;
+import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.preset.Preset;
+import java.util.List;
+import java.util.function.Predicate;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * The parameters of an exhaustive search.
+ *
+ * @param preset the bounds and the enabled operations
+ * @param design the implementation to compare with the specification, or null for the specification alone
+ * @param compare {@link Compare#STATE} or {@link Compare#REFINEMENT}, which both check progress too; {@link
+ *     Compare#PROGRESS} does so in each state on its own, and so finds the nearest one that stalls
+ * @param symmetry whether to merge states that differ only in the numbering of ids; sound only if the design does not
+ *     depend on that numbering
+ * @param depth the maximum number of steps, or {@link #ANY}
+ * @param maxStates the number of states beyond which no further level is expanded
+ * @param wanted selects the divergences that end the search; other divergences only prune their branch
+ * @param start the steps from boot to the first state; they must pass
+ */
+public record Question(
+        Preset preset,
+        @Nullable Design design,
+        Compare compare,
+        boolean symmetry,
+        int depth,
+        long maxStates,
+        Predicate<Divergence> wanted,
+        List<Op> start) {
+    /** No depth limit. */
+    public static final int ANY = Integer.MAX_VALUE;
+
+    /**
+     * Explores a whole preset up to the first divergence. Disables symmetry reduction with contpte blocks or tag
+     * storage regions, which depend on actual PFNs.
+     */
+    public static Question all(Preset preset, @Nullable Design design, boolean symmetry) {
+        boolean folds = design != null && preset.bounds().cont() > 0;
+        boolean stores = !preset.bounds().regions().isEmpty();
+        return new Question(
+                preset,
+                design,
+                Compare.STATE,
+                symmetry && !folds && !stores,
+                ANY,
+                Long.MAX_VALUE,
+                divergence -> true,
+                List.of());
+    }
+
+    /** A copy that reports only matching divergences. */
+    public Question onlyMatching(Predicate<Divergence> value) {
+        return new Question(preset, design, compare, symmetry, depth, maxStates, value, start);
+    }
+
+    /** A copy with a depth limit. */
+    public Question within(int steps) {
+        return new Question(preset, design, compare, symmetry, steps, maxStates, wanted, start);
+    }
+
+    /** A copy with a limit on the number of states. */
+    public Question upTo(long states) {
+        return new Question(preset, design, compare, symmetry, depth, states, wanted, start);
+    }
+
+    /** A copy that judges the design in this way. */
+    public Question comparing(Compare comparison) {
+        return new Question(preset, design, comparison, symmetry, depth, maxStates, wanted, start);
+    }
+
+    /** A copy whose design starts after these steps. They name ids, so states are no longer merged. */
+    public Question after(List<Op> steps) {
+        return new Question(preset, design, compare, /* symmetry= */ false, depth, maxStates, wanted, steps);
+    }
+
+    /** The design's own conditions that the search must reach. */
+    public List<String> sometimes() {
+        return design == null ? List.of() : design.sometimes();
+    }
+}

@@ -1,0 +1,75 @@
+package dev.pagetwin.checker.model.explore;
+
+import dev.pagetwin.checker.model.explore.engine.Sink;
+import dev.pagetwin.checker.model.twin.LivenessCheck;
+import dev.pagetwin.checker.model.twin.Stall;
+import dev.pagetwin.spec.Machine;
+import dev.pagetwin.spec.id.Rejection;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/** Expands states of the specification alone. */
+final class SpecExpander extends MachineExpander {
+    private final LivenessCheck<Machine> liveness;
+
+    SpecExpander(Question question, ActionTable moves, CheckedStateCache judged) {
+        super(question, moves, judged);
+        this.liveness = LivenessCheck.ofSpecification(question.preset().bounds());
+    }
+
+    @Override
+    @Nullable
+    Stall stall() {
+        return liveness.check(machine);
+    }
+
+    @Override
+    public void initial(Sink sink) {
+        depth = -1;
+        next(0, Machine.boot(question.preset().bounds()), sink);
+    }
+
+    @Override
+    public void expand(Sink sink) {
+        coverageCounts.count(machine, sink);
+        if (depth == question.depth()) {
+            sink.count(CoverageCounters.CUT);
+            return;
+        }
+        descent.begin(machine, sink);
+        boolean stuck = true;
+        for (int i = 0; i < moves.size(); i++) {
+            Rejection rejection = moves.op(i).guard(machine);
+            if (rejection == null) {
+                Machine after = moves.op(i).step(machine).machine();
+                next(i, after, sink);
+                descent.see(machine, i, after);
+                stuck = stuck && (after == machine || moves.onlyObserves(i) || after.equals(machine));
+            } else {
+                sink.count(CoverageCounters.rejection(moves.kind(i), rejection));
+            }
+        }
+        if (!descent.isFound()) {
+            checkProgress(sink);
+        }
+        if (stuck) {
+            sink.count(CoverageCounters.STUCK);
+        }
+    }
+
+    private void next(int action, Machine after, Sink sink) {
+        encode(after);
+        long[] words = bits.array();
+        int length = bits.words();
+        print.of(words, head, length - head);
+        if (canon == null) {
+            sink.next(action, print.hi(), print.lo(), words, 0, length);
+            return;
+        }
+        if (!judged.has(print)) {
+            Bits code = canon.code(null);
+            key.of(code.array(), 0, code.words());
+            judged.add(print, key.hi(), key.lo());
+        }
+        sink.next(action, judged.hi(), judged.lo(), words, 0, length);
+    }
+}

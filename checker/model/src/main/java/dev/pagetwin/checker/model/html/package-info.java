@@ -1,2 +1,0 @@
-/** HTML reports of counterexamples and runs. */
-package dev.pagetwin.checker.model.html;

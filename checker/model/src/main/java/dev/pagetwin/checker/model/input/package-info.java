@@ -1,2 +1,0 @@
-/** Finds and reads the counterexamples that a user names. */
-package dev.pagetwin.checker.model.input;

@@ -1,2 +1,0 @@
-/** The litmus language: tests, their cases and claims, and the table of their outcomes on models and kernels. */
-package dev.pagetwin.checker.model.litmus;

@@ -1,0 +1,27 @@
+package dev.pagetwin.checker.model.random;
+
+import java.io.UncheckedIOException;
+import java.util.List;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+
+/** Executes batches of runs at the same time. */
+public interface BatchWorkers {
+    /** How many batches keep all workers busy. */
+    int batchesAtOnce();
+
+    /**
+     * Returns the results in the order of the batches. A result is computed or thrown only when it is asked for, since
+     * an earlier batch may end the search.
+     *
+     * @param wanted the failures that end a batch
+     * @throws UncheckedIOException if a cluster fails
+     */
+    List<Supplier<RunBatch.Executed>> execute(
+            List<RunBatch> batches, Predicate<RandomSearch.Found> wanted, RunSchedule schedule);
+
+    /** So many threads of this process, the caller's included. */
+    static BatchWorkers threads(int count) {
+        return new BatchThreads(count);
+    }
+}

@@ -1,0 +1,52 @@
+package dev.pagetwin.checker.model.random;
+
+import dev.pagetwin.checker.model.bug.SeededBug;
+import dev.pagetwin.checker.model.bug.SeededBugs;
+import dev.pagetwin.checker.model.cex.CexException;
+import dev.pagetwin.checker.model.cex.Counterexample;
+import dev.pagetwin.checker.model.cex.Counterexamples;
+import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.preset.Preset;
+import dev.pagetwin.spec.preset.Presets;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+
+/** The steps of a counterexample. They lead to a state in which some design has gone wrong, so the search goes on from there. */
+public record KnownScenario(Preset preset, List<Op> ops) {
+    /** The steps of a file, in its bounds. A file without a known preset may go on with any operation. */
+    public static KnownScenario of(Counterexample cex) {
+        Preset named = Presets.named(cex.preset());
+        Preset preset = named == null
+                ? new Preset(cex.preset(), cex.title(), cex.bounds(), Preset.MORE, Set.of())
+                : named.withBounds(cex.bounds());
+        return new KnownScenario(
+                preset, cex.allSteps().stream().map(Counterexample.Step::op).toList());
+    }
+
+    /** The scenario of each seeded bug, in the order of {@link SeededBugs#ALL}. */
+    public static List<KnownScenario> committed() {
+        return Committed.ALL;
+    }
+
+    /** Read on first use. */
+    private static final class Committed {
+        static final List<KnownScenario> ALL = read();
+
+        private static List<KnownScenario> read() {
+            List<KnownScenario> scenarios = new ArrayList<>();
+            for (SeededBug bug : SeededBugs.ALL) {
+                Path file =
+                        Counterexamples.bundled().resolve(bug.category()).resolve(bug.id() + Counterexamples.ENDING);
+                try {
+                    scenarios.add(of(Counterexamples.load(file)));
+                } catch (IOException | CexException e) {
+                    throw new IllegalStateException("cannot read " + file, e);
+                }
+            }
+            return List.copyOf(scenarios);
+        }
+    }
+}

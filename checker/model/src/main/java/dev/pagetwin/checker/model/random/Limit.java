@@ -1,0 +1,32 @@
+package dev.pagetwin.checker.model.random;
+
+import dev.pagetwin.checker.common.stop.Stop;
+import java.time.Duration;
+
+/**
+ * The budget of a random search. A step limit gives reproducible results; a time limit does not.
+ *
+ * @param steps the maximum number of steps
+ * @param nanos the {@link System#nanoTime} after which no run starts, or {@link Long#MAX_VALUE} for no limit
+ * @param stop the cancellation signal
+ */
+public record Limit(long steps, long nanos, Stop stop) {
+    /** A step limit without a time limit. */
+    public static Limit ofSteps(long steps) {
+        return new Limit(steps, Long.MAX_VALUE, Stop.NEVER);
+    }
+
+    /** A time limit starting now. */
+    public static Limit ofTime(Duration time) {
+        return new Limit(Long.MAX_VALUE, System.nanoTime() + time.toNanos(), Stop.NEVER);
+    }
+
+    /** This limit with the given cancellation signal. */
+    public Limit or(Stop earlier) {
+        return new Limit(steps, nanos, earlier);
+    }
+
+    public boolean reached(long stepsDone) {
+        return stepsDone >= steps || stop.requested() || (nanos != Long.MAX_VALUE && System.nanoTime() - nanos >= 0);
+    }
+}

@@ -1,0 +1,64 @@
+package dev.pagetwin.checker.model.random;
+
+import dev.pagetwin.checker.common.result.BadInput;
+import dev.pagetwin.checker.common.stop.Unsupported;
+import dev.pagetwin.checker.model.random.generate.LiveRun;
+import dev.pagetwin.checker.model.twin.Compare;
+import dev.pagetwin.checker.model.twin.Design;
+import dev.pagetwin.checker.model.twin.Divergence;
+import dev.pagetwin.checker.model.twin.Observer;
+import dev.pagetwin.checker.model.twin.Run;
+import dev.pagetwin.checker.model.twin.Twin;
+import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.preset.Preset;
+import java.util.List;
+import java.util.function.Consumer;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * One run of a {@link RunSchedule}, before it has met the design.
+ *
+ * @param maxSteps a limit that the run is not expected to reach
+ * @param script chooses and takes the steps; it does the same whenever the design does
+ */
+public record PlannedRun(
+        Origin origin, Design design, Compare compare, Preset preset, int maxSteps, Consumer<LiveRun> script) {
+    /** Where a run's steps come from. */
+    public enum Origin {
+        REPLAY,
+        FRESH,
+        CONTINUED,
+        SWEEP,
+        WAVE
+    }
+
+    /**
+     * Boots the twin for this run.
+     *
+     * @throws BadInput if the design throws while it boots
+     */
+    public Twin boot(Observer observer) {
+        return new Twin(preset.bounds(), design, compare, observer);
+    }
+
+    /**
+     * Takes the steps. Returns the failure as a replay from boot shows it, or null.
+     *
+     * @throws Unsupported if the run fails and its replay does not
+     */
+    public RandomSearch.@Nullable Found execute(LiveRun run) {
+        script.accept(run);
+        run.catchUp();
+        if (!run.isSuspect()) {
+            return null;
+        }
+        for (List<Op> ops : List.of(run.ops(), run.opsAndProbes())) {
+            Run replay = Twin.run(preset.bounds(), design, compare, ops);
+            Divergence divergence = replay.divergence();
+            if (divergence != null) {
+                return new RandomSearch.Found(preset, replay.ops(), divergence);
+            }
+        }
+        throw design.notRepeated();
+    }
+}

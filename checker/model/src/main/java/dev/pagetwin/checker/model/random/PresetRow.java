@@ -1,0 +1,21 @@
+package dev.pagetwin.checker.model.random;
+
+import dev.pagetwin.checker.model.random.generate.WaveSize;
+import java.io.Serializable;
+
+/** The totals of a random search in one preset: runs started, steps, and thread time in nanoseconds. */
+public record PresetRow(String preset, long runs, long steps, long nanos) implements Serializable {
+    PresetRow plus(PresetRow other) {
+        return new PresetRow(preset, runs + other.runs, steps + other.steps, nanos + other.nanos);
+    }
+
+    /** Whether the row is that of a machine of real size. */
+    public boolean isWave() {
+        return preset.startsWith(WaveSize.PREFIX);
+    }
+
+    /** Steps a second, or 0 if there was no time to take any. */
+    public long perSecond() {
+        return nanos == 0 ? 0 : Math.round(steps * 1e9 / nanos);
+    }
+}

@@ -1,0 +1,148 @@
+package dev.pagetwin.checker.model.random;
+
+import dev.pagetwin.checker.common.result.BadInput;
+import dev.pagetwin.checker.common.result.Progress;
+import dev.pagetwin.checker.common.stop.Unsupported;
+import dev.pagetwin.checker.common.text.Phrases;
+import dev.pagetwin.checker.model.twin.Compare;
+import dev.pagetwin.checker.model.twin.Design;
+import dev.pagetwin.checker.model.twin.Divergence;
+import dev.pagetwin.checker.model.twin.coverage.Coverage;
+import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.preset.Preset;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * Executes the runs of a {@link RunSchedule} until one fails or the budget is spent. Results count in the order of the
+ * runs, and no run starts that the budget might not cover. So the workers and their speed change nothing.
+ */
+public final class RandomSearch {
+    private static final int RUNS_PER_BATCH = 24;
+
+    private final RunSchedule schedule;
+    private final BatchWorkers workers;
+    private final Coverage coverage = new Coverage();
+    private final Map<String, PresetRow> rows = new LinkedHashMap<>();
+    private long runs;
+    private int failedReplays;
+
+    /** A diverging run, before shrinking. */
+    public record Found(Preset preset, List<Op> ops, Divergence divergence) {}
+
+    /**
+     * Creates a search of one preset, on the caller's thread.
+     *
+     * @throws BadInput if the preset does not apply to the design
+     */
+    public RandomSearch(Preset preset, Design design, Compare compare) {
+        this(RunSchedule.ofExactly(design, compare, preset), BatchWorkers.threads(1));
+    }
+
+    /** Creates a search that starts at run 0. */
+    public RandomSearch(RunSchedule schedule, BatchWorkers workers) {
+        this.schedule = schedule;
+        this.workers = workers;
+        for (Preset preset : schedule.presets()) {
+            rows.put(preset.name(), new PresetRow(preset.name(), 0, 0, 0));
+        }
+    }
+
+    /** Returns the first diverging run, or null at the limit. Call again to continue. */
+    public @Nullable Found run(long seed, Limit limit, Progress progress) {
+        return run(seed, limit, progress, found -> true);
+    }
+
+    /**
+     * Returns the first diverging run that is wanted, or null at the limit. Call again to continue. The replays of the
+     * scenarios are outside the limit and the coverage.
+     *
+     * @param wanted may be called by any thread
+     * @throws BadInput if the design throws while it boots
+     * @throws Unsupported if a failure does not repeat
+     */
+    public @Nullable Found run(long seed, Limit limit, Progress progress, Predicate<Found> wanted) {
+        while (runs < schedule.replays() && !limit.stop().requested()) {
+            progress.at("replaying scenarios", 0, limit.steps());
+            int count = (int) Math.min(RUNS_PER_BATCH, schedule.replays() - runs);
+            RunBatch.Executed replays = new RunBatch(seed, runs, count, Long.MAX_VALUE).execute(schedule, found -> {
+                failedReplays++;
+                return wanted.test(found);
+            });
+            runs += replays.tested().runs();
+            if (replays.found() != null) {
+                return replays.found();
+            }
+        }
+        long stepsBefore = coverage.steps();
+        // The replays may have used up a short time limit.
+        boolean first = limit.steps() > 0 && !limit.stop().requested();
+        while (first || !limit.reached(coverage.steps() - stepsBefore)) {
+            first = false;
+            List<RunBatch> batches = nextBatches(seed, limit.steps() - (coverage.steps() - stepsBefore));
+            for (Supplier<RunBatch.Executed> result : workers.execute(batches, wanted, schedule)) {
+                RunBatch.Executed executed = result.get();
+                count(executed.tested());
+                progress.at(Phrases.count(coverage.steps(), "step"), coverage.steps() - stepsBefore, limit.steps());
+                if (executed.found() != null) {
+                    return executed.found();
+                }
+            }
+        }
+        return null;
+    }
+
+    /** The next batch, and as many more as are sure to fit into the steps that are left. */
+    private List<RunBatch> nextBatches(long seed, long stepsLeft) {
+        List<RunBatch> batches = new ArrayList<>();
+        long mostSteps = 0;
+        while (batches.size() < workers.batchesAtOnce()) {
+            RunBatch batch =
+                    new RunBatch(seed, runs + (long) RUNS_PER_BATCH * batches.size(), RUNS_PER_BATCH, stepsLeft);
+            for (int i = 0; i < batch.runs(); i++) {
+                mostSteps += batch.run(schedule, i).maxSteps();
+            }
+            if (mostSteps > stepsLeft && !batches.isEmpty()) {
+                break;
+            }
+            batches.add(batch);
+        }
+        return batches;
+    }
+
+    private void count(RunBatch.Tested tested) {
+        runs += tested.runs();
+        coverage.add(tested.coverage());
+        tested.rows().forEach(row -> rows.merge(row.preset(), row, PresetRow::plus));
+    }
+
+    /** Adds what another search has tested to the coverage and the rows. */
+    public void add(RandomSearch other) {
+        count(new RunBatch.Tested(0, other.coverage, other.rows()));
+    }
+
+    /** The coverage so far. */
+    public Coverage coverage() {
+        return coverage;
+    }
+
+    /** The totals of each preset and each size of wave. */
+    public List<PresetRow> rows() {
+        return List.copyOf(rows.values());
+    }
+
+    /** The number of runs so far, replays included. */
+    public long runs() {
+        return runs;
+    }
+
+    /** The number of scenarios that have failed, whether or not their failures were wanted. */
+    public int failedReplays() {
+        return failedReplays;
+    }
+}

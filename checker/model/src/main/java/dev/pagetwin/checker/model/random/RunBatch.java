@@ -1,0 +1,48 @@
+package dev.pagetwin.checker.model.random;
+
+import dev.pagetwin.checker.model.random.generate.LiveRun;
+import dev.pagetwin.checker.model.twin.Twin;
+import dev.pagetwin.checker.model.twin.coverage.Coverage;
+import java.io.Serializable;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Predicate;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * Consecutive runs of a search: the unit of work of a thread or a cluster's worker.
+ *
+ * @param first the number of the first run
+ * @param maxSteps the limit of all runs together
+ */
+public record RunBatch(long seed, long first, int runs, long maxSteps) implements Serializable {
+    /** What the runs of a batch have tested. */
+    public record Tested(int runs, Coverage coverage, List<PresetRow> rows) implements Serializable {}
+
+    /** @param found the failure of the last run, which ended the batch, or null */
+    public record Executed(Tested tested, RandomSearch.@Nullable Found found) {}
+
+    /** The run with this index in the batch. */
+    PlannedRun run(RunSchedule schedule, int index) {
+        return schedule.run(first + index, seed * 1_000_000_007L + first + index);
+    }
+
+    /** Executes the runs, up to the first failure that is wanted. */
+    public Executed execute(RunSchedule schedule, Predicate<RandomSearch.Found> wanted) {
+        Coverage coverage = new Coverage();
+        List<PresetRow> rows = new ArrayList<>();
+        RandomSearch.Found found = null;
+        while (found == null && rows.size() < runs && coverage.steps() < maxSteps) {
+            long startNanos = System.nanoTime();
+            PlannedRun planned = run(schedule, rows.size());
+            Twin twin = planned.boot(coverage);
+            LiveRun run = new LiveRun(
+                    twin, op -> true, Math.min(planned.maxSteps(), maxSteps - coverage.steps()), live -> {});
+            RandomSearch.Found failure = planned.execute(run);
+            twin.report();
+            rows.add(new PresetRow(planned.preset().name(), 1, run.ops().size(), System.nanoTime() - startNanos));
+            found = failure != null && wanted.test(failure) ? failure : null;
+        }
+        return new Executed(new Tested(rows.size(), coverage, rows), found);
+    }
+}

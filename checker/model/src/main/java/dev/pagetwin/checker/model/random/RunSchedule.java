@@ -1,0 +1,274 @@
+package dev.pagetwin.checker.model.random;
+
+import dev.pagetwin.checker.common.result.BadInput;
+import dev.pagetwin.checker.common.text.Phrases;
+import dev.pagetwin.checker.model.design.DesignPresets;
+import dev.pagetwin.checker.model.random.generate.CleanFolioRun;
+import dev.pagetwin.checker.model.random.generate.Generator;
+import dev.pagetwin.checker.model.random.generate.RandomNumbers;
+import dev.pagetwin.checker.model.random.generate.ShortRun;
+import dev.pagetwin.checker.model.random.generate.Wave;
+import dev.pagetwin.checker.model.random.generate.WaveSize;
+import dev.pagetwin.checker.model.twin.Compare;
+import dev.pagetwin.checker.model.twin.Design;
+import dev.pagetwin.checker.model.twin.ModelSize;
+import dev.pagetwin.checker.model.twin.RaceSweep;
+import dev.pagetwin.spec.id.Cpu;
+import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.preset.Preset;
+import dev.pagetwin.spec.preset.Presets;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Function;
+
+/**
+ * What each run of a random search does. {@code check}, its workers on a cluster and jqwik's tries all follow it. A run
+ * depends only on the design, its number and its seed. Thread-safe.
+ *
+ * <p>The first runs replay each scenario once. Then short runs from boot alternate with runs that continue a scenario,
+ * and now and then there is a {@link Wave}. Every run ends by reading back and freeing all.
+ */
+public final class RunSchedule {
+    /** One in so many short runs starts from boot. */
+    private static final int FRESH_ONE_IN = 3;
+
+    private static final int MAX_SHORT_STEPS = 600;
+    private static final int MAX_WAVE_STEPS = 48_000;
+
+    /** Each size of wave comes within so many runs. For hooks, these lie within jqwik's default of 1,000 tries. */
+    private static final int FIRST_LAP = 700;
+
+    /** A change to core mm is most likely wrong in some interleaving, so short runs come first. Hooks are few, and soon covered. */
+    private static final int RUNS_BEFORE_WAVES_OF_CORE_MM = 3_000;
+
+    /** Later waves are rarer, since each costs as much as dozens of short runs. */
+    private static final int RUNS_PER_LATER_WAVE = 200;
+
+    private final Design design;
+    private final Compare compare;
+    private final List<Start> fresh;
+    private final List<Start> replayed;
+    private final List<Start> continued;
+
+    /** For a design with page tables of its own. These take the first turns of {@link #continued}. */
+    private final List<CleanFolioRun> sweeps;
+
+    private final int waveSizes;
+    private final boolean variesCpu;
+
+    /**
+     * Runs from boot in one preset, exactly as it is given.
+     *
+     * @throws BadInput if the preset does not apply to the design
+     */
+    static RunSchedule ofExactly(Design design, Compare compare, Preset preset) {
+        return new RunSchedule(design, compare, List.of(preset), List.of(), /* exact= */ true);
+    }
+
+    /**
+     * Plans a search. Presets and scenarios that do not apply to the design are left out.
+     *
+     * @param presets {@link Presets#DEFAULT} for the whole search. With any others, there are no waves, and scenarios are only replayed
+     * @throws BadInput if no preset applies to the design
+     */
+    public RunSchedule(Design design, Compare compare, List<Preset> presets, List<KnownScenario> scenarios) {
+        this(design, compare, presets, scenarios, /* exact= */ false);
+    }
+
+    private RunSchedule(
+            Design design, Compare compare, List<Preset> presets, List<KnownScenario> scenarios, boolean exact) {
+        Function<Preset, List<Preset>> variants =
+                preset -> exact ? List.of(preset) : DesignPresets.forRandomRuns(preset, design);
+        this.variesCpu = !exact;
+        boolean whole = presets.equals(Presets.DEFAULT);
+        this.design = design;
+        this.compare = compare;
+        this.fresh = DesignPresets.applying(presets, design).stream()
+                .map(preset -> new Start(preset, List.of(), variants.apply(preset)))
+                .toList();
+        this.replayed = scenarios.stream()
+                .filter(scenario -> design.skipReason(scenario.preset().bounds()) == null)
+                // A failure reads best in a preset that is meant for this kind of design, so those come first.
+                .sorted(Comparator.comparing((KnownScenario scenario) ->
+                        !DesignPresets.fitting(scenario.preset(), design).equals(scenario.preset())))
+                .map(scenario -> new Start(
+                        DesignPresets.fitting(scenario.preset(), design),
+                        scenario.ops(),
+                        variants.apply(scenario.preset())))
+                .toList();
+        this.continued = whole
+                ? replayed.stream()
+                        .filter(start -> !ModelSize.isLarge(start.preset.bounds()))
+                        .toList()
+                : List.of();
+        this.sweeps = !continued.isEmpty() && design.cpus().size() > 1 && compare != Compare.RESULTS
+                ? CleanFolioRun.all(design.cpus())
+                : List.of();
+        this.waveSizes = whole ? waveSizes(design, RandomNumbers.of(0), 1).size() : 0;
+    }
+
+    /** A preset, and the steps with which runs in it begin. */
+    private static final class Start {
+        private final Preset preset;
+        private final List<Op> ops;
+        private final boolean swapsOut;
+        private final List<Preset> variants;
+        private final Map<Integer, Generator> generators = new ConcurrentHashMap<>();
+
+        Start(Preset preset, List<Op> ops, List<Preset> variants) {
+            this.preset = preset;
+            this.ops = ops;
+            this.swapsOut = preset.swapsOut();
+            this.variants = new ArrayList<>(variants);
+            if (!ops.isEmpty() && !ModelSize.isLarge(preset.bounds())) {
+                this.variants.add(DesignPresets.widened(variants.get(0)));
+            }
+        }
+
+        Generator generator(int variant) {
+            return generators.computeIfAbsent(variant, index -> new Generator(variants.get(index)));
+        }
+    }
+
+    /** The presets of the runs from boot. */
+    public List<Preset> presets() {
+        return fresh.stream().map(start -> start.preset).toList();
+    }
+
+    /** The number of scenarios. The runs below this number replay them. */
+    public int replays() {
+        return replayed.size();
+    }
+
+    /** Says how many scenarios the first runs replay. */
+    public String describeReplays(long runs) {
+        return replays() == 0
+                ? "no scenario replayed"
+                : Math.min(runs, replays()) + " of " + Phrases.count(replays(), "scenario") + " replayed";
+    }
+
+    /** Says which real sizes the first runs test. */
+    public String describeWaves(long runs) {
+        if (waveSizes == 0) {
+            return "none, since presets were named";
+        }
+        long waves = wavesBefore(Math.max(0, runs - replays()));
+        if (waves < waveSizes) {
+            return "only " + waves + " of " + waveSizes + " machines, since the search was short";
+        }
+        return Phrases.count(waves, "wave") + " on " + waveSizes + " machines, "
+                + WaveSize.describe(waveSizes(design, RandomNumbers.of(0), 1));
+    }
+
+    /** The run with this number, from 0. */
+    public PlannedRun run(long number, long seed) {
+        if (number < replays()) {
+            return replay(replayed.get((int) number), seed);
+        }
+        long turn = number - replays();
+        long waves = wavesBefore(turn);
+        if (wavesBefore(turn + 1) > waves) {
+            return wave(waves, seed);
+        }
+        long shortRuns = turn - waves;
+        if (continued.isEmpty()) {
+            return shortRun(PlannedRun.Origin.FRESH, fresh, shortRuns, seed);
+        }
+        long freshRuns = shortRuns / FRESH_ONE_IN;
+        if (shortRuns % FRESH_ONE_IN == 0) {
+            return shortRun(PlannedRun.Origin.FRESH, fresh, freshRuns, seed);
+        }
+        long continuedRuns = shortRuns - freshRuns - 1;
+        return continuedRuns < sweeps.size()
+                ? sweep(sweeps.get((int) continuedRuns), seed)
+                : shortRun(PlannedRun.Origin.CONTINUED, continued, continuedRuns, seed);
+    }
+
+    private PlannedRun sweep(CleanFolioRun calls, long seed) {
+        Preset preset = DesignPresets.fitting(calls.preset(), design);
+        return new PlannedRun(
+                PlannedRun.Origin.SWEEP,
+                design,
+                compare,
+                preset,
+                MAX_SHORT_STEPS,
+                run -> calls.run(run, new RaceSweep(preset.bounds(), design, compare), RandomNumbers.of(seed)));
+    }
+
+    private long wavesBefore(long turn) {
+        long lapEnd = design.hasOnlyHooks() ? FIRST_LAP : RUNS_BEFORE_WAVES_OF_CORE_MM + FIRST_LAP;
+        if (waveSizes == 0 || turn <= lapEnd) {
+            return Math.max(0, turn - lapEnd + FIRST_LAP) * waveSizes / FIRST_LAP;
+        }
+        return waveSizes + (turn - lapEnd) / RUNS_PER_LATER_WAVE;
+    }
+
+    private PlannedRun replay(Start start, long seed) {
+        return new PlannedRun(
+                PlannedRun.Origin.REPLAY,
+                design,
+                compare,
+                start.preset,
+                start.ops.size() + MAX_SHORT_STEPS,
+                run -> ShortRun.replay(start.ops, start.preset, run, seed));
+    }
+
+    private PlannedRun shortRun(PlannedRun.Origin origin, List<Start> starts, long turn, long seed) {
+        RandomNumbers choices = RandomNumbers.of(~seed);
+        Start start = choose(starts, turn, choices);
+        int variant = choices.nextInt(start.variants.size());
+        Preset preset = onSomeCpu(start.variants.get(variant), choices);
+        return new PlannedRun(origin, design, compare, preset, start.ops.size() + MAX_SHORT_STEPS, run -> {
+            ShortRun shortRun =
+                    new ShortRun(start.generator(variant), run, seed, /* testsRejections= */ !design.hasOnlyHooks());
+            if (origin == PlannedRun.Origin.FRESH) {
+                shortRun.fromBoot();
+            } else {
+                shortRun.around(start.ops);
+            }
+        });
+    }
+
+    /** Most races need a CPU that manages the dirty bit, so those get three runs in four. The reference meets the others here. */
+    private Preset onSomeCpu(Preset preset, RandomNumbers random) {
+        if (!variesCpu || !preset.runsOnAnyCpu()) {
+            return preset;
+        }
+        return preset.on(new Cpu(random.pick(design.cpus()).bbmLevel(), /* managesDirty= */ !random.oneIn(4)));
+    }
+
+    /** Each start has its turn. A store of saved tags does little without swap, so it gets every second run in a preset that swaps. */
+    private Start choose(List<Start> starts, long turn, RandomNumbers random) {
+        if (design.isStore() && turn % 2 == 1) {
+            List<Start> swapping =
+                    starts.stream().filter(start -> start.swapsOut).toList();
+            return random.pick(swapping.isEmpty() ? starts : swapping);
+        }
+        // Neighbours in the lists are alike, so the turns step through them by a prime.
+        return starts.get((int) ((design.isStore() ? turn / 2 : turn) * 100_003 % starts.size()));
+    }
+
+    private PlannedRun wave(long turn, long seed) {
+        int scale = turn / waveSizes % 2 == 0 ? 1 : 2;
+        WaveSize size = waveSizes(design, RandomNumbers.of(~seed), scale).get((int) (turn % waveSizes));
+        // The first lap is on the strictest CPU.
+        Preset preset = turn < waveSizes ? size.preset() : onSomeCpu(size.preset(), RandomNumbers.of(~seed));
+        return new PlannedRun(
+                PlannedRun.Origin.WAVE,
+                design,
+                compare,
+                DesignPresets.fitting(preset, design),
+                MAX_WAVE_STEPS,
+                run -> new Wave(size, run, RandomNumbers.of(seed)).run());
+    }
+
+    private static List<WaveSize> waveSizes(Design design, RandomNumbers random, int scale) {
+        return WaveSize.draw(random, scale).stream()
+                .filter(size ->
+                        design.skipReason(size.preset().bounds()) == null && (size.fillsSwap() || !design.isStore()))
+                .toList();
+    }
+}

@@ -1,0 +1,129 @@
+package dev.pagetwin.checker.model.random.cluster;
+
+import dev.pagetwin.checker.common.cluster.Cluster;
+import dev.pagetwin.checker.common.result.BadInput;
+import dev.pagetwin.checker.common.stop.Unsupported;
+import dev.pagetwin.checker.model.bug.input.DesignName;
+import dev.pagetwin.checker.model.design.PresetSelection;
+import dev.pagetwin.checker.model.design.UserDesign;
+import dev.pagetwin.checker.model.design.lines.LineHits;
+import dev.pagetwin.checker.model.random.BatchWorkers;
+import dev.pagetwin.checker.model.random.KnownScenario;
+import dev.pagetwin.checker.model.random.RandomSearch;
+import dev.pagetwin.checker.model.random.RunBatch;
+import dev.pagetwin.checker.model.random.RunSchedule;
+import dev.pagetwin.checker.model.twin.Design;
+import java.io.IOException;
+import java.io.Serializable;
+import java.io.UncheckedIOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+
+/**
+ * Executes the batches of {@code check} on a cluster. A worker sends back only what a passing batch has tested. Any other
+ * batch runs again in this process, so a failure is handled as without a cluster.
+ *
+ * @param name how the workers load the design
+ * @param design the design in this process
+ * @param presets the names of the presets, as the user gave them
+ */
+public record ClusterWorkers(Cluster cluster, DesignName name, Design design, List<String> presets)
+        implements BatchWorkers {
+    private static final int BATCHES_PER_SHARD = 32;
+
+    /** The schedules of a worker's JVM, which keep their generators from one job to the next. */
+    private static final Map<List<Object>, RunSchedule> SCHEDULES = new ConcurrentHashMap<>();
+
+    /** @param passed the results of the job's batches, up to the first that did not pass */
+    private record Answer(List<RunBatch.Tested> passed, LineHits lines) implements Serializable {}
+
+    private record Job(DesignName name, List<String> presets, List<RunBatch> batches) implements Cluster.Job<Answer> {
+        @Override
+        public Answer run() {
+            Design design = name.design();
+            RunSchedule schedule = SCHEDULES.computeIfAbsent(
+                    List.of(design, name.compare(), presets),
+                    key -> new RunSchedule(
+                            design,
+                            name.compare(),
+                            PresetSelection.of("--preset", presets),
+                            KnownScenario.committed()));
+            List<RunBatch.Tested> passed = new ArrayList<>();
+            try {
+                for (RunBatch batch : batches) {
+                    RunBatch.Executed executed = batch.execute(schedule, found -> true);
+                    if (executed.found() != null) {
+                        break;
+                    }
+                    passed.add(executed.tested());
+                }
+            } catch (BadInput | Unsupported e) {
+                // The driver runs this batch again, and reports the error.
+            }
+            return new Answer(
+                    passed,
+                    design instanceof UserDesign own ? own.lineCoverage().hits() : LineHits.NONE);
+        }
+    }
+
+    @Override
+    public int batchesAtOnce() {
+        return BATCHES_PER_SHARD * Math.max(1, cluster.shards());
+    }
+
+    /** @throws UncheckedIOException if the cluster fails */
+    @Override
+    public List<Supplier<RunBatch.Executed>> execute(
+            List<RunBatch> batches, Predicate<RandomSearch.Found> wanted, RunSchedule schedule) {
+        int shards = Math.max(1, Math.min(cluster.shards(), batches.size()));
+        List<Job> jobs = new ArrayList<>();
+        for (int shard = 0; shard < shards; shard++) {
+            jobs.add(new Job(
+                    name,
+                    presets,
+                    List.copyOf(
+                            batches.subList(batches.size() * shard / shards, batches.size() * (shard + 1) / shards))));
+        }
+        List<Answer> answers;
+        try {
+            answers = cluster.run(jobs);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+        if (design instanceof UserDesign own) {
+            answers.forEach(answer -> own.lineCoverage().merge(answer.lines()));
+        }
+        List<Supplier<RunBatch.Executed>> results = new ArrayList<>();
+        for (int shard = 0; shard < shards; shard++) {
+            List<RunBatch.Tested> passed = answers.get(shard).passed();
+            passed.forEach(tested -> results.add(() -> new RunBatch.Executed(tested, null)));
+            List<RunBatch> sent = jobs.get(shard).batches();
+            for (int i = passed.size(); i < sent.size(); i++) {
+                RunBatch batch = sent.get(i);
+                results.add(
+                        i == passed.size()
+                                ? () -> repeatFailure(batch, schedule, wanted)
+                                : () -> batch.execute(schedule, wanted));
+            }
+        }
+        return results;
+    }
+
+    private RunBatch.Executed repeatFailure(
+            RunBatch batch, RunSchedule schedule, Predicate<RandomSearch.Found> wanted) {
+        AtomicBoolean failed = new AtomicBoolean();
+        RunBatch.Executed executed = batch.execute(schedule, found -> {
+            failed.set(true);
+            return wanted.test(found);
+        });
+        if (!failed.get()) {
+            throw design.notRepeated();
+        }
+        return executed;
+    }
+}

@@ -1,0 +1,112 @@
+package dev.pagetwin.checker.model.random.generate;
+
+import dev.pagetwin.checker.model.twin.RaceSweep;
+import dev.pagetwin.spec.Bounds;
+import dev.pagetwin.spec.Profile;
+import dev.pagetwin.spec.id.Cpu;
+import dev.pagetwin.spec.id.ForkAdvice;
+import dev.pagetwin.spec.id.Prot;
+import dev.pagetwin.spec.op.Age;
+import dev.pagetwin.spec.op.Batch;
+import dev.pagetwin.spec.op.Fork;
+import dev.pagetwin.spec.op.Large;
+import dev.pagetwin.spec.op.MadviseFork;
+import dev.pagetwin.spec.op.Mmap;
+import dev.pagetwin.spec.op.Mprotect;
+import dev.pagetwin.spec.op.Mremap;
+import dev.pagetwin.spec.op.Munmap;
+import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.op.ReplaceFolio;
+import dev.pagetwin.spec.op.Smmu;
+import dev.pagetwin.spec.preset.Preset;
+import dev.pagetwin.spec.state.MmId;
+import dev.pagetwin.spec.state.Pfn;
+import dev.pagetwin.spec.state.Va;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Stream;
+
+/**
+ * A run that makes some calls on a clean, old folio of two contpte blocks, with a {@link RaceSweep} of each step. A window may be one
+ * access of one PTE in 16, which random races would hit only by luck.
+ */
+public record CleanFolioRun(Preset preset, List<Op> calls) {
+    private static final MmId MM = MmId.of(0);
+    private static final Va START = Va.of(0);
+    private static final int REAL_BLOCK = 16;
+
+    /** The runs for some CPUs, with blocks of 2 PTEs first. Blocks of 16 cost more, so they get only the lowest and the highest level. */
+    public static List<CleanFolioRun> all(List<Cpu> cpus) {
+        List<CleanFolioRun> runs = new ArrayList<>();
+        for (int block : List.of(2, REAL_BLOCK)) {
+            for (Cpu cpu : cpus) {
+                boolean extreme = cpu.bbmLevel() == 0 || cpu.bbmLevel() == Cpu.BBM_WITHOUT_ABORTS;
+                if (cpu.managesDirty() && (block < REAL_BLOCK || extreme)) {
+                    Preset preset = preset(block).on(cpu);
+                    calls(block).forEach(calls -> runs.add(new CleanFolioRun(preset, calls)));
+                }
+            }
+        }
+        return runs;
+    }
+
+    private static int order(int block) {
+        return Integer.numberOfTrailingZeros(2 * block);
+    }
+
+    private static Preset preset(int block) {
+        Bounds bounds = new Bounds(2, 4 * block + 1, 4 * block, 1, 1, 2, 2, Profile.DEFAULT)
+                .withOrder(order(block))
+                .withCont(block);
+        return new Preset("clean-folio", "races with a clean folio", bounds, Preset.MORE, Set.of());
+    }
+
+    /** Each accessor meets a single PTE, whole blocks, and a range with a part of a block at each end. */
+    private static List<List<Op>> calls(int block) {
+        int pages = 2 * block;
+        Va second = Va.of(1);
+        Va last = Va.of(pages - 1);
+        Op fork = new Fork(MM, MmId.of(1));
+        return List.of(
+                protectAndRestore(START, 1),
+                protectAndRestore(last, 1),
+                protectAndRestore(START, pages),
+                protectAndRestore(second, pages - 2),
+                List.of(new Mremap(MM, START, pages, pages, Va.of(pages + 1))),
+                List.of(fork),
+                List.of(
+                        new MadviseFork(MM, START, 1, ForkAdvice.DONTFORK),
+                        new MadviseFork(MM, last, 1, ForkAdvice.DONTFORK),
+                        fork),
+                List.of(new Smmu.Touch(MM, second), new Age.Reference(MM, START)),
+                List.of(new Age.Touch(MM, second), new Age.Cold(MM, START, /* races= */ false)),
+                List.of(new Munmap(MM, START, 1), new Smmu.Touch(MM, second), new Age.Reference(MM, second)),
+                List.of(new Batch.Discard(MM, START, /* busy= */ false)),
+                List.of(new ReplaceFolio(MM, START, order(block), Pfn.of(pages))));
+    }
+
+    private static List<Op> protectAndRestore(Va va, int pages) {
+        return Stream.of(Prot.RO, Prot.RW)
+                .<Op>map(prot -> new Mprotect(MM, va, pages, prot, /* mte= */ false))
+                .toList();
+    }
+
+    /** Takes all steps, with the ending. */
+    public void run(LiveRun run, RaceSweep sweep, RandomNumbers random) {
+        int order = preset.bounds().order();
+        run.take(new Mmap(MM, START, 1 << order, Prot.RW, /* mte= */ false));
+        run.take(new Large.Fault(MM, START, order, Pfn.of(0)));
+        run.take(new Batch.Free(MM, START));
+        Goals goals = new Goals(preset, run.allowed(), random);
+        run.sweepRaces(sweep);
+        for (Op call : calls) {
+            run.takeIfEnabled(call);
+            List.of(new Batch.Protect(MM), new Batch.Move(MM), new Batch.Fork(MM))
+                    .forEach(run::takeIfEnabled);
+            run.finishCalls(goals);
+        }
+        run.addRaces(random);
+        new RunEnding(run, goals).append();
+    }
+}

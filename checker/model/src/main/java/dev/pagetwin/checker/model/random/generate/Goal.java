@@ -1,0 +1,32 @@
+package dev.pagetwin.checker.model.random.generate;
+
+import dev.pagetwin.spec.Machine;
+import dev.pagetwin.spec.op.Op;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/** Something that takes several steps, such as swapping a page out. Other steps may come between them. */
+@FunctionalInterface
+interface Goal {
+    Goal REACHED = m -> null;
+
+    /** An enabled step towards the goal; null if it is reached, or cannot be reached from this state. */
+    @Nullable
+    Op next(Machine m);
+
+    /** This goal, and the other as soon as this one has no step. */
+    default Goal then(Goal other) {
+        AtomicBoolean reached = new AtomicBoolean();
+        return m -> {
+            Op op = reached.get() ? null : next(m);
+            reached.set(op == null);
+            return op == null ? other.next(m) : op;
+        };
+    }
+
+    /** Only the first step of this goal. */
+    default Goal once() {
+        AtomicBoolean asked = new AtomicBoolean();
+        return m -> asked.getAndSet(true) ? null : next(m);
+    }
+}

@@ -1,0 +1,60 @@
+package dev.pagetwin.checker.model.random.generate;
+
+import dev.pagetwin.spec.Machine;
+import dev.pagetwin.spec.id.Rejection;
+import dev.pagetwin.spec.op.Op;
+import java.util.EnumSet;
+import java.util.Set;
+import java.util.function.IntFunction;
+import java.util.function.IntPredicate;
+import java.util.function.Predicate;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/** Chooses page frames or swap slots, as an allocator does: the first free one after a cursor. */
+final class Placement {
+    /** The rejections after which another frame or slot may do. */
+    private static final Set<Rejection> TAKEN = EnumSet.of(
+            Rejection.PAGE_IN_USE,
+            Rejection.NOT_TAGGABLE,
+            Rejection.HOLDS_TAGS,
+            Rejection.SLOT_IN_USE,
+            Rejection.SWAP_NOT_ON,
+            Rejection.HIGHER_PRIORITY_DEVICE_HAS_ROOM);
+
+    private final int count;
+    private final int stride;
+    private int cursor;
+
+    /**
+     * @param count the number of frames or slots
+     * @param stride how far the cursor moves after each choice. With 0 a freed one is reused at once. With a power of
+     *     two, the numbers collide in a table or a field that is too small
+     */
+    Placement(int count, int first, int stride) {
+        this.count = count;
+        this.cursor = first;
+        this.stride = stride;
+    }
+
+    /** The step for the first free, aligned run of 2^order with which it is enabled and allowed, or null. */
+    @Nullable
+    Op choose(Machine m, int order, IntPredicate isFree, IntFunction<Op> step, Predicate<Op> allowed) {
+        int runs = count >> order;
+        for (int i = 0; i < runs; i++) {
+            int first = ((cursor >> order) + i) % runs << order;
+            if (!isFree.test(first)) {
+                continue;
+            }
+            Op op = step.apply(first);
+            Rejection rejection = op.guard(m);
+            if (rejection == null && allowed.test(op)) {
+                cursor = Math.floorMod(cursor + stride, count);
+                return op;
+            }
+            if (rejection != null && !TAKEN.contains(rejection)) {
+                return null;
+            }
+        }
+        return null;
+    }
+}

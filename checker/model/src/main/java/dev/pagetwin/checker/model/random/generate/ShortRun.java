@@ -1,0 +1,93 @@
+package dev.pagetwin.checker.model.random.generate;
+
+import dev.pagetwin.spec.Machine;
+import dev.pagetwin.spec.op.Fault;
+import dev.pagetwin.spec.op.Large;
+import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.op.Raced;
+import dev.pagetwin.spec.op.Stg;
+import dev.pagetwin.spec.preset.Preset;
+import dev.pagetwin.spec.state.MmId;
+import java.util.List;
+
+/** A run of some dozen steps in a small preset: from boot, or around the steps of a known scenario. */
+public final class ShortRun {
+    private static final int STEPS_AFTER_SCENARIO = 24;
+    private static final int MOST_STEPS_INSERTED = 6;
+
+    private final LiveRun run;
+    private final RandomNumbers random;
+    private final Generator.RandomRun draws;
+    private final Goals goals;
+    private final boolean testsRejections;
+
+    /** @param testsRejections whether the implementation must also show that it rejects what the specification does */
+    public ShortRun(Generator generator, LiveRun run, long seed, boolean testsRejections) {
+        this.run = run;
+        this.random = RandomNumbers.of(seed);
+        this.draws = generator.randomRun(random.nextLong(), run.allowed());
+        this.goals = new Goals(generator.preset(), run.allowed(), random);
+        this.testsRejections = testsRejections;
+        run.addRaces(random);
+    }
+
+    /** Takes a scenario's steps as they are, and ends the run. */
+    public static void replay(List<Op> scenario, Preset preset, LiveRun run, long seed) {
+        scenario.forEach(run::take);
+        new RunEnding(run, new Goals(preset, run.allowed(), RandomNumbers.of(seed))).append();
+    }
+
+    /** Takes random steps from boot, and ends the run. */
+    public void fromBoot() {
+        run.takeRandomSteps(draws, draws.length(), testsRejections);
+        new RunEnding(run, goals).append();
+    }
+
+    /**
+     * Leaves a scenario in its second half, since another bug tends to lie near the known one. Or asks the reviewer's
+     * question, "and if this happens just here?": inserts a few steps anywhere, and goes on with the scenario.
+     */
+    public void around(List<Op> scenario) {
+        int size = scenario.size();
+        if (random.nextBoolean()) {
+            follow(scenario.subList(0, size - random.nextInt(1 + size / 2)));
+            run.takeRandomSteps(draws, STEPS_AFTER_SCENARIO, testsRejections);
+        } else {
+            int cut = 1 + random.nextInt(size);
+            follow(scenario.subList(0, cut));
+            insertSteps();
+            follow(scenario.subList(cut, size));
+            run.takeRandomSteps(draws, STEPS_AFTER_SCENARIO / 2, testsRejections);
+        }
+        new RunEnding(run, goals).append();
+    }
+
+    /** A call that begins here also ends here, or its process could not go on with the scenario. */
+    private void insertSteps() {
+        Machine before = run.machine();
+        run.takeRandomSteps(draws, random.ofAnyScale(MOST_STEPS_INSERTED), testsRejections);
+        for (MmId mm : before.mms().keys()) {
+            if (before.mm(mm).call() == null) {
+                run.reach(goals.finishCall(mm));
+            }
+        }
+    }
+
+    /** A shrunk scenario stores at most the tag 1. Here its pages get other tags too, so that there is something to lose. */
+    private void follow(List<Op> steps) {
+        for (Op op : steps) {
+            if (!run.takeIfEnabled(op instanceof Raced raced && random.nextBoolean() ? raced.alone() : op)
+                    || random.oneIn(3)) {
+                continue;
+            }
+            if (op instanceof Stg stg) {
+                run.reach(goals.store(stg.mm(), stg.va()));
+            } else if (op instanceof Fault fault) {
+                run.reach(goals.store(fault.mm(), fault.va()));
+            } else if (op instanceof Large.Fault fault) {
+                run.reach(goals.store(fault.mm(), fault.va().plus(random.nextInt(1 << fault.order()))));
+                run.reach(goals.perhapsClean(fault.mm(), fault.va()));
+            }
+        }
+    }
+}

@@ -1,0 +1,302 @@
+package dev.pagetwin.checker.model.random.generate;
+
+import dev.pagetwin.checker.model.twin.ModelSize;
+import dev.pagetwin.spec.Bounds;
+import dev.pagetwin.spec.id.Prot;
+import dev.pagetwin.spec.id.SlotState;
+import dev.pagetwin.spec.id.SwapDeviceState;
+import dev.pagetwin.spec.op.Exit;
+import dev.pagetwin.spec.op.FlushSlot;
+import dev.pagetwin.spec.op.Fork;
+import dev.pagetwin.spec.op.Mmap;
+import dev.pagetwin.spec.op.Mprotect;
+import dev.pagetwin.spec.op.Mremap;
+import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.op.Shmem;
+import dev.pagetwin.spec.op.Store;
+import dev.pagetwin.spec.op.Swapoff;
+import dev.pagetwin.spec.op.Unpin;
+import dev.pagetwin.spec.state.MmId;
+import dev.pagetwin.spec.state.Offset;
+import dev.pagetwin.spec.state.Pfn;
+import dev.pagetwin.spec.state.SlotId;
+import dev.pagetwin.spec.state.SwapDeviceId;
+import dev.pagetwin.spec.state.Va;
+import dev.pagetwin.spec.state.Vma;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+
+/**
+ * A run at a real size. Each round fills a range with tagged pages, disturbs the full machine, and drains all or a part
+ * of it. So a design's tables grow, fragment and are reused.
+ */
+public final class Wave {
+    private static final MmId PARENT = MmId.of(0);
+    private static final int RANDOM_STEPS = 20;
+    private static final int FEWEST_STEPS_PER_ROUND = 20;
+    private static final int ROUNDS_PER_CHANGE_OF_USE = 4;
+
+    private enum Drain {
+        /** The pages are zapped where they are. */
+        DISCARD,
+        /** The pages are read back, and then zapped. */
+        READ,
+        /** The pages get other tags, and go to swap again or migrate. */
+        REWRITE,
+        /** swapoff brings the pages back. */
+        SWAPOFF
+    }
+
+    private final WaveSize size;
+    private final Bounds bounds;
+    private final LiveRun run;
+    private final RandomNumbers random;
+    private final Goals goals;
+    private final RunEnding ending;
+
+    /** The first address of the range in the parent. */
+    private int start;
+
+    /** Prepares a wave on a run that has just begun. */
+    public Wave(WaveSize size, LiveRun run, RandomNumbers random) {
+        this.size = size;
+        this.bounds = size.preset().bounds();
+        this.run = run;
+        this.random = random;
+        this.goals = new Goals(
+                size.preset(),
+                run.allowed(),
+                random,
+                placement(bounds.pages(), size.pages(), random),
+                placement(bounds.slots(), size.pages(), random));
+        this.ending = new RunEnding(run, goals);
+        this.start = random.nextBoolean() ? 0 : bounds.vas() - size.pages();
+    }
+
+    /** Spreads the pages over all frames or slots if there are far more of these, and otherwise packs them. */
+    private static Placement placement(int count, int pages, RandomNumbers random) {
+        int spread = Integer.highestOneBit(Math.max(1, 2 * count / pages - 1));
+        return spread >= 8
+                ? new Placement(count, random.nextInt(count), spread)
+                : new Placement(count, 0, random.nextInt(2));
+    }
+
+    /** Takes all steps, with the ending. */
+    public void run() {
+        run.addRaces(random);
+        run.compareEvery(ModelSize.stepsPerComparison(bounds));
+        ending.call(mmap(Va.of(start), size.pages()));
+        // The limit on the rounds ends a wave whose steps the user has ruled out.
+        for (int round = 0;
+                round < size.steps() / FEWEST_STEPS_PER_ROUND && run.ops().size() < size.steps() && !run.isOver();
+                round++) {
+            fill();
+            run.compare();
+            disturb();
+            run.compare();
+            drain(random.pick(List.of(Drain.values())));
+            giveTagStorageToData(round);
+            run.compare();
+        }
+        ending.append();
+    }
+
+    private Op mmap(Va va, int pages) {
+        return bounds.offsets() == 0
+                ? new Mmap(PARENT, va, pages, Prot.RW, /* mte= */ true)
+                : new Shmem.Mmap(PARENT, va, pages, Offset.of(va.index() - start), Prot.RW, /* mte= */ true);
+    }
+
+    // ---- filling
+
+    private void fill() {
+        for (Va va : bounds.vaIds().subList(start, start + size.pages())) {
+            if (!run.isOver() && !isPopulated(PARENT, va)) {
+                repairVma(va);
+                write(PARENT, va);
+            }
+        }
+    }
+
+    private boolean isPopulated(MmId mm, Va va) {
+        return run.machine().mm(mm).ptes().has(va) || Goals.slotAt(run.machine(), mm, va) != null;
+    }
+
+    /** Random steps unmap and protect parts of the range. */
+    private void repairVma(Va va) {
+        Va first = Va.of(va.index() & -bounds.contPtes());
+        for (int i = 0; i < bounds.contPtes() && bounds.inRange(first, i + 1); i++) {
+            Vma vma = run.machine().mm(PARENT).vmas().get(first.plus(i));
+            if (vma == null) {
+                ending.call(mmap(first.plus(i), 1));
+            } else if (!vma.mte() || !vma.prot().writable()) {
+                ending.call(new Mprotect(PARENT, first.plus(i), 1, Prot.RW, /* mte= */ true));
+            }
+        }
+    }
+
+    private void write(MmId mm, Va va) {
+        run.reach(goals.write(mm, va));
+        run.finishCalls(goals);
+        Pfn page = run.machine().mm(mm).page(va);
+        if (page == null || !size.fillsSwap()) {
+            return;
+        }
+        for (int i = 1; i < run.machine().folio(page).pages() && bounds.inRange(va, i + 1); i++) {
+            if (new Store(mm, va.plus(i), 0).guard(run.machine()) == null) {
+                run.reach(goals.write(mm, va.plus(i)));
+            }
+        }
+        swapOutAll();
+    }
+
+    /** A page that the design refuses to save is discarded, since its frame is needed. */
+    private void swapOutAll() {
+        for (Pfn page : run.machine().folios().keys()) {
+            run.reach(goals.swapOut(page));
+        }
+        if (!run.machine().folios().isEmpty()) {
+            ending.discardResidentPages();
+        }
+    }
+
+    // ---- disturbing
+
+    private void disturb() {
+        for (MmId child : bounds.mmIds().subList(1, bounds.mms())) {
+            if (random.oneIn(4)) {
+                ending.call(new Exit(child));
+            } else {
+                ending.call(new Fork(PARENT, child));
+            }
+        }
+        int otherEnd = bounds.vas() - size.pages() - start;
+        if (random.nextBoolean()
+                && ending.call(new Mremap(PARENT, Va.of(start), size.pages(), size.pages(), Va.of(otherEnd)))) {
+            start = otherEnd;
+        }
+        for (int bursts = random.nextInt(size.fillsSwap() ? 2 : 5); bursts > 0 && !run.isOver(); bursts--) {
+            Neighbourhood near = Neighbourhood.of(run.machine(), Va.of(start + random.nextInt(size.pages())), random);
+            run.takeRandomSteps(
+                    new Generator(size.preset(), near::valuesOf).randomRun(random.nextLong(), run.allowed()),
+                    RANDOM_STEPS,
+                    /* testsRejections= */ false);
+            run.finishCalls(goals);
+            ending.endSwapoff();
+        }
+        if (size.fillsSwap()) {
+            swapOutAll();
+        }
+    }
+
+    // ---- draining
+
+    private void drain(Drain drain) {
+        SwapDeviceId device = random.pick(bounds.deviceIds());
+        boolean swapoff = drain == Drain.SWAPOFF && size.fillsSwap() && ending.call(new Swapoff(device));
+        // The ending reads swap back page by page, but would unmap memory in one call.
+        boolean emptiesMemory = !size.fillsSwap() && run.ops().size() >= size.steps();
+        boolean leavesPagesToRead = size.fillsSwap() && drain == Drain.DISCARD;
+        int unit = size.fillsSwap() ? 1 : bounds.contPtes();
+        for (Va va : addressesToDrain(
+                unit, /* everything= */ swapoff || emptiesMemory || !leavesPagesToRead && random.oneIn(3))) {
+            for (MmId mm : run.machine().mms().keys()) {
+                if (run.isOver()) {
+                    return;
+                }
+                if (!size.fillsSwap()) {
+                    drainMemory(drain, mm, va, unit);
+                } else if (isPopulated(mm, va)) {
+                    drainSwap(drain, mm, va);
+                }
+            }
+        }
+        if (size.fillsSwap()) {
+            ending.discardResidentPages();
+        }
+        run.machine().slots().forEach((id, slot) -> {
+            if (slot.state() == SlotState.IN_SLOT_CACHE) {
+                run.takeIfEnabled(new FlushSlot(id));
+            }
+        });
+        ending.endSwapoff();
+    }
+
+    /**
+     * A drain seldom leaves a block idle, since one page of any process keeps it, and random steps may have mapped every
+     * address. So some rounds free everything first.
+     */
+    private void giveTagStorageToData(int round) {
+        if (run.machine().managed() && (round + 1) % ROUNDS_PER_CHANGE_OF_USE == 0) {
+            freeEverything();
+            ending.reuseTagStorage(block -> true);
+            ending.call(mmap(Va.of(start), size.pages()));
+        } else {
+            ending.reuseTagStorage(block -> random.oneIn(3));
+        }
+    }
+
+    private void freeEverything() {
+        for (MmId mm : run.machine().mms().keys()) {
+            for (Va pinned : run.machine().mm(mm).pins().keys()) {
+                ending.call(new Unpin(mm, pinned));
+            }
+            if (!mm.equals(PARENT)) {
+                ending.call(new Exit(mm));
+            }
+        }
+        // Teardown spares only the last process, and the wave needs the parent.
+        if (run.machine().mms().size() == 1) {
+            ending.tearDown();
+        }
+    }
+
+    /** The aligned addresses in rising, falling or random order: all, or about half of them. */
+    private List<Va> addressesToDrain(int unit, boolean everything) {
+        List<Va> addresses = new ArrayList<>();
+        for (int va = 0; va + unit <= bounds.vas(); va += unit) {
+            if (everything || random.nextBoolean()) {
+                addresses.add(Va.of(va));
+            }
+        }
+        if (random.nextBoolean()) {
+            Collections.shuffle(addresses, random);
+        } else if (random.nextBoolean()) {
+            Collections.reverse(addresses);
+        }
+        return addresses;
+    }
+
+    private void drainMemory(Drain drain, MmId mm, Va va, int pages) {
+        Pfn page = run.machine().mm(mm).page(va);
+        if (drain == Drain.REWRITE && page != null && random.oneIn(1 + size.pages() / 32)) {
+            run.reach(goals.migrate(page));
+            run.finishCalls(goals);
+        } else if (run.machine().mm(mm).firstPopulated(va, va.plus(pages - 1)) != null) {
+            if (pages > 1 && !random.oneIn(4)) {
+                run.reach(goals.perhapsClean(mm, va));
+                // One page goes first, which breaks its block or folio up.
+                ending.discard(mm, va.plus(random.nextInt(pages)), 1);
+            }
+            ending.discard(mm, va, pages);
+        }
+    }
+
+    private void drainSwap(Drain drain, MmId mm, Va va) {
+        if (run.machine().folios().size() == bounds.pages()) {
+            ending.discardResidentPages();
+        }
+        switch (drain) {
+            case DISCARD -> ending.discard(mm, va, 1);
+            case READ -> ending.readBack(mm, va);
+            case REWRITE -> write(mm, va);
+            case SWAPOFF -> {
+                SlotId slot = Goals.slotAt(run.machine(), mm, va);
+                if (slot != null && run.machine().deviceStateOf(slot) == SwapDeviceState.IN_SWAPOFF) {
+                    run.reach(goals.unuse(mm, va));
+                }
+            }
+        }
+    }
+}

@@ -1,0 +1,101 @@
+package dev.pagetwin.checker.model.report.diagram;
+
+import dev.pagetwin.checker.model.design.Designs;
+import dev.pagetwin.checker.model.twin.StepChecker;
+import dev.pagetwin.impl.Kernel;
+import dev.pagetwin.impl.Snapshot;
+import dev.pagetwin.spec.Machine;
+import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.op.Stg;
+import dev.pagetwin.spec.preset.Preset;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Queue;
+import java.util.Set;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * Finds the arrows of one preset, breadth first. {@code explore} cannot supply them, because it stores no edges.
+ * With contpte the reference implementation runs along, since only its PTEs have {@code PTE_CONT}.
+ */
+final class ArrowSearch {
+    /** @param implementation null without contpte */
+    private record Node(
+            Machine machine,
+            Projection projection,
+            @Nullable Snapshot implementation,
+            List<Op> steps) {}
+
+    private record Visited(Machine machine, List<DiagramState> contpteBlocks) {}
+
+    private record Taken(Arrow arrow, Class<? extends Op> operation) {}
+
+    private final Preset preset;
+    private final List<Op> alphabet;
+    private final Kernel kernel;
+    private final StepChecker implementation;
+    private final Set<Visited> visited = new HashSet<>();
+    private final Queue<Node> queue = new ArrayDeque<>();
+    private final Map<Taken, ArrowTrace> shortest = new LinkedHashMap<>();
+
+    private ArrowSearch(Preset preset) {
+        this.preset = preset;
+        // No diagram shows the value of a tag, so stg would only multiply the states.
+        this.alphabet = preset.alphabet().stream()
+                .flatMap(List::stream)
+                .filter(op -> !(op instanceof Stg))
+                .toList();
+        this.kernel = Designs.reference().boot(preset.bounds());
+        this.implementation = new StepChecker(kernel, preset.bounds());
+    }
+
+    /** A shortest trace for each arrow and operation that leaves one of the preset's first {@code states} states. */
+    static List<ArrowTrace> run(Preset preset, int states) {
+        ArrowSearch search = new ArrowSearch(preset);
+        search.arrive(Machine.boot(preset.bounds()), List.of());
+        for (int i = 0; i < states && !search.queue.isEmpty(); i++) {
+            search.expand(search.queue.remove());
+        }
+        return List.copyOf(search.shortest.values());
+    }
+
+    private void expand(Node node) {
+        for (Op op : alphabet) {
+            if (op.guard(node.machine()) == null) {
+                take(node, op);
+            }
+        }
+    }
+
+    private void take(Node node, Op op) {
+        Machine after = op.step(node.machine()).machine();
+        if (after == node.machine()) {
+            return;
+        }
+        Snapshot snapshot = node.implementation();
+        if (snapshot != null) {
+            kernel.restore(snapshot);
+            implementation.alone(op);
+            after = implementation.adopted(after);
+        }
+        List<Op> steps = new ArrayList<>(node.steps());
+        steps.add(op);
+        for (Arrow arrow : node.projection().arrowsTo(arrive(after, steps))) {
+            shortest.putIfAbsent(new Taken(arrow, op.getClass()), new ArrowTrace(arrow, preset, steps));
+        }
+    }
+
+    /** Queues a state if it is new, and returns its projection. */
+    private Projection arrive(Machine m, List<Op> steps) {
+        boolean contpte = preset.bounds().cont() > 0;
+        Projection projection = contpte ? Projection.of(m, implementation.words(m)) : Projection.of(m);
+        if (visited.add(new Visited(m, projection.in(Diagram.CONTPTE)))) {
+            queue.add(new Node(m, projection, contpte ? kernel.snapshot() : null, steps));
+        }
+        return projection;
+    }
+}

@@ -1,0 +1,21 @@
+package dev.pagetwin.checker.model.report.diagram;
+
+import dev.pagetwin.spec.Profile;
+import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.op.OpKind;
+import dev.pagetwin.spec.op.Ops;
+import dev.pagetwin.spec.preset.Preset;
+import java.util.List;
+
+/** Steps from boot, of which the last takes an arrow. */
+public record ArrowTrace(Arrow arrow, Preset preset, List<Op> steps) {
+    /** The operation that takes the arrow. */
+    public OpKind operation() {
+        return Ops.kindOf(steps.get(steps.size() - 1));
+    }
+
+    /** Whether the preset saves tags at unmap, as SPARC ADI does. */
+    public boolean adi() {
+        return preset.bounds().profile().save() == Profile.SaveAt.UNMAP;
+    }
+}

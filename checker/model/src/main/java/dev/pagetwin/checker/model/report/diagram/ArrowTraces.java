@@ -1,0 +1,116 @@
+package dev.pagetwin.checker.model.report.diagram;
+
+import dev.pagetwin.checker.common.host.Resource;
+import dev.pagetwin.checker.common.result.Progress;
+import dev.pagetwin.checker.model.cex.OpText;
+import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.op.OpKind;
+import dev.pagetwin.spec.op.Ops;
+import dev.pagetwin.spec.preset.Preset;
+import dev.pagetwin.spec.preset.Presets;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.BinaryOperator;
+import java.util.stream.Collectors;
+
+/**
+ * The arrows of all diagrams, with a shortest trace for each operation that takes one. The search for them takes
+ * a CPU minute, so its result is kept in {@value #FILE}.
+ */
+public final class ArrowTraces {
+    /** The name of the resource. */
+    public static final String FILE = "arrows.tsv";
+
+    /** How many states of each preset the search for {@value #FILE} expands. */
+    public static final int STATES = 10_000;
+
+    /** The diagrams describe arm64. A trace for SPARC is used only where arm64 has none. */
+    static final Comparator<ArrowTrace> PREFERRED = Comparator.comparing(ArrowTrace::adi)
+            .thenComparingInt(trace -> trace.steps().size());
+
+    private final Map<Arrow, Map<OpKind, ArrowTrace>> traces = new TreeMap<>();
+
+    private ArrowTraces() {}
+
+    /** Searches the first {@code states} states of each model-checked preset. */
+    public static ArrowTraces search(int states, Progress progress) {
+        ArrowTraces found = new ArrowTraces();
+        List<Preset> presets = Presets.exhaustible();
+        for (int i = 0; i < presets.size(); i++) {
+            progress.at("preset " + (i + 1) + " of " + presets.size(), 0, 0);
+            ArrowSearch.run(presets.get(i), states).forEach(found::add);
+        }
+        return found;
+    }
+
+    /**
+     * Reads {@value #FILE}.
+     *
+     * @throws IllegalStateException if a step is no longer in its preset
+     */
+    public static ArrowTraces recorded() {
+        ArrowTraces recorded = new ArrowTraces();
+        Map<String, Preset> presets = new HashMap<>();
+        Map<String, Map<String, Op>> alphabets = new HashMap<>();
+        for (String line :
+                Resource.text(ArrowTraces.class, FILE).lines().skip(1).toList()) {
+            String[] fields = line.split("\t");
+            Preset preset = presets.computeIfAbsent(fields[1], Presets::get);
+            Map<String, Op> alphabet = alphabets.computeIfAbsent(preset.name(), unused -> operationsByText(preset));
+            List<Op> steps = new ArrayList<>();
+            for (String text : fields[2].split("; ")) {
+                Op op = alphabet.get(text);
+                if (op == null) {
+                    throw new IllegalStateException(
+                            preset.name() + " has no step '" + text + "'; run pagetwin spec --search");
+                }
+                steps.add(op);
+            }
+            recorded.add(new ArrowTrace(Arrow.parse(fields[0]), preset, steps));
+        }
+        return recorded;
+    }
+
+    private static Map<String, Op> operationsByText(Preset preset) {
+        return preset.alphabet().stream().flatMap(List::stream).collect(Collectors.toMap(OpText::of, op -> op));
+    }
+
+    private void add(ArrowTrace trace) {
+        traces.computeIfAbsent(trace.arrow(), unused -> new TreeMap<>(Comparator.comparingInt(Ops.KINDS::indexOf)))
+                .merge(trace.operation(), trace, BinaryOperator.minBy(PREFERRED));
+    }
+
+    /** The arrows of a diagram, in the order of its states. */
+    public List<Arrow> arrows(Diagram diagram) {
+        List<Arrow> arrows = new ArrayList<>(traces.keySet());
+        arrows.removeIf(arrow -> arrow.diagram() != diagram);
+        return arrows;
+    }
+
+    /** One trace for each operation that takes the arrow, in the order of {@link Ops#KINDS}. */
+    public List<ArrowTrace> of(Arrow arrow) {
+        return List.copyOf(traces.getOrDefault(arrow, Map.of()).values());
+    }
+
+    /** The traces of all arrows. */
+    public List<ArrowTrace> all() {
+        return traces.values().stream()
+                .flatMap(byOperation -> byOperation.values().stream())
+                .toList();
+    }
+
+    /** The content of {@value #FILE}. */
+    public String text() {
+        StringBuilder text = new StringBuilder("arrow\tpreset\tsteps, found by pagetwin spec --search\n");
+        for (ArrowTrace trace : all()) {
+            String steps = trace.steps().stream().map(OpText::of).collect(Collectors.joining("; "));
+            text.append(String.join("\t", trace.arrow().id(), trace.preset().name(), steps))
+                    .append('\n');
+        }
+        return text.toString();
+    }
+}

@@ -1,0 +1,48 @@
+package dev.pagetwin.checker.model.report.html;
+
+import dev.pagetwin.checker.model.cex.Counterexample;
+import dev.pagetwin.checker.model.design.Designs;
+import dev.pagetwin.checker.model.report.CexText;
+import dev.pagetwin.checker.model.report.RecordedRun;
+import dev.pagetwin.checker.model.twin.Compare;
+import dev.pagetwin.checker.model.twin.Divergence;
+import dev.pagetwin.spec.Machine;
+import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.preset.Preset;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.SortedMap;
+
+/** Steps on which the specification and the reference implementation agree, for the page that shows counterexamples. */
+public record PassingRun(Preset preset, List<Counterexample.Step> steps, RecordedRun recording) {
+    /**
+     * Runs the operations in lockstep.
+     *
+     * @throws IllegalStateException if they diverge
+     */
+    public static PassingRun of(Preset preset, List<Op> ops) {
+        RecordedRun recording = RecordedRun.of(preset.bounds(), Designs.reference(), Compare.STATE, ops);
+        Divergence divergence = recording.divergence();
+        if (divergence != null) {
+            throw new IllegalStateException("the reference implementation " + divergence.summary());
+        }
+        List<Counterexample.Step> steps = new ArrayList<>();
+        for (Op op : ops) {
+            Machine before = recording.frames().get(steps.size()).spec().machine();
+            steps.add(new Counterexample.Step(op, op.apply(before).result()));
+        }
+        return new PassingRun(preset, List.copyOf(steps), recording);
+    }
+
+    /**
+     * Renders the step-by-step page.
+     *
+     * @param history a sentence for each step that matters, by its number from 1
+     */
+    public String html(String title, SortedMap<Integer, String> history) {
+        List<History.Sentence> sentences = new ArrayList<>();
+        history.forEach((step, text) -> sentences.add(new History.Sentence(step, text)));
+        return CexPage.ofTrace(
+                CexReportData.of(this, sentences), title, CexText.aboutMachine(preset.name(), preset.bounds()));
+    }
+}

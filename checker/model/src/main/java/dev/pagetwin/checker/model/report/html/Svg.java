@@ -1,0 +1,127 @@
+package dev.pagetwin.checker.model.report.html;
+
+import dev.pagetwin.checker.common.report.Text;
+import java.io.StringWriter;
+import java.util.List;
+import java.util.Locale;
+import java.util.stream.Collectors;
+import javax.xml.stream.XMLOutputFactory;
+import javax.xml.stream.XMLStreamException;
+import javax.xml.stream.XMLStreamWriter;
+
+/** A minimal SVG writer. Colours come from CSS classes. */
+public final class Svg {
+    private static final XMLOutputFactory FACTORY = XMLOutputFactory.newDefaultFactory();
+
+    private final StringWriter text = new StringWriter();
+    private final XMLStreamWriter out;
+
+    /**
+     * Starts an SVG of this size in pixels; the label is for screen readers.
+     *
+     * @throws IllegalStateException if the JDK's XML writer rejects the element
+     */
+    public Svg(double width, double height, String label) {
+        try {
+            out = FACTORY.createXMLStreamWriter(text);
+            out.writeStartElement("svg");
+            out.writeDefaultNamespace("http://www.w3.org/2000/svg");
+            attributes("class", "plot", "role", "img", "aria-label", Text.visible(label));
+            attributes("viewBox", "0 0 " + number(width) + " " + number(height));
+            attributes("width", number(width), "height", number(height));
+        } catch (XMLStreamException e) {
+            throw new IllegalStateException(e);
+        }
+    }
+
+    /** Formats a number with at most two decimals, independent of locale. */
+    static String number(double value) {
+        String fixed = String.format(Locale.ROOT, "%.2f", value);
+        return fixed.contains(".") ? fixed.replaceFirst("\\.?0+$", "") : fixed;
+    }
+
+    private void attributes(String... pairs) throws XMLStreamException {
+        for (int i = 0; i < pairs.length; i += 2) {
+            out.writeAttribute(pairs[i], pairs[i + 1]);
+        }
+    }
+
+    /** A rectangle with a tooltip, unless {@code title} is empty. */
+    public Svg rect(String style, double x, double y, double width, double height, String title) {
+        return element("rect", style, title, rectangle(x, y, width, height));
+    }
+
+    private static String[] rectangle(double x, double y, double width, double height) {
+        return new String[] {"x", number(x), "y", number(y), "width", number(width), "height", number(height)};
+    }
+
+    public Svg line(String style, double x1, double y1, double x2, double y2) {
+        return path(style, "M" + point(x1, y1) + "L" + point(x2, y2));
+    }
+
+    /** Points, as {@code x, y}, with straight lines between them. */
+    public Svg polyline(String style, List<double[]> points) {
+        String coordinates =
+                points.stream().map(p -> number(p[0]) + "," + number(p[1])).collect(Collectors.joining(" "));
+        return element("polyline", style, "", new String[] {"points", coordinates});
+    }
+
+    private static String point(double x, double y) {
+        return number(x) + " " + number(y);
+    }
+
+    private Svg path(String style, String commands) {
+        return element("path", style, "", new String[] {"d", commands});
+    }
+
+    /**
+     * Text anchored at x by {@code start}, {@code middle} or {@code end}.
+     *
+     * @throws IllegalStateException if the JDK's XML writer rejects the element
+     */
+    public Svg text(String style, double x, double y, String anchor, String words) {
+        try {
+            out.writeStartElement("text");
+            attributes("class", style, "x", number(x), "y", number(y), "text-anchor", anchor);
+            out.writeCharacters(Text.visible(words));
+            out.writeEndElement();
+            return this;
+        } catch (XMLStreamException e) {
+            throw new IllegalStateException(e);
+        }
+    }
+
+    private Svg element(String name, String style, String title, String[]... attributes) {
+        try {
+            out.writeStartElement(name);
+            attributes("class", style);
+            for (String[] pairs : attributes) {
+                attributes(pairs);
+            }
+            if (!title.isEmpty()) {
+                out.writeStartElement("title");
+                out.writeCharacters(Text.visible(title));
+                out.writeEndElement();
+            }
+            out.writeEndElement();
+            return this;
+        } catch (XMLStreamException e) {
+            throw new IllegalStateException(e);
+        }
+    }
+
+    /**
+     * Closes the SVG and returns its text.
+     *
+     * @throws IllegalStateException if the JDK's XML writer rejects the element
+     */
+    public String done() {
+        try {
+            out.writeEndElement();
+            out.flush();
+            return text.toString();
+        } catch (XMLStreamException e) {
+            throw new IllegalStateException(e);
+        }
+    }
+}

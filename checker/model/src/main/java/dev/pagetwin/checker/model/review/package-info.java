@@ -1,2 +1,0 @@
-/** Reviewers' questions about patch series, answered by model checking. */
-package dev.pagetwin.checker.model.review;

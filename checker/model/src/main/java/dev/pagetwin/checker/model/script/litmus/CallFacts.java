@@ -1,0 +1,131 @@
+package dev.pagetwin.checker.model.script.litmus;
+
+import dev.pagetwin.checker.litmus.Answer;
+import dev.pagetwin.spec.Machine;
+import dev.pagetwin.spec.id.SlotState;
+import dev.pagetwin.spec.op.LargeSwapIn;
+import dev.pagetwin.spec.op.Migrate;
+import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.op.Readahead;
+import dev.pagetwin.spec.op.Reclaim;
+import dev.pagetwin.spec.op.Storage;
+import dev.pagetwin.spec.op.SwapIn;
+import dev.pagetwin.spec.op.Willneed;
+import dev.pagetwin.spec.plan.ReclaimPlans;
+import dev.pagetwin.spec.plan.Remark;
+import dev.pagetwin.spec.state.Pfn;
+import dev.pagetwin.spec.state.Va;
+import dev.pagetwin.spec.syscall.Arg;
+import dev.pagetwin.spec.syscall.Call;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/** Collects the facts and counters of one call in one run. */
+final class CallFacts {
+    static final String PAGES_WRITTEN = "vmstat.pswpout";
+    static final String ZEROES_SWAPPED = "vmstat.swpout_zero";
+    private static final String PAGES_READ = "vmstat.pswpin";
+    private static final String PAGES_MIGRATED = "vmstat.pgmigrate_success";
+    static final String FAULTS = "faults";
+    private static final Set<String> COUNTERS =
+            Set.of(PAGES_WRITTEN, ZEROES_SWAPPED, PAGES_READ, PAGES_MIGRATED, FAULTS);
+
+    private final Call call;
+    private final List<Integer> granules;
+    private final DataValues data;
+    private final Answer.Facts facts = new Answer.Facts();
+    private final Map<String, Integer> counters = new HashMap<>();
+    private final Set<String> uncertain = new HashSet<>();
+    private String result = "0";
+    private int granulesRead;
+
+    CallFacts(Call call, List<Integer> shownGranules, DataValues data) {
+        this.call = call;
+        this.granules = call.type().takes(Arg.GRANULE) ? List.of(call.get(Arg.GRANULE)) : shownGranules;
+        this.data = data;
+    }
+
+    void add(Remark remark) {
+        switch (remark.kind()) {
+            case RESULT -> result = remark.value();
+            case SIGNAL -> facts.add(Answer.SIGNAL, remark.value());
+            case TAG -> facts.add("tag", remark.value());
+            case DATA -> {
+                int va = call.va() + granulesRead / granules.size();
+                facts.add("data", data.fact(remark.value(), va, granules.get(granulesRead++ % granules.size())));
+            }
+            case FAULT -> counters.merge(FAULTS, 1, Integer::sum);
+            case INJECTED, LACKS -> uncertain.add(FAULTS);
+        }
+    }
+
+    /** Counts an operation that has succeeded. */
+    void count(Op op, Machine before, Machine after) {
+        if (op instanceof Reclaim.Writeback write && after.slotOf(write.page()) != null) {
+            countFolio(
+                    ReclaimPlans.isZeroFilled(before, write.page()) ? ZEROES_SWAPPED : PAGES_WRITTEN,
+                    before,
+                    write.page());
+        } else if (op instanceof Migrate.Move move) {
+            countFolio(PAGES_MIGRATED, before, move.page());
+        } else if (op instanceof SwapIn.Read read) {
+            countRead(after, read.page());
+            // Linux may read other slots ahead.
+            if (!read.bypass() && before.slots().count(slot -> slot.state() == SlotState.IN_USE) > 1) {
+                uncertain.add(PAGES_READ);
+            }
+        } else if (op instanceof LargeSwapIn.Read read) {
+            countRead(after, read.page());
+        } else if (op instanceof Readahead read) {
+            countRead(after, read.page());
+        } else if (op instanceof Willneed read) {
+            countRead(after, read.page());
+        } else if (op instanceof Storage.Map) {
+            uncertain.add(FAULTS);
+        }
+    }
+
+    private void countRead(Machine m, @Nullable Pfn folio) {
+        if (folio != null && !ReclaimPlans.isZeroFilled(m, folio)) {
+            countFolio(PAGES_READ, m, folio);
+        }
+    }
+
+    private void countFolio(String counter, Machine m, Pfn folio) {
+        counters.merge(counter, m.pagesOf(folio).size(), Integer::sum);
+    }
+
+    void observe(PageFacts pages) {
+        List<String> names = Answer.names(call).stream()
+                .filter(name -> !name.equals(Answer.RESULT))
+                .toList();
+        for (int i = 0; i < call.len(); i++) {
+            Map<String, String> page = pages.of(Va.of(call.va() + i));
+            names.forEach(name -> facts.add(name, page.getOrDefault(name, Answer.UNKNOWN)));
+        }
+    }
+
+    boolean hasCounted(String counter) {
+        return counters.containsKey(counter);
+    }
+
+    String measure(String name) {
+        return COUNTERS.contains(name) && !uncertain.contains(name)
+                ? counters.getOrDefault(name, 0).toString()
+                : Answer.UNKNOWN;
+    }
+
+    /** The facts that a kernel has for such a call too. */
+    Map<String, List<String>> shown() {
+        Map<String, List<String>> shown = new LinkedHashMap<>();
+        shown.put(Answer.RESULT, List.of(result));
+        shown.putAll(facts.collapsed());
+        shown.keySet().retainAll(Set.copyOf(Answer.names(call)));
+        return shown;
+    }
+}

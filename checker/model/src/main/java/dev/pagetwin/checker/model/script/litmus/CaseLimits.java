@@ -1,0 +1,78 @@
+package dev.pagetwin.checker.model.script.litmus;
+
+import dev.pagetwin.checker.litmus.Litmus;
+import dev.pagetwin.spec.Bounds;
+import dev.pagetwin.spec.plan.CallPlans;
+import dev.pagetwin.spec.syscall.Arg;
+import dev.pagetwin.spec.syscall.Call;
+import dev.pagetwin.spec.syscall.CallType;
+import dev.pagetwin.spec.syscall.Program;
+import dev.pagetwin.spec.syscall.Step;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Set;
+
+/** What the model lacks of a case as a whole. The table of calls says what it lacks of a single call. */
+final class CaseLimits {
+    /** The settings that the model follows with every value. Its races are those of any number of CPUs. */
+    private static final Set<Arg> SETTINGS = EnumSet.of(Arg.PAGES, Arg.ORDER, Arg.SMALLER, Arg.SWAP, Arg.CPUS);
+
+    private static final Set<String> SWAP_DEVICES = Set.of("zram", "brd", "loop", "file", "one-slot");
+
+    private CaseLimits() {}
+
+    static void check(Litmus.Case testCase) throws ModelLacks {
+        Program program = testCase.program();
+        Call setup = program.setup();
+        for (Arg arg : setup.type().args()) {
+            boolean followed = SETTINGS.contains(arg) || arg == Arg.READAHEAD && setup.is(arg, "none");
+            require(followed || !setup.has(arg), setup, arg, "");
+        }
+        require(SWAP_DEVICES.contains(setup.word(Arg.SWAP)), setup, Arg.SWAP, "");
+        require(setup.get(Arg.ORDER) <= Bounds.MAX_ORDER, setup, Arg.ORDER, "");
+        for (int i = 0; i < program.calls().size(); i++) {
+            Call call = program.calls().get(i);
+            String lacking = CallPlans.lacking(call);
+            if (lacking != null) {
+                throw new ModelLacks(lacking);
+            }
+            require(call.get(Arg.ORDER) <= Bounds.MAX_ORDER, call, Arg.ORDER, "");
+            require(!call.has(Arg.FAIL_NTH) || i == testCase.injected(), call, Arg.FAIL_NTH, "; write fail-nth=*");
+            require(!call.has(Arg.DELAY) || i == testCase.preempted(), call, Arg.DELAY, "; write delay=*");
+        }
+        for (Step step : program.steps()) {
+            checkExit(step.calls());
+        }
+        checkKsm(program.calls());
+    }
+
+    private static void require(boolean followed, Call call, Arg arg, String advice) throws ModelLacks {
+        if (!followed) {
+            throw new ModelLacks(call.type().text() + " " + arg.text() + "=" + call.word(arg) + advice);
+        }
+    }
+
+    private static void checkExit(List<Call> race) throws ModelLacks {
+        Call first = race.get(0);
+        for (Call other : race.subList(1, race.size())) {
+            if (other.mm() == first.mm() && (first.type() == CallType.EXIT || other.type() == CallType.EXIT)) {
+                throw new ModelLacks("an exit during another call of its process");
+            }
+        }
+    }
+
+    /** ksmd also scans the ranges of earlier calls, wherever fork and mremap have taken them. */
+    private static void checkKsm(List<Call> calls) throws ModelLacks {
+        Call earlier = null;
+        boolean hasSpread = false;
+        for (Call call : calls) {
+            if (call.type() == CallType.KSM) {
+                if (earlier != null && (hasSpread || !earlier.range().equals(call.range()))) {
+                    throw new ModelLacks("ksm on more than one range");
+                }
+                earlier = call;
+            }
+            hasSpread |= earlier != null && (call.type() == CallType.FORK || call.type() == CallType.MREMAP);
+        }
+    }
+}

@@ -1,0 +1,172 @@
+package dev.pagetwin.checker.model.script.litmus;
+
+import dev.pagetwin.checker.litmus.Answer;
+import dev.pagetwin.checker.litmus.Litmus;
+import dev.pagetwin.spec.Machine;
+import dev.pagetwin.spec.Result;
+import dev.pagetwin.spec.op.Mmap;
+import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.op.Shmem;
+import dev.pagetwin.spec.op.Storage;
+import dev.pagetwin.spec.plan.Move;
+import dev.pagetwin.spec.plan.Plan;
+import dev.pagetwin.spec.plan.Remark;
+import dev.pagetwin.spec.state.MmId;
+import dev.pagetwin.spec.syscall.Arg;
+import dev.pagetwin.spec.syscall.Call;
+import dev.pagetwin.spec.syscall.CallType;
+import java.util.ArrayList;
+import java.util.List;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/** One run of a case. The first call of a race is one thread, and its other calls are a second. */
+final class CaseRun {
+    /** The calls of one thread, by their index in the program. */
+    private static final class Task {
+        int call;
+        final int end;
+
+        /** What is left of the current call; null before its first operation. */
+        @Nullable
+        Plan rest;
+
+        Task(int call, int end) {
+            this.call = call;
+            this.end = end;
+        }
+
+        boolean isDone() {
+            return call == end;
+        }
+    }
+
+    private final Litmus.Case testCase;
+    private final List<Call> calls;
+    private final CaseSteps steps;
+    private final Decisions decisions;
+    private final SetupEffects effects;
+    private final ReleaseChoice choosing;
+    private final GuestSettings settings;
+    private final List<CallFacts> facts = new ArrayList<>();
+    private final DirtyBits dirtyBits = new DirtyBits();
+    private boolean hasInjected;
+
+    CaseRun(Litmus.Case testCase, CaseSteps steps, Decisions decisions, SetupEffects effects, DataValues data) {
+        this.testCase = testCase;
+        this.calls = testCase.program().calls();
+        this.steps = steps;
+        this.decisions = decisions;
+        this.effects = effects;
+        this.choosing = new ReleaseChoice(decisions);
+        this.settings = new GuestSettings(testCase.program());
+        for (Call call : calls) {
+            facts.add(new CallFacts(call, settings.plans().shownGranules(), data));
+        }
+    }
+
+    /** Returns the outcome, which means nothing if the steps have diverged. */
+    Answer run() throws ModelLacks {
+        int first = 0;
+        while (first < calls.size()) {
+            int end = Math.min(calls.size(), first + 1 + calls.get(first).get(Arg.RACE));
+            interleave(new Task(first, first + 1), new Task(first + 1, end));
+            first = end;
+        }
+        if (!steps.hasDiverged()) {
+            choosing.settle();
+            new CaseEnding(steps, settings.plans(), choosing).run();
+        }
+        Answer shown = new Answer(facts.stream().map(CallFacts::shown).toList());
+        return testCase.facts()
+                .outcomeOf(shown, (measure, fact) -> facts.get(fact.call()).measure(fact.name()));
+    }
+
+    private void interleave(Task first, Task second) throws ModelLacks {
+        Task running = first;
+        boolean hasStarted = false;
+        while (!(first.isDone() && second.isDone()) && !steps.hasDiverged()) {
+            Task other = running == first ? second : first;
+            List<Move> moves = moves(running);
+            int own = moves.size();
+            if (own != 1 || running.rest == null || isPreemptible(moves.get(0))) {
+                moves.addAll(moves(other));
+            }
+            if (moves.isEmpty()) {
+                throw new ModelLacks("a way to go on with " + calls.get((running.isDone() ? other : running).call));
+            }
+            int chosen = decisions.choose(moves.size(), own > 0 && hasStarted ? own : moves.size());
+            if (chosen >= own) {
+                running = other;
+            }
+            hasStarted = true;
+            make(running, moves.get(chosen));
+        }
+    }
+
+    /** A call holds {@code mmap_lock} from unmapping a range to mapping it again. And nothing depends on when it returns. */
+    private static boolean isPreemptible(Move move) {
+        Op op = move.op();
+        if (op == null) {
+            return move.remarks().stream()
+                    .anyMatch(remark -> remark.kind() == Remark.Kind.SIGNAL
+                            && !remark.value().equals("none"));
+        }
+        return !(op instanceof Mmap || op instanceof Shmem.Mmap);
+    }
+
+    private List<Move> moves(Task task) {
+        List<Move> moves = new ArrayList<>();
+        if (!task.isDone()) {
+            choosing.allowFailure(task.call == testCase.injected() && !hasInjected);
+            Plan plan = task.rest == null ? settings.plans().of(calls.get(task.call)) : task.rest;
+            moves.addAll(plan.next(steps.machine(), choosing));
+            moves.removeIf(Move::waits);
+        }
+        return moves;
+    }
+
+    private void make(Task task, Move move) throws ModelLacks {
+        CallFacts shown = facts.get(task.call);
+        for (Remark remark : move.remarks()) {
+            if (remark.kind() == Remark.Kind.LACKS) {
+                throw new ModelLacks(remark.value());
+            }
+            if (remark.kind() == Remark.Kind.INJECTED && !hasInjected) {
+                hasInjected = true;
+                effects.addInjectedRun();
+            }
+            shown.add(remark);
+        }
+        Op op = move.op();
+        if (op != null) {
+            Machine before = steps.machine();
+            settings.check(op, before);
+            dirtyBits.beforeStep(calls.get(task.call), op, before, shown.hasCounted(CallFacts.FAULTS));
+            askForTagStorage(op);
+            steps.take(op);
+            if (steps.twin().result().equals(Result.OK)) {
+                shown.count(op, before, steps.machine());
+            }
+            task.rest = move.rest();
+            return;
+        }
+        steps.endCall();
+        Call call = calls.get(task.call);
+        if (call.type() == CallType.OBSERVE && !steps.hasDiverged()) {
+            shown.observe(new PageFacts(steps, MmId.of(call.mm()), dirtyBits));
+        }
+        settings.update(call);
+        effects.add(shown, steps.machine());
+        task.call++;
+        task.rest = null;
+    }
+
+    /** A fault first asks whether the page has tag storage. Plans have no rejected steps, but a design may wrongly say yes. */
+    private void askForTagStorage(Op next) throws ModelLacks {
+        if (next instanceof Storage.Reserve reserve) {
+            steps.take(new Storage.Map(reserve.mm(), reserve.va()));
+        } else if (next instanceof Storage.Evacuate evacuate) {
+            steps.take(new Storage.Map(evacuate.mm(), evacuate.va()));
+        }
+    }
+}

@@ -1,0 +1,133 @@
+package dev.pagetwin.checker.model.script.litmus;
+
+import dev.pagetwin.checker.common.stop.Unsupported;
+import dev.pagetwin.checker.litmus.Answer;
+import dev.pagetwin.checker.litmus.Litmus;
+import dev.pagetwin.checker.model.cex.shrink.SizedRun;
+import dev.pagetwin.checker.model.twin.Compare;
+import dev.pagetwin.checker.model.twin.Design;
+import dev.pagetwin.checker.model.twin.ModelSize;
+import dev.pagetwin.checker.model.twin.Observer;
+import dev.pagetwin.checker.model.twin.Thrown;
+import dev.pagetwin.checker.model.twin.Twin;
+import dev.pagetwin.spec.Bounds;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * Runs a case of a litmus test on a design: once for each interleaving, each injected failure, and each release of Linux that
+ * acts differently. A design cannot be copied, so each run starts at boot. Those with the fewest preemptions come first.
+ */
+public final class CaseRunner {
+    /** No further run of a case starts after this many steps, each weighted by the size of the machine. */
+    private static final long MOST_WORK = 30_000_000;
+
+    /** What a step costs on the smallest machine. */
+    private static final int BASE_WORK = 100;
+
+    private final Design design;
+    private final Compare compare;
+    private final long mostWork;
+
+    public CaseRunner(Design design, Compare compare) {
+        this(design, compare, MOST_WORK);
+    }
+
+    CaseRunner(Design design, Compare compare, long mostWork) {
+        this.design = design;
+        this.compare = compare;
+        this.mostWork = mostWork;
+    }
+
+    /**
+     * Makes all runs of a case of a test, which must be written for 4K pages.
+     *
+     * @throws Unsupported if the design meets a limit of pagetwin
+     */
+    public CaseResult run(Litmus test, Litmus.Case testCase) {
+        try {
+            CaseLimits.check(testCase);
+            Bounds bounds = CaseBounds.fitting(testCase.program(), design);
+            String skipReason = design.skipReason(bounds);
+            return skipReason == null ? explore(test, testCase, bounds) : CaseResult.skipped(skipReason);
+        } catch (ModelLacks lack) {
+            return CaseResult.skipped(String.valueOf(lack.getMessage()));
+        }
+    }
+
+    /**
+     * The steps of one run of a case: one that fails if there is any, else one that meets the test's assumptions.
+     *
+     * @throws Unsupported if the model lacks something of the case, or the assumptions leave no run
+     */
+    public SizedRun example(Litmus test, Litmus.Case testCase) {
+        CaseResult result = run(test, testCase);
+        if (result.skipReason() != null) {
+            throw new Unsupported(test.name() + ": " + result.skipReason());
+        }
+        if (!result.failures().isEmpty()) {
+            return new SizedRun(
+                    result.failures().get(0).bounds(), result.failures().get(0).ops());
+        }
+        for (Map.Entry<Answer, SizedRun> witness : result.witnesses().entrySet()) {
+            if (!test.rulesOut(testCase, testCase.choice().asWritten(witness.getKey()))) {
+                return witness.getValue();
+            }
+        }
+        throw new Unsupported(test.name() + ": no run of its first case meets the assumptions");
+    }
+
+    private CaseResult explore(Litmus test, Litmus.Case testCase, Bounds bounds) throws ModelLacks {
+        Map<Answer, Integer> outcomes = new LinkedHashMap<>();
+        Map<String, CaseResult.FailedRun> failures = new LinkedHashMap<>();
+        Map<Answer, SizedRun> witnesses = new LinkedHashMap<>();
+        int failedRuns = 0;
+        Decisions decisions = new Decisions();
+        SetupEffects effects = new SetupEffects(testCase.program(), test.namesSwap());
+        DataValues data = new DataValues(testCase.program());
+        long work = 0;
+        while (work < mostWork && decisions.startNextRun()) {
+            Twin twin;
+            try {
+                twin = new Twin(bounds, design, compare, Observer.NONE);
+            } catch (RuntimeException | LinkageError e) {
+                Unsupported.rethrow(e);
+                return CaseResult.skipped("the design does not boot on a machine for this test, " + Thrown.describe(e));
+            }
+            CaseSteps steps = new CaseSteps(twin);
+            Answer outcome;
+            try {
+                outcome = new CaseRun(testCase, steps, decisions, effects, data).run();
+            } catch (ModelLacks lack) {
+                if (failures.isEmpty()) {
+                    throw lack;
+                }
+                // A SKIP would hide the failures of earlier runs.
+                break;
+            }
+            CaseResult.FailedRun failure = steps.failure();
+            if (failure != null) {
+                failedRuns++;
+                failures.putIfAbsent(failure.divergence().brief(), failure);
+            } else {
+                outcomes.merge(outcome, 1, Integer::sum);
+                witnesses.merge(
+                        outcome,
+                        new SizedRun(bounds, steps.ofCalls()),
+                        (first, next) -> next.ops().size() < first.ops().size() ? next : first);
+            }
+            work += (1L + steps.count()) * (BASE_WORK + ModelSize.entries(bounds));
+        }
+        List<String> notes = outcomes.isEmpty() ? List.of() : effects.notes(testCase.injected());
+        return new CaseResult(
+                null,
+                outcomes,
+                witnesses,
+                List.copyOf(failures.values()),
+                failedRuns,
+                effects.injectedRuns(),
+                notes,
+                decisions.leftOut());
+    }
+}

@@ -1,0 +1,10 @@
+package dev.pagetwin.checker.model.script.litmus;
+
+/** Ends a case that the model or the design cannot run. The message is the reason for the SKIP. */
+final class ModelLacks extends Exception {
+    private static final long serialVersionUID = 1;
+
+    ModelLacks(String feature) {
+        super("the model lacks " + feature);
+    }
+}

@@ -1,0 +1,151 @@
+package dev.pagetwin.checker.model.script.litmus;
+
+import dev.pagetwin.checker.litmus.Answer;
+import dev.pagetwin.spec.Machine;
+import dev.pagetwin.spec.op.Collapse;
+import dev.pagetwin.spec.plan.Allocation;
+import dev.pagetwin.spec.state.Folio;
+import dev.pagetwin.spec.state.MmId;
+import dev.pagetwin.spec.state.Offset;
+import dev.pagetwin.spec.state.Pfn;
+import dev.pagetwin.spec.state.Pte;
+import dev.pagetwin.spec.state.SlotId;
+import dev.pagetwin.spec.state.Va;
+import dev.pagetwin.spec.state.Vma;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * The facts of {@code observe} for the pages of one process. The bits of a PTE are the design's own. A fact that the model
+ * cannot tell is left out: {@code young}, since fork and swapoff do not age its PTEs, and the LRU list of a locked page.
+ */
+final class PageFacts {
+    /** The implementation encodes a present PTE as arm64 does. */
+    private static final Map<String, Integer> PTE_BITS =
+            Map.of("valid", 0, "user", 6, "read-only", 7, "write", 51, "cont", 52, "sw-dirty", 55, "special", 56);
+
+    /** The model lacks every call and setting that would make one of these facts true. */
+    private static final List<String> NEVER = List.of("guard", "uffd-wp", "soft-dirty", "huge", "hwpoison");
+
+    private static final List<String> FRAME_FLAGS = List.of(
+            "locked",
+            "dirty",
+            "writeback",
+            "anon",
+            "swapcache",
+            "swapbacked",
+            "head",
+            "tail",
+            "thp",
+            "mte-tagged",
+            "mlocked",
+            "unevictable");
+
+    private final Machine m;
+    private final MmId mm;
+    private final DirtyBits dirtyBits;
+    private final Map<String, Long> words;
+    private final boolean hasCollapsed;
+    private final boolean hasMlocked;
+
+    PageFacts(CaseSteps steps, MmId mm, DirtyBits dirtyBits) {
+        this.dirtyBits = dirtyBits;
+        this.m = steps.machine();
+        this.mm = mm;
+        this.words = steps.twin().checker().words(m);
+        this.hasCollapsed = steps.hasTaken(Collapse.Install.class);
+        this.hasMlocked = m.mms().any(space -> space.vmas().any(Vma::locked));
+    }
+
+    Map<String, String> of(Va va) {
+        Map<String, String> facts = new HashMap<>();
+        NEVER.forEach(name -> facts.put(name, Answer.NO));
+        Pte pte = m.mm(mm).ptes().get(va);
+        Offset offset = m.offset(mm, va);
+        Pfn page = m.mm(mm).page(va);
+        SlotId slot = pte instanceof Pte.Swap entry ? entry.slot() : null;
+        if (pte == null && offset != null) {
+            page = m.file().resident(offset);
+            slot = m.file().swapped(offset);
+        }
+        if (slot != null) {
+            page = m.cachedAt(slot);
+        } else if (page != null) {
+            slot = m.slotOf(page);
+        }
+        addPte(facts, va, pte);
+        if (page == null) {
+            addNoFrame(facts, pte instanceof Pte.Zero);
+        } else {
+            addFrame(facts, page, offset == null);
+        }
+        facts.put(
+                Answer.SAVED_TAGS, flag(slot != null && m.slot(slot).expected().tagged()));
+        facts.put(Answer.SWAP_COUNT, Integer.toString(slot == null ? 0 : m.users(slot)));
+        dirtyBits.removeUnknown(facts, m, pte);
+        return facts;
+    }
+
+    private void addPte(Map<String, String> facts, Va va, @Nullable Pte pte) {
+        boolean present = pte instanceof Pte.Mapped;
+        long word = present ? words.getOrDefault(mm + " " + va, 0L) : 0;
+        PTE_BITS.forEach((name, bit) -> facts.put(name, flag((word >> bit & 1) != 0)));
+        facts.put("non-present", flag(pte != null && (word & 1) == 0));
+        facts.put("block", flag(present && m.mm(mm).pmdMapped(va)));
+        facts.put("present", flag(present));
+        facts.put("swapped", flag(pte != null && !present));
+        facts.put("file", flag(pte != null && m.offset(mm, va) != null));
+        facts.put("exclusive", flag(pte instanceof Pte.Present entry && m.mappings(entry.page()) == 1));
+        facts.put("zero", flag(pte instanceof Pte.Zero));
+        if (!present) {
+            facts.put("young", Answer.NO);
+        } else if (hasCollapsed) {
+            // The model maps a collapsed folio with PTEs, and Linux with a PMD.
+            facts.remove("block");
+            facts.remove("cont");
+        }
+    }
+
+    private static void addNoFrame(Map<String, String> facts, boolean zeroPage) {
+        FRAME_FLAGS.forEach(name -> facts.put(name, Answer.NO));
+        facts.put("resident", flag(zeroPage));
+        facts.put("mapcount", "0");
+        facts.put("node", Answer.NOTHING);
+        facts.put(Answer.ORDER, zeroPage ? "0" : Answer.NOTHING);
+        if (zeroPage) {
+            facts.remove("mte-tagged");
+        }
+    }
+
+    private void addFrame(Map<String, String> facts, Pfn page, boolean isPrivate) {
+        Folio folio = m.folio(page);
+        facts.put("locked", flag(folio.locked()));
+        facts.put("dirty", flag(folio.dirty()));
+        facts.put("writeback", flag(folio.writeback()));
+        facts.put("swapcache", flag(folio.cached()));
+        facts.put("swapbacked", flag(!folio.lazyFree()));
+        facts.put("head", flag(folio.large() && m.head(page).equals(page)));
+        facts.put("tail", flag(!m.head(page).equals(page)));
+        facts.put("thp", flag(folio.large()));
+        // /proc/kpageflags gives each page of a folio the flags of the first.
+        facts.put("mte-tagged", flag(m.page(m.head(page)).tagged()));
+        facts.put("resident", Answer.YES);
+        facts.put("mapcount", Integer.toString(m.mappings(page)));
+        facts.put("node", Integer.toString(Allocation.nodeOf(m, page)));
+        facts.put(Answer.ORDER, Integer.toString(folio.order()));
+        // A folio in the swap cache is anonymous once it has been mapped, which the model does not remember.
+        if (!isPrivate || m.mappings(page) > 0) {
+            facts.put("anon", flag(isPrivate));
+        }
+        if (!hasMlocked) {
+            facts.put("mlocked", Answer.NO);
+            facts.put("unevictable", Answer.NO);
+        }
+    }
+
+    private static String flag(boolean value) {
+        return value ? Answer.YES : Answer.NO;
+    }
+}

@@ -1,0 +1,65 @@
+package dev.pagetwin.checker.model.script.litmus;
+
+import dev.pagetwin.spec.Machine;
+import dev.pagetwin.spec.state.Folio;
+import dev.pagetwin.spec.syscall.Arg;
+import dev.pagetwin.spec.syscall.Call;
+import dev.pagetwin.spec.syscall.Program;
+import java.util.ArrayList;
+import java.util.List;
+
+/** Finds the settings of a case that no run has used. */
+final class SetupEffects {
+    private final Program program;
+    private final boolean namesSwap;
+    private boolean hasWritten;
+    private boolean hasSwappedZeroes;
+    private boolean hasLargeFolio;
+    private int injectedRuns;
+
+    SetupEffects(Program program, boolean namesSwap) {
+        this.namesSwap = namesSwap;
+        this.program = program;
+    }
+
+    /** Takes note of a call that has ended. */
+    void add(CallFacts call, Machine m) {
+        hasWritten |= call.hasCounted(CallFacts.PAGES_WRITTEN);
+        hasSwappedZeroes |= call.hasCounted(CallFacts.ZEROES_SWAPPED);
+        hasLargeFolio |= m.folios().any(Folio::large);
+    }
+
+    void addInjectedRun() {
+        injectedRuns++;
+    }
+
+    int injectedRuns() {
+        return injectedRuns;
+    }
+
+    /** @param injected the index of the call with {@code fail-nth=*}, or a negative number */
+    List<String> notes(int injected) {
+        Call setup = program.setup();
+        List<String> notes = new ArrayList<>();
+        if (!hasWritten && (namesSwap || hasSwappedZeroes)) {
+            String subject = namesSwap
+                    ? "setup swap=" + setup.word(Arg.SWAP) + " had no effect: "
+                    : "the swap device saw no I/O: ";
+            notes.add(subject
+                    + (hasSwappedZeroes
+                            ? "a page with zero data needs no I/O, so store data in it"
+                            : "no page was written to swap"));
+        }
+        if (setup.has(Arg.ORDER) && !hasLargeFolio) {
+            notes.add("setup order=" + setup.word(Arg.ORDER) + " had no effect: no large folio was allocated");
+        }
+        if (setup.has(Arg.CPUS) && !program.uses(Arg.RACE)) {
+            notes.add("setup cpus=2 had no effect: no call has race=");
+        }
+        if (injected >= 0 && injectedRuns == 0) {
+            notes.add("fail-nth=* had no effect: no allocation of "
+                    + program.calls().get(injected).type().text() + " can fail in the model");
+        }
+        return notes;
+    }
+}

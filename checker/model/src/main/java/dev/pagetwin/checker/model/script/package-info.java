@@ -1,0 +1,2 @@
+/** Runs tests that a person has written. */
+package dev.pagetwin.checker.model.script;

@@ -1,0 +1,221 @@
+package dev.pagetwin.checker.model.script.steps;
+
+import dev.pagetwin.checker.model.cex.CexException;
+import dev.pagetwin.checker.model.cex.Choices;
+import dev.pagetwin.checker.model.cex.Line;
+import dev.pagetwin.checker.model.cex.OpText;
+import dev.pagetwin.checker.model.cex.RaceReader;
+import dev.pagetwin.checker.model.cex.ReplayCost;
+import dev.pagetwin.checker.model.cex.Texts;
+import dev.pagetwin.checker.model.cex.Word;
+import dev.pagetwin.checker.model.cex.Words;
+import dev.pagetwin.spec.Bounds;
+import dev.pagetwin.spec.Machine;
+import dev.pagetwin.spec.Result;
+import dev.pagetwin.spec.id.Prot;
+import dev.pagetwin.spec.id.Rejection;
+import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.op.OpKind;
+import dev.pagetwin.spec.op.Ops;
+import dev.pagetwin.spec.op.Pin;
+import dev.pagetwin.spec.op.PteRace;
+import dev.pagetwin.spec.op.Raced;
+import dev.pagetwin.spec.state.Id;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/** Completes the arguments of a hand-written step, and lists the steps that a state allows. */
+public final class StepCandidates {
+    /** The arguments that default to their first value, whether or not the step is then possible. */
+    private static final Set<String> FIXED =
+            Set.of("mm", "va", "len", "granule", "tag", "data", "mte", "busy", "races");
+
+    /** The rejections that usually say only that another page, slot or child should have been chosen. */
+    private static final Set<Rejection> WRONG_CHOICE = Set.of(
+            Rejection.PAGE_FREE,
+            Rejection.PAGE_IN_USE,
+            Rejection.SLOT_UNUSED,
+            Rejection.SLOT_IN_USE,
+            Rejection.NOT_ALIGNED,
+            Rejection.MM_EXISTS);
+
+    private final OpKind kind;
+
+    /** The values to try for each argument, in order of preference. */
+    private final List<List<@Nullable Object>> domains;
+
+    /** The positions of the arguments, by how fast they vary among the candidates. */
+    private final List<Integer> fastestFirst = new ArrayList<>();
+
+    private final @Nullable PteRace race;
+
+    private StepCandidates(OpKind kind, List<List<@Nullable Object>> domains, @Nullable PteRace race) {
+        this.race = race;
+        this.kind = kind;
+        this.domains = domains;
+        for (int arg = 0; arg < domains.size(); arg++) {
+            fastestFirst.add(kind.args().get(arg).name().equals("order") ? arg : 0, arg);
+        }
+    }
+
+    static StepCandidates of(WrittenStep step, Bounds bounds, String file) throws CexException {
+        List<List<@Nullable Object>> domains = new ArrayList<>();
+        for (OpKind.Arg arg : step.kind().args()) {
+            Word given = step.arguments().get(arg.name());
+            List<@Nullable Object> values = new ArrayList<>();
+            if (given == null && step.kind().type() == Pin.class && arg.name().equals("write")) {
+                // The call of that name always pins for writing.
+                values.add(true);
+            } else if (given == null) {
+                values.addAll(defaults(arg, bounds));
+            } else {
+                values.add(new Choices(arg, bounds).readHandWritten(given));
+            }
+            if (values.isEmpty()) {
+                throw new CexException(file, step.line(), 1, "no value for " + arg.name() + "=", "larger bounds");
+            }
+            domains.add(values);
+        }
+        Word race = step.arguments().get(Raced.ARGUMENT);
+        return new StepCandidates(step.kind(), domains, race == null ? null : RaceReader.read(race, bounds));
+    }
+
+    /**
+     * Reads one step as a {@link StepFile} has it, and chooses the arguments that it omits. The step need not be possible.
+     *
+     * @throws CexException if the text is no step within the machine's bounds
+     */
+    public static Op read(String text, Machine machine) throws CexException {
+        Words words = new Line("", Texts.printable(text), List.of(new Line.Piece(0, 1, 0))).words();
+        Word name = words.next();
+        WrittenStep step = WrittenStep.parse(1, /* numbered= */ true, name, words);
+        if (step.expected() != null) {
+            throw name.unexpected("a result", "only a step");
+        }
+        return of(step, machine.bounds(), "").choose(machine, null, op -> true);
+    }
+
+    /** The steps of a kind whose arguments have these values, in order of preference. */
+    public static StepCandidates of(OpKind kind, Function<OpKind.Arg, List<@Nullable Object>> values) {
+        List<List<@Nullable Object>> domains = new ArrayList<>();
+        for (OpKind.Arg arg : kind.args()) {
+            domains.add(values.apply(arg));
+        }
+        return new StepCandidates(kind, domains, null);
+    }
+
+    /** The candidates that are possible. If none is, the one that comes nearest; and nothing if there is no candidate. */
+    public List<Op> possibleOrNearest(Machine machine) {
+        List<Op> possible = candidates().filter(op -> op.guard(machine) == null).toList();
+        if (!possible.isEmpty() || domains.stream().anyMatch(List::isEmpty)) {
+            return possible;
+        }
+        return List.of(choose(machine, null, op -> true));
+    }
+
+    /** The line for exactly this step. The name of a call alone would stand for all of that call. */
+    public static String line(Op op) {
+        String name = Ops.kindOf(op).name();
+        return (name + (WholeCalls.named(name) == null ? "" : WrittenStep.BEGIN) + " " + OpText.args(op)).strip();
+    }
+
+    private static List<@Nullable Object> defaults(OpKind.Arg arg, Bounds bounds) {
+        List<@Nullable Object> values = new ArrayList<>(arg.domain(bounds));
+        // A page or slot of "none" is an injected failure.
+        values.removeIf(value -> value == null);
+        if (FIXED.contains(arg.name()) || arg.type() == Op.Alloc.class || arg.implied() != null) {
+            return values.subList(0, 1);
+        }
+        if (arg.type() == Prot.class) {
+            values.removeIf(value -> value != Prot.RW);
+        } else if (arg.name().equals("write") || arg.name().equals("order")) {
+            Collections.reverse(values);
+        }
+        return values;
+    }
+
+    /** The first candidate that is rejected as expected, else the first possible one, else the nearest miss. */
+    Op choose(Machine machine, @Nullable Result expected, Predicate<Op> release) {
+        Op chosen = null;
+        if (expected instanceof Result.Rejected rejected) {
+            chosen = first(release.and(op -> op.guard(machine) == rejected.reason()));
+        }
+        if (chosen == null) {
+            chosen = first(release.and(op -> op.guard(machine) == null));
+        }
+        if (chosen == null) {
+            chosen = first(release.and(op -> {
+                Rejection reason = op.guard(machine);
+                return reason != null && !WRONG_CHOICE.contains(reason);
+            }));
+        }
+        if (chosen == null) {
+            chosen = first(release);
+        }
+        return chosen == null ? candidate(0) : chosen;
+    }
+
+    /** One possible step of each operation, without the arguments that may be omitted or freely chosen. */
+    static List<String> possible(Machine machine, Predicate<Op> release) {
+        List<String> steps = new ArrayList<>();
+        for (OpKind kind : Ops.KINDS) {
+            List<List<@Nullable Object>> domains = new ArrayList<>();
+            for (OpKind.Arg arg : kind.args()) {
+                domains.add(isLocation(arg) ? arg.domain(machine.bounds()) : defaults(arg, machine.bounds()));
+            }
+            Op op = new StepCandidates(kind, domains, null)
+                    .first(release.and(candidate -> candidate.guard(machine) == null));
+            if (op != null) {
+                steps.add(abbreviated(op));
+            }
+        }
+        return steps;
+    }
+
+    private static boolean isLocation(OpKind.Arg arg) {
+        return Set.of("mm", "va", "device").contains(arg.name());
+    }
+
+    private static String abbreviated(Op op) {
+        StringBuilder text = new StringBuilder(Ops.kindOf(op).name());
+        for (OpKind.Arg arg : Ops.kindOf(op).args()) {
+            if (isLocation(arg) && arg.of(op) instanceof Id id && id.index() > 0) {
+                text.append(' ').append(arg.name()).append('=').append(id.symbol());
+            }
+        }
+        return text.toString();
+    }
+
+    private @Nullable Op first(Predicate<Op> test) {
+        return candidates().filter(test).findFirst().orElse(null);
+    }
+
+    /** At most {@link ReplayCost#MAX_OPERATIONS} candidates. */
+    private Stream<Op> candidates() {
+        long count = 1;
+        for (List<@Nullable Object> domain : domains) {
+            count = Math.min(count * domain.size(), ReplayCost.MAX_OPERATIONS);
+        }
+        return IntStream.range(0, (int) count).mapToObj(this::candidate);
+    }
+
+    /** The candidate of this number. The last argument varies fastest, but a smaller folio is tried only after all frames. */
+    private Op candidate(int index) {
+        List<@Nullable Object> values = new ArrayList<>(Collections.<@Nullable Object>nCopies(domains.size(), null));
+        int remaining = index;
+        for (int arg : fastestFirst) {
+            List<@Nullable Object> domain = domains.get(arg);
+            values.set(arg, domain.get(remaining % domain.size()));
+            remaining /= domain.size();
+        }
+        Op op = kind.make(values);
+        return race == null ? op : new Raced(op, race);
+    }
+}

@@ -1,0 +1,132 @@
+package dev.pagetwin.checker.model.script.steps;
+
+import dev.pagetwin.checker.model.cex.CexException;
+import dev.pagetwin.checker.model.cex.Line;
+import dev.pagetwin.checker.model.cex.Parser;
+import dev.pagetwin.checker.model.cex.Printer;
+import dev.pagetwin.checker.model.cex.Word;
+import dev.pagetwin.checker.model.cex.Words;
+import dev.pagetwin.spec.Bounds;
+import dev.pagetwin.spec.Profile;
+import dev.pagetwin.spec.op.FlushSlot;
+import dev.pagetwin.spec.preset.LinuxRelease;
+import dev.pagetwin.spec.preset.Preset;
+import dev.pagetwin.spec.preset.Presets;
+import dev.pagetwin.spec.state.SlotId;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/** The {@code preset}, {@code bounds} and {@code profile} lines of a {@link StepFile}. */
+final class StepSettings {
+    static final Set<String> KEYWORDS = Set.of("preset", "bounds", "profile");
+
+    private final String file;
+    private final Map<String, Word> sizes = new HashMap<>();
+    private final Map<String, Word> profile = new TreeMap<>();
+    private @Nullable Preset preset;
+
+    StepSettings(String file) {
+        this.file = file;
+    }
+
+    /** Reads the words after one of the {@link #KEYWORDS}. */
+    void read(Word keyword, Words words) throws CexException {
+        do {
+            Word word = words.next();
+            if (keyword.is("profile")) {
+                word.assignTo(profile, Parser.PROFILE);
+            } else if (word.text().contains("=")) {
+                word.assignTo(sizes, Parser.SIZES);
+            } else if (preset != null) {
+                throw word.unexpected("only one preset");
+            } else {
+                preset = Presets.named(word.text());
+                if (preset == null) {
+                    throw word.unexpected("a preset; see pagetwin list presets");
+                }
+            }
+        } while (words.hasMore());
+    }
+
+    /** The given settings, completed from the preset or, without one, from the steps. */
+    Bounds bounds(List<WrittenStep> steps) throws CexException {
+        Preset base = preset;
+        Map<String, String> defaults = new HashMap<>();
+        if (base == null) {
+            InferredBounds.of(steps, sizes).forEach((name, size) -> defaults.put(name, size.toString()));
+        } else {
+            defaults.putAll(pairs(Printer.bounds(base.bounds())));
+        }
+        defaults.putAll(pairs(
+                Printer.profile(base == null ? Profile.DEFAULT : base.bounds().profile())));
+        Profile parsed = Parser.profile(completed(Parser.PROFILE, profile, defaults));
+        Bounds bounds = Parser.bounds(completed(Parser.SIZES, sizes, defaults), parsed);
+        Word claim = profile.get("claim");
+        if (claim != null && bounds.regions().isEmpty()) {
+            throw claim.unexpected("claim= without tag storage", "ratio= and regions= in the bounds");
+        }
+        LinuxRelease release = release();
+        Word slotCache = profile.get("slotcache");
+        if (release != null && slotCache != null && parsed.slotCache() && !release.takes(new FlushSlot(SlotId.of(0)))) {
+            throw slotCache.unexpected("off, since " + release.text() + " has no swap slot cache");
+        }
+        return bounds;
+    }
+
+    /** The release that the preset names, or null. */
+    @Nullable
+    LinuxRelease release() {
+        Preset base = preset;
+        for (LinuxRelease release : LinuxRelease.values()) {
+            if (base != null && List.of(base.name().split("@")).contains(release.text())) {
+                return release;
+            }
+        }
+        return null;
+    }
+
+    /** The given profile settings that this profile does not have. */
+    List<String> missingFrom(Profile actual) {
+        Map<String, String> values = pairs(Printer.profile(actual));
+        values.put("cpu", actual.cpu().text());
+        List<String> missing = new ArrayList<>();
+        profile.forEach((key, given) -> {
+            if (!given.text().equals(values.get(key))) {
+                missing.add(key + "=" + given.text());
+            }
+        });
+        return missing;
+    }
+
+    private static Map<String, String> pairs(String text) {
+        Map<String, String> pairs = new HashMap<>();
+        for (String pair : text.split(" ")) {
+            int equals = pair.indexOf('=');
+            pairs.put(pair.substring(0, equals), pair.substring(equals + 1));
+        }
+        return pairs;
+    }
+
+    /** The line as a counterexample would have it. Errors in given values point to their place in the file. */
+    private Words completed(List<String> keys, Map<String, Word> given, Map<String, String> defaults) {
+        StringBuilder text = new StringBuilder();
+        List<Line.Piece> pieces = new ArrayList<>(List.of(new Line.Piece(0, 1, 0)));
+        for (String key : keys) {
+            Word word = given.get(key);
+            if (word != null) {
+                int number = word.line().pieces().get(0).number();
+                pieces.add(new Line.Piece(text.length(), number, word.at() - key.length() - 1));
+            }
+            String value = word == null ? defaults.get(key) : word.text();
+            if (value != null) {
+                text.append(key).append('=').append(value).append(' ');
+            }
+        }
+        return new Line(file, text.toString(), pieces).words();
+    }
+}

@@ -1,0 +1,94 @@
+package dev.pagetwin.checker.model.script.steps;
+
+import dev.pagetwin.checker.model.cex.OpText;
+import dev.pagetwin.checker.model.cex.Printer;
+import dev.pagetwin.checker.model.twin.Twin;
+import dev.pagetwin.spec.Bounds;
+import dev.pagetwin.spec.Machine;
+import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.page.AbstractPage;
+import dev.pagetwin.spec.state.MmId;
+import dev.pagetwin.spec.state.Va;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+
+/** Each step with all its arguments and its result, and as comments the pages that it changes. The text is itself a file of steps. */
+public final class Transcript {
+    /** With more addresses than this in all processes, the pages are shown only at the end. */
+    private static final int MAX_FOLLOWED_PAGES = 256;
+
+    private static final String EMPTY = AbstractPage.EMPTY.toString();
+
+    private final StringBuilder text = new StringBuilder();
+    private final Map<MmId, List<String>> shown = new HashMap<>();
+    private final Twin twin;
+    private int steps;
+
+    Transcript(Twin twin) {
+        this.twin = twin;
+        Bounds bounds = twin.machine().bounds();
+        text.append("bounds ").append(Printer.bounds(bounds)).append('\n');
+        text.append("profile ").append(Printer.profile(bounds.profile())).append('\n');
+    }
+
+    /** Takes steps that pass on a twin that has just booted, and returns their file. */
+    public static String of(Twin twin, List<Op> ops) {
+        Transcript transcript = new Transcript(twin);
+        for (Op op : ops) {
+            twin.step(op);
+            transcript.add(op);
+        }
+        return transcript.text();
+    }
+
+    /** Adds the step that the twin has just taken. */
+    void add(Op op) {
+        Bounds bounds = twin.machine().bounds();
+        text.append(String.format(
+                Locale.ROOT,
+                "%-3d %-50s = %s\n",
+                ++steps,
+                OpText.of(op),
+                twin.result().text()));
+        if (bounds.mms() * bounds.vas() <= MAX_FOLLOWED_PAGES) {
+            showChanges();
+        }
+    }
+
+    String text() {
+        showChanges();
+        return text.toString();
+    }
+
+    /** Neighbours that change to the same state share a line. */
+    private void showChanges() {
+        Machine machine = twin.machine();
+        for (MmId mm : machine.bounds().mmIds()) {
+            List<String> now = machine.bounds().vaIds().stream()
+                    .map(va -> AbstractPage.of(machine, mm, va)
+                            .with(AbstractPage.Flag.CONT, twin.checker().isFolded(mm, va))
+                            .toString())
+                    .toList();
+            List<String> before = shown.getOrDefault(mm, Collections.nCopies(now.size(), EMPTY));
+            int first = 0;
+            while (first < now.size()) {
+                String state = now.get(first);
+                int end = first;
+                while (end < now.size()
+                        && now.get(end).equals(state)
+                        && !before.get(end).equals(state)) {
+                    end++;
+                }
+                if (end > first) {
+                    String range = Va.of(first) + (end == first + 1 ? "" : ".." + Va.of(end - 1));
+                    text.append("    # " + mm + " " + range + ": " + state + "\n");
+                }
+                first = Math.max(end, first + 1);
+            }
+            shown.put(mm, now);
+        }
+    }
+}

@@ -1,2 +1,0 @@
-/** The interface to distributed compute engines, and sharded random testing on top of it. */
-package dev.pagetwin.checker.model.search.cluster;

@@ -1,2 +1,0 @@
-/** Seeded random test generation and coverage measurement. */
-package dev.pagetwin.checker.model.search;

@@ -1,5 +1,0 @@
-/**
- * Models for the exhaustive search in {@link dev.pagetwin.checker.model.engine}: the specification alone, or paired with an
- * implementation.
- */
-package dev.pagetwin.checker.model.search.pair;

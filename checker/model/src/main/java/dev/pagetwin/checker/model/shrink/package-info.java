@@ -1,2 +1,0 @@
-/** Shrinks a failing list of operations while preserving the failure. */
-package dev.pagetwin.checker.model.shrink;

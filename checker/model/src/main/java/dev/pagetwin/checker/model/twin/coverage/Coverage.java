@@ -1,0 +1,185 @@
+package dev.pagetwin.checker.model.twin.coverage;
+
+import dev.pagetwin.checker.model.twin.ModelSize;
+import dev.pagetwin.checker.model.twin.Observer;
+import dev.pagetwin.spec.Machine;
+import dev.pagetwin.spec.Result;
+import dev.pagetwin.spec.id.Rejection;
+import dev.pagetwin.spec.invariant.Invariant;
+import dev.pagetwin.spec.invariant.Invariants;
+import dev.pagetwin.spec.monitor.BlockChange;
+import dev.pagetwin.spec.monitor.HardwareRules;
+import dev.pagetwin.spec.monitor.Monitor;
+import dev.pagetwin.spec.monitor.Monitors;
+import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.op.OpKind;
+import dev.pagetwin.spec.op.Ops;
+import java.io.Serializable;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.TreeSet;
+
+/**
+ * Coverage of a search: completed, failed and rejected steps per operation, and how often each property's precondition
+ * held.
+ */
+public final class Coverage implements Observer, Serializable {
+    private static final long serialVersionUID = 1L;
+
+    private final TreeMap<String, Counts> operations = new TreeMap<>();
+    private final TreeMap<String, Long> preconditions = new TreeMap<>();
+    private final EnumMap<BlockChange, Long> blocks = new EnumMap<>(BlockChange.class);
+    private final RaceCoverage races = new RaceCoverage();
+    private final TreeSet<String> differing = new TreeSet<>();
+    private final TreeSet<String> forReview = new TreeSet<>();
+    private final TreeMap<String, Boolean> conditions = new TreeMap<>();
+    private long steps;
+
+    /** How often an operation completed, failed or was rejected. */
+    public static final class Counts implements Serializable {
+        private static final long serialVersionUID = 1L;
+
+        private long taken;
+        private long failed;
+        private final TreeMap<Rejection, Long> rejected = new TreeMap<>();
+
+        public long taken() {
+            return taken;
+        }
+
+        public long failed() {
+            return failed;
+        }
+
+        /** Rejections by reason, in the order of the reasons. */
+        public Map<Rejection, Long> rejected() {
+            return rejected;
+        }
+
+        public long rejections() {
+            return rejected.values().stream().mapToLong(n -> n).sum();
+        }
+    }
+
+    /** Empty coverage, with a zero count for every operation and property. */
+    public Coverage() {
+        for (OpKind kind : Ops.KINDS) {
+            operations.put(kind.name(), new Counts());
+        }
+        for (Invariant invariant : Invariants.ALL) {
+            preconditions.put(invariant.name(), 0L);
+        }
+        for (Monitor monitor : Monitors.ALL) {
+            preconditions.put(monitor.name(), 0L);
+        }
+    }
+
+    @Override
+    public void stepped(Machine before, Op op, Result result) {
+        steps++;
+        Counts counts = counts(Ops.kindOf(op).name());
+        if (!(result instanceof Result.Rejected) && !ModelSize.isLarge(before.bounds())) {
+            races.count(before, Ops.kindOf(op));
+        }
+        if (result instanceof Result.Rejected r) {
+            counts.rejected.put(r.reason(), counts.rejected.getOrDefault(r.reason(), 0L) + 1);
+        } else if (result instanceof Result.Failed) {
+            counts.failed++;
+        } else {
+            counts.taken++;
+        }
+    }
+
+    @Override
+    public void judged(String property, long reached) {
+        preconditions.put(property, preconditions.getOrDefault(property, 0L) + reached);
+    }
+
+    @Override
+    public void changed(BlockChange change, long times) {
+        blocks.merge(change, times, Long::sum);
+    }
+
+    @Override
+    public void differed(Op op) {
+        differing.add(Ops.kindOf(op).name());
+    }
+
+    @Override
+    public void sometimes(String condition, boolean holds) {
+        conditions.merge(condition, holds, Boolean::logicalOr);
+    }
+
+    @Override
+    public void needsReview(String monitor) {
+        forReview.add(monitor);
+    }
+
+    /** A note for each broken monitor that only asks for review. */
+    public List<String> reviewNotes() {
+        return forReview.stream().map(HardwareRules::reviewNote).toList();
+    }
+
+    /** The operations in which the design chose otherwise than the reference, sorted. */
+    public List<String> differing() {
+        return List.copyOf(differing);
+    }
+
+    /** The design's own conditions that never held, sorted. */
+    public List<String> conditionsNeverMet() {
+        return conditions.entrySet().stream()
+                .filter(entry -> !entry.getValue())
+                .map(Map.Entry::getKey)
+                .toList();
+    }
+
+    /** Adds to an operation's completed, failed and rejected counts. */
+    public void counted(String operation, long taken, long failed, Map<Rejection, Long> rejected) {
+        Counts counts = counts(operation);
+        counts.taken += taken;
+        counts.failed += failed;
+        rejected.forEach((reason, n) -> counts.rejected.merge(reason, n, Long::sum));
+        steps += taken + failed + rejected.values().stream().mapToLong(n -> n).sum();
+    }
+
+    private Counts counts(String operation) {
+        return operations.computeIfAbsent(operation, name -> new Counts());
+    }
+
+    /** Merges the coverage of another search. */
+    public void add(Coverage other) {
+        other.operations.forEach((name, theirs) -> counted(name, theirs.taken, theirs.failed, theirs.rejected));
+        other.preconditions.forEach(this::judged);
+        other.blocks.forEach(this::changed);
+        races.add(other.races);
+        differing.addAll(other.differing);
+        forReview.addAll(other.forReview);
+        other.conditions.forEach(this::sometimes);
+    }
+
+    /** Race coverage: the operations that ran while another was in progress. */
+    public RaceCoverage races() {
+        return races;
+    }
+
+    /** Counts of contpte block transitions; empty if no block was ever formed. */
+    public Map<BlockChange, Long> blocks() {
+        return blocks;
+    }
+
+    public long steps() {
+        return steps;
+    }
+
+    /** Counts per operation, sorted by name. */
+    public Map<String, Counts> operations() {
+        return operations;
+    }
+
+    /** How often each property's precondition held, sorted by name. */
+    public Map<String, Long> preconditions() {
+        return preconditions;
+    }
+}

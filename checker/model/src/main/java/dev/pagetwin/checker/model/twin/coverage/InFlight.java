@@ -1,0 +1,60 @@
+package dev.pagetwin.checker.model.twin.coverage;
+
+import dev.pagetwin.spec.Machine;
+import dev.pagetwin.spec.id.FolioLock;
+import dev.pagetwin.spec.id.SlotState;
+import dev.pagetwin.spec.op.OpKind;
+import dev.pagetwin.spec.state.Call;
+import dev.pagetwin.spec.state.Folio;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.function.Predicate;
+
+/**
+ * An in-progress activity that other operations can race with: a multi-step call, a locked folio, writeback, a pending
+ * swap slot free, a page pin or swapoff.
+ *
+ * @param name the name in reports
+ * @param test whether the activity is in progress in a state
+ */
+public record InFlight(String name, Predicate<Machine> test) {
+    /** All activities: calls, then folio locks, then the rest. */
+    public static final List<InFlight> ALL = all();
+
+    private static final int FIRST_LOCK = Call.class.getPermittedSubclasses().length;
+    private static final int FIRST_OTHER = FIRST_LOCK + FolioLock.values().length - 1;
+
+    /** One bit for each of {@link #ALL} that is in progress. Most states have no call or no lock, which saves most tests. */
+    static long activeIn(Machine m) {
+        boolean anyCall = m.mms().any(mm -> mm.call() != null);
+        boolean anyLock = m.folios().any(Folio::locked);
+        long active = 0;
+        for (int i = anyCall ? 0 : FIRST_LOCK; i < ALL.size(); i++) {
+            if ((anyLock || i < FIRST_LOCK || i >= FIRST_OTHER)
+                    && ALL.get(i).test.test(m)) {
+                active |= 1L << i;
+            }
+        }
+        return active;
+    }
+
+    private static List<InFlight> all() {
+        List<InFlight> kinds = new ArrayList<>();
+        for (Class<?> call : Call.class.getPermittedSubclasses()) {
+            kinds.add(new InFlight(
+                    OpKind.kebab(call.getSimpleName()), m -> m.mms().any(mm -> call.isInstance(mm.call()))));
+        }
+        for (FolioLock lock : FolioLock.values()) {
+            if (lock != FolioLock.NONE) {
+                String name = "folio-locked-" + lock.name().toLowerCase(Locale.ROOT);
+                kinds.add(new InFlight(name, m -> m.folios().any(folio -> folio.lock() == lock)));
+            }
+        }
+        kinds.add(new InFlight("writeback", m -> m.folios().any(Folio::writeback)));
+        kinds.add(new InFlight("in-slot-cache", m -> m.slots().any(slot -> slot.state() == SlotState.IN_SLOT_CACHE)));
+        kinds.add(new InFlight("pinned", m -> m.mms().any(mm -> !mm.pins().isEmpty())));
+        kinds.add(new InFlight("swapoff", Machine::swapoffRunning));
+        return List.copyOf(kinds);
+    }
+}

@@ -1,0 +1,99 @@
+package dev.pagetwin.checker.model.twin.coverage;
+
+import dev.pagetwin.spec.Machine;
+import dev.pagetwin.spec.op.OpKind;
+import dev.pagetwin.spec.op.Ops;
+import java.io.Serializable;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+
+/** Race coverage: how often each operation ran during each in-progress activity ({@link InFlight}). */
+public final class RaceCoverage implements Serializable {
+    private static final long serialVersionUID = 1L;
+
+    private static final Map<OpKind, Integer> COLUMNS = IntStream.range(0, Ops.KINDS.size())
+            .boxed()
+            .collect(Collectors.toUnmodifiableMap(Ops.KINDS::get, Function.identity()));
+
+    private final long[][] taken = new long[InFlight.ALL.size()][Ops.KINDS.size()];
+
+    /** A race between an operation and an in-progress activity. */
+    public record Race(InFlight inFlight, OpKind kind) {
+        @Override
+        public String toString() {
+            return kind + " during " + inFlight.name();
+        }
+    }
+
+    void count(Machine before, OpKind kind) {
+        int column = COLUMNS.getOrDefault(kind, 0);
+        for (long active = InFlight.activeIn(before); active != 0; active &= active - 1) {
+            taken[Long.numberOfTrailingZeros(active)][column]++;
+        }
+    }
+
+    void add(RaceCoverage other) {
+        for (int i = 0; i < taken.length; i++) {
+            for (int j = 0; j < taken[i].length; j++) {
+                taken[i][j] += other.taken[i][j];
+            }
+        }
+    }
+
+    /** A race's count, by index in {@link InFlight#ALL} and {@link Ops#KINDS}. */
+    public long taken(int inFlight, int kind) {
+        return taken[inFlight][kind];
+    }
+
+    /** Races that were never covered and are not known to be impossible. */
+    public List<Race> neverReached() {
+        List<Race> never = new ArrayList<>();
+        forEach((race, n) -> {
+            if (n == 0 && ImpossibleRaces.why(race) == null) {
+                never.add(race);
+            }
+        });
+        return never;
+    }
+
+    /** Races that occurred although {@link ImpossibleRaces} rules them out. Should be empty. */
+    public List<Race> reachedThoughImpossible() {
+        List<Race> wrong = new ArrayList<>();
+        forEach((race, n) -> {
+            if (n > 0 && ImpossibleRaces.why(race) != null) {
+                wrong.add(race);
+            }
+        });
+        return wrong;
+    }
+
+    /** The number of distinct races covered. */
+    public int reached() {
+        int[] n = {0};
+        forEach((race, count) -> n[0] += count > 0 ? 1 : 0);
+        return n[0];
+    }
+
+    /** The number of races that are not known to be impossible. */
+    public int possible() {
+        return reached() - reachedThoughImpossible().size() + neverReached().size();
+    }
+
+    /** Receives a race and its count. */
+    public interface Visitor {
+        void visit(Race race, long n);
+    }
+
+    /** Visits every combination, ordered by in-progress activity, then by operation. */
+    public void forEach(Visitor visitor) {
+        for (int i = 0; i < taken.length; i++) {
+            for (int j = 0; j < taken[i].length; j++) {
+                visitor.visit(new Race(InFlight.ALL.get(i), Ops.KINDS.get(j)), taken[i][j]);
+            }
+        }
+    }
+}

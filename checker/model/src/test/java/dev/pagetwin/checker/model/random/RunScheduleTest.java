@@ -1,0 +1,217 @@
+package dev.pagetwin.checker.model.random;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.pagetwin.checker.common.stop.Stop;
+import dev.pagetwin.checker.model.bug.SeededBug;
+import dev.pagetwin.checker.model.bug.SeededBugs;
+import dev.pagetwin.checker.model.cex.Counterexample;
+import dev.pagetwin.checker.model.cex.Counterexamples;
+import dev.pagetwin.checker.model.cex.TargetReplay;
+import dev.pagetwin.checker.model.design.Designs;
+import dev.pagetwin.checker.model.design.StoreDesign;
+import dev.pagetwin.checker.model.design.UserDesign;
+import dev.pagetwin.checker.model.explain.Hunt;
+import dev.pagetwin.checker.model.random.generate.LiveRun;
+import dev.pagetwin.checker.model.twin.Compare;
+import dev.pagetwin.checker.model.twin.Design;
+import dev.pagetwin.checker.model.twin.Observer;
+import dev.pagetwin.checker.model.twin.Twin;
+import dev.pagetwin.spec.op.Load;
+import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.op.Teardown;
+import dev.pagetwin.spec.preset.Presets;
+import dev.pagetwin.spec.state.MmId;
+import dev.pagetwin.spec.state.Va;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Objects;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** What the first 1,000 runs test, which are those of a default jqwik property. */
+class RunScheduleTest {
+    private static final int TRIES = 1000;
+
+    private static Design design(String name) throws Exception {
+        return UserDesign.of(Class.forName("outside.SizeDesigns$" + name));
+    }
+
+    private static List<PlannedRun> runs(Design design, PlannedRun.Origin... origins) {
+        RunSchedule schedule =
+                new RunSchedule(design, Designs.compare(design), Presets.DEFAULT, KnownScenario.committed());
+        return IntStream.range(0, TRIES)
+                .mapToObj(number -> schedule.run(number, number))
+                .filter(run -> List.of(origins).contains(run.origin()))
+                .toList();
+    }
+
+    private static LiveRun start(PlannedRun planned, Twin twin) {
+        return new LiveRun(twin, op -> true, planned.maxSteps(), run -> {});
+    }
+
+    private static RandomSearch.Found execute(PlannedRun planned) {
+        return planned.execute(start(planned, planned.boot(Observer.NONE)));
+    }
+
+    private static PlannedRun wave(Design design, String name) {
+        return runs(design, PlannedRun.Origin.WAVE).stream()
+                .filter(run -> run.preset().name().equals("wave-" + name))
+                .findFirst()
+                .orElseThrow();
+    }
+
+    @Test
+    void eachScenarioIsReplayedOnce() {
+        List<PlannedRun> replays = runs(Designs.reference(), PlannedRun.Origin.REPLAY);
+        assertThat(replays).hasSameSizeAs(SeededBugs.ALL);
+        for (int i = 0; i < replays.size(); i++) {
+            LiveRun run = start(replays.get(i), replays.get(i).boot(Observer.NONE));
+            assertThat(replays.get(i).execute(run)).isNull();
+            assertThat(run.ops())
+                    .startsWith(KnownScenario.committed().get(i).ops().toArray(Op[]::new));
+        }
+    }
+
+    @Test
+    void theEndingShowsTagsThatWereLostInTransit() throws Exception {
+        SeededBug bug = SeededBugs.named("split-gives-tails-the-first-flag");
+        KnownScenario scenario = KnownScenario.of(Counterexamples.load(bug.file()));
+        assertThat(Twin.run(scenario.preset().bounds(), bug.design(), Compare.REFINEMENT, scenario.ops())
+                        .divergence())
+                .isNull();
+        assertThat(execute(new RunSchedule(bug.design(), Compare.REFINEMENT, Presets.DEFAULT, List.of(scenario))
+                        .run(0, 0)))
+                .isNotNull();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"Frugal", "ReservesLate", "Folding"})
+    @Tag("slow")
+    void aCorrectDesignPassesAndEveryRunFreesEverything(String name) throws Exception {
+        for (PlannedRun planned : runs(design(name), PlannedRun.Origin.values())) {
+            Twin twin = planned.boot(Observer.NONE);
+            assertThat(planned.execute(start(planned, twin))).isNull();
+            assertThat(Teardown.allocated(twin.machine()))
+                    .as(planned.preset().name())
+                    .isEmpty();
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "SixteenBitKey, high-numbers",
+        "DropsTheThousandth, many-pages",
+        "GenerationWraps, history",
+        "ByteRefcount, many-pages",
+        "TrustsHashCode, many-pages",
+        "WordIsSentinel, history",
+        "OneWordOfBlocks, contpte-blocks",
+        "ByteCounts, full-tag-blocks",
+        "SixtyFourBlocks, many-tag-blocks",
+        "FlushesSixteen, contpte-16k",
+        "FlushesFirstTable, contpte-blocks"
+    })
+    @Tag("slow")
+    void aWaveFindsABugOfItsSize(String name, String wave) throws Exception {
+        PlannedRun planned = wave(design(name), wave);
+        LiveRun run = start(planned, planned.boot(Observer.NONE));
+        planned.script().accept(run);
+        assertThat(run.isSuspect()).isTrue();
+    }
+
+    @Test
+    @Tag("slow")
+    void blocksAlternateBetweenTagsAndDataWithEverySeed() throws Exception {
+        RunSchedule schedule = new RunSchedule(design("CleansOnce"), Compare.REFINEMENT, Presets.DEFAULT, List.of());
+        int number = IntStream.range(0, TRIES)
+                .filter(candidate -> schedule.run(candidate, 0).preset().name().equals("wave-tag-block-history"))
+                .findFirst()
+                .orElseThrow();
+        for (int seed = 0; seed < 12; seed++) {
+            PlannedRun planned = schedule.run(number, seed);
+            LiveRun run = start(planned, planned.boot(Observer.NONE));
+            planned.script().accept(run);
+            assertThat(run.isSuspect()).as("seed %d", seed).isTrue();
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "UnreducedIndex, slots, slots=33, 5",
+        "RestoresLowSlots, slots, slots=2049, 10",
+        "LeaksHighSlots, slots, slots=2049, 8",
+        "TooManyRuns, slots, granules=201, 7",
+        "UpTo16KPages, 64k-pages, granules=1025, 9",
+        "DropsWhenFull, full-swap, slots=65, 460"
+    })
+    @Tag("slow")
+    void aFailureShrinksToTheSizeThatItNeedsAndReplays(String name, String wave, String size, int maxSteps)
+            throws Exception {
+        Design design = design(name);
+        String text = Counterexamples.print(
+                new Hunt(0, Stop.NEVER).design(design, Compare.REFINEMENT, execute(wave(design, wave))));
+        Counterexample cex = Counterexamples.parse(name, text);
+        assertThat(text).containsPattern(size + "\\s");
+        assertThat(cex.steps()).hasSizeLessThanOrEqualTo(maxSteps);
+        assertThat(TargetReplay.of(cex, design, Compare.REFINEMENT).divergence().broken())
+                .isEqualTo(cex.divergence().broken());
+    }
+
+    @Test
+    void aLongReplayEndsAtTheStepThatDiverges() throws Exception {
+        Design design = design("DropsWhenFull");
+        RandomSearch.Found found = execute(wave(design, "full-swap"));
+        Op harmless = new Load(MmId.of(1), Va.of(0));
+        for (int padding : List.of(1000, 1001)) {
+            List<Op> ops = new ArrayList<>(Collections.nCopies(padding, harmless));
+            ops.addAll(found.ops());
+            ops.addAll(Collections.nCopies(padding, harmless));
+
+            assertThat(Twin.run(found.preset().bounds(), design, Compare.REFINEMENT, ops)
+                            .ops())
+                    .hasSize(padding + found.ops().size());
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"MissesTwelfthPte, NoLostDirtyBit", "LocklessChecksEight, LocklessReadIsConsistent"})
+    @Tag("slow")
+    void aSweepFindsAWindowOfOneAccess(String name, String rule) throws Exception {
+        Design design = UserDesign.of(Class.forName("outside.RaceDesigns$" + name));
+
+        RandomSearch.Found found = runs(design, PlannedRun.Origin.SWEEP).stream()
+                .map(RunScheduleTest::execute)
+                .filter(Objects::nonNull)
+                .findFirst()
+                .orElseThrow();
+
+        assertThat(found.divergence().broken()).contains(rule);
+    }
+
+    @Test
+    void aFailureThatDoesNotRepeatIsNoPass() {
+        Design buggy = SeededBugs.named("free-keeps-flag").design();
+        PlannedRun planned = runs(Designs.reference(), PlannedRun.Origin.REPLAY)
+                .get(SeededBugs.ALL.indexOf(SeededBugs.named("free-keeps-flag")));
+        Twin failsOnce = new Twin(planned.preset().bounds(), buggy, Compare.STATE, Observer.NONE);
+        assertThatThrownBy(() -> planned.execute(start(planned, failsOnce)))
+                .hasMessage(Designs.reference().notRepeated().getMessage());
+    }
+
+    @Test
+    void aShortSearchSaysWhatItLeftOut() {
+        RunSchedule schedule =
+                new RunSchedule(StoreDesign.SLAB, Compare.STATE, Presets.DEFAULT, KnownScenario.committed());
+        assertThat(schedule.describeReplays(100)).startsWith("100 of ");
+        assertThat(schedule.describeWaves(100)).startsWith("only 0 of ");
+        assertThat(schedule.describeWaves(TRIES))
+                .contains("98,304 swap slots", "4,096 granules", "128 contiguous PTEs", "68 tag blocks");
+    }
+}

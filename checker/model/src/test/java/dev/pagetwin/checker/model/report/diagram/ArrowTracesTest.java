@@ -1,0 +1,73 @@
+package dev.pagetwin.checker.model.report.diagram;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.pagetwin.checker.common.result.Progress;
+import dev.pagetwin.checker.model.report.html.PassingRun;
+import java.util.HashSet;
+import java.util.Set;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** Keeps the recorded arrows current. */
+class ArrowTracesTest {
+    private static final String STALE = "the arrows are stale; run checker/pagetwin spec --search";
+    private static final ArrowTraces RECORDED = ArrowTraces.recorded();
+
+    @Test
+    void eachTraceEndsWithItsArrow() {
+        for (ArrowTrace trace : RECORDED.all()) {
+            PassingRun run = PassingRun.of(trace.preset(), trace.steps());
+            int last = trace.steps().size();
+            assertThat(run.steps())
+                    .as(STALE)
+                    .noneMatch(step -> step.result().text().startsWith("rejected"));
+            assertThat(Projection.of(run.recording(), last - 1).arrowsTo(Projection.of(run.recording(), last)))
+                    .as(STALE)
+                    .contains(trace.arrow());
+        }
+    }
+
+    @Test
+    void eachStateIsEnteredAndLeft() {
+        assertThat(RECORDED.all()).extracting(trace -> trace.arrow().from()).contains(DiagramState.values());
+        assertThat(RECORDED.all()).extracting(trace -> trace.arrow().to()).contains(DiagramState.values());
+    }
+
+    /** {@code conform} reaches its states by long sequences of calls, so this also tests the depth of the search. */
+    @Test
+    void theDiagramsHaveEveryArrowThatLinuxTook() {
+        Set<Sighting> drawn = new HashSet<>();
+        for (ArrowTrace trace : RECORDED.all()) {
+            drawn.add(new Sighting(trace.arrow(), Sighting.ANY));
+            drawn.add(new Sighting(trace.arrow(), trace.operation().name()));
+        }
+        for (SeenOnLinux linux : SeenOnLinux.recorded()) {
+            assertThat(linux.programs().keySet())
+                    .isNotEmpty()
+                    .filteredOn(seen -> !drawn.contains(seen))
+                    .as(
+                            "Linux took these arrows, and the model no longer does; check it with pagetwin conform --record")
+                    .isEmpty();
+        }
+    }
+
+    @Test
+    @Tag("slow")
+    void aShortSearchFindsNothingNewOrShorter() {
+        assertThat(ArrowTraces.search(300, Progress.NONE).all())
+                .isNotEmpty()
+                .allSatisfy(found -> assertThat(RECORDED.of(found.arrow()))
+                        .as(STALE)
+                        .anyMatch(known -> known.operation() == found.operation()
+                                && ArrowTraces.PREFERRED.compare(known, found) <= 0));
+    }
+
+    @Test
+    @Tag("nightly")
+    void theWholeSearchFindsTheRecordedTraces() {
+        assertThat(RECORDED.text())
+                .as(STALE)
+                .isEqualTo(ArrowTraces.search(ArrowTraces.STATES, Progress.NONE).text());
+    }
+}

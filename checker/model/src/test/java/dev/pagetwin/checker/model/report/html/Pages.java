@@ -1,0 +1,153 @@
+package dev.pagetwin.checker.model.report.html;
+
+import dev.pagetwin.checker.common.report.RunPage;
+import dev.pagetwin.checker.model.bug.SeededBug;
+import dev.pagetwin.checker.model.bug.SeededBugs;
+import dev.pagetwin.checker.model.cex.Counterexample;
+import dev.pagetwin.checker.model.cex.Counterexamples;
+import dev.pagetwin.checker.model.cex.Minimal;
+import dev.pagetwin.checker.model.explain.Hunt;
+import dev.pagetwin.checker.model.report.CheckReport;
+import dev.pagetwin.checker.model.report.HuntReport;
+import dev.pagetwin.checker.model.report.RecordedRun;
+import dev.pagetwin.checker.model.report.Replayed;
+import dev.pagetwin.checker.model.twin.Compare;
+import dev.pagetwin.checker.model.twin.Design;
+import dev.pagetwin.checker.model.twin.Divergence;
+import dev.pagetwin.checker.model.twin.Observer;
+import dev.pagetwin.checker.model.twin.Run;
+import dev.pagetwin.checker.model.twin.Twin;
+import dev.pagetwin.checker.model.twin.coverage.Coverage;
+import dev.pagetwin.spec.Result;
+import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.op.Swapoff;
+import dev.pagetwin.spec.preset.Preset;
+import dev.pagetwin.spec.preset.Presets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Random;
+import java.util.stream.Stream;
+
+/** Fixtures for HTML report tests. */
+public final class Pages {
+    private static final Path COMMITTED = Path.of(System.getProperty("pagetwin.root", ".."), "counterexamples");
+
+    private Pages() {}
+
+    /** The committed counterexamples of all seeded bugs. */
+    static List<Counterexample> committed() throws Exception {
+        List<Counterexample> counterexamples = new ArrayList<>();
+        try (Stream<Path> files = Files.walk(COMMITTED)) {
+            for (Path file : files.filter(f -> f.toString().endsWith(Counterexamples.ENDING))
+                    .filter(f -> !f.startsWith(COMMITTED.resolve("syscalls")))
+                    .sorted()
+                    .toList()) {
+                counterexamples.add(Counterexamples.load(file));
+            }
+        }
+        return counterexamples;
+    }
+
+    /** A committed counterexample. */
+    public static Counterexample of(String category, String bug) throws Exception {
+        return Counterexamples.load(COMMITTED.resolve(category).resolve(bug + Counterexamples.ENDING));
+    }
+
+    static Design design(Counterexample cex) {
+        return bug(Objects.requireNonNull(cex.bug())).design();
+    }
+
+    private static SeededBug bug(String id) {
+        return Objects.requireNonNull(SeededBugs.named(id));
+    }
+
+    /** The HTML report of a counterexample. */
+    public static String page(Counterexample cex) {
+        return CexPage.of(report(cex));
+    }
+
+    static CexReportData report(Counterexample cex) {
+        return CexReportData.of(cex, RecordedRun.of(cex, design(cex)));
+    }
+
+    /** The HTML report of a search that found three bugs and missed one. */
+    static RunPage hunt() throws Exception {
+        List<HuntReport.Row> rows = new ArrayList<>();
+        List<RunPage.Found> found = new ArrayList<>();
+        for (String id : List.of("unuse-forgets-restore", "free-keeps-flag", "swap-free-before-restore")) {
+            Counterexample cex = of("mte", id);
+            rows.add(new HuntReport.Row(new Hunt.Detected(bug(id), 1234, cex, cex.ops()), "", 1_500_000_000));
+            found.add(CexPage.link(cex));
+        }
+        rows.add(new HuntReport.Row(
+                new Hunt.Detected(bug("split-forgets-tail-flag"), 9, null, List.of()), "", 1_000_000));
+        Throughput throughput = new Throughput();
+        throughput.at("all bugs", 0);
+        throughput.at("all bugs", 3711);
+        return RunPages.of(new HuntReport(1, rows, List.of()), found, throughput);
+    }
+
+    /** The HTML report of a check with no coverage. */
+    static RunPage check() {
+        CheckReport report = new CheckReport(
+                "mte",
+                0,
+                "0 steps",
+                new Replayed(0, 0, List.of(), Map.of(), /* onTarget= */ false, Map.of()),
+                "none",
+                null,
+                List.of("a note"),
+                List.of(),
+                new Coverage(),
+                null,
+                0,
+                /* interrupted= */ false,
+                List.of());
+        return RunPages.of(report, List.of(), new Throughput());
+    }
+
+    /** A copy with another title, description and root cause. */
+    public static Counterexample described(Counterexample cex, String title, List<String> description, String why) {
+        return cex.named(cex.id(), title).withDescription(description, why);
+    }
+
+    /** An unshrunk run: at least this many random steps before swapoff may start, then on to the divergence. */
+    public static Counterexample longRun(int min) {
+        SeededBug bug = bug("unuse-forgets-restore");
+        Preset preset = Objects.requireNonNull(Presets.named("fork+swapoff"));
+        List<Op> alphabet = preset.alphabet().stream().flatMap(List::stream).toList();
+        for (long seed = 1; ; seed++) {
+            Random random = new Random(seed);
+            Twin twin = new Twin(preset.bounds(), bug.design(), Compare.STATE, Observer.NONE);
+            List<Op> ops = new ArrayList<>();
+            List<Result> results = new ArrayList<>();
+            while (ops.size() < min + 200) {
+                boolean calm = ops.size() < min;
+                List<Op> possible = alphabet.stream()
+                        .filter(op -> op.guard(twin.machine()) == null && !(calm && op instanceof Swapoff))
+                        .toList();
+                Op op = possible.get(random.nextInt(possible.size()));
+                ops.add(op);
+                Divergence divergence = twin.step(op);
+                results.add(twin.result());
+                if (divergence != null) {
+                    Run run = new Run(ops, results, divergence);
+                    return Counterexample.found(
+                                    "long-run",
+                                    bug.design().name(),
+                                    preset.name(),
+                                    preset.bounds(),
+                                    Compare.STATE,
+                                    run,
+                                    new Minimal(ops.size(), null, Minimal.Claim.UNFINISHED),
+                                    "seed " + seed)
+                            .withBug(bug.id());
+                }
+            }
+        }
+    }
+}

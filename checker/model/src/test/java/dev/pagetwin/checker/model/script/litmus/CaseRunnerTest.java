@@ -1,0 +1,189 @@
+package dev.pagetwin.checker.model.script.litmus;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.pagetwin.checker.common.result.Progress;
+import dev.pagetwin.checker.common.stop.Stop;
+import dev.pagetwin.checker.litmus.JointTable;
+import dev.pagetwin.checker.litmus.Litmus;
+import dev.pagetwin.checker.model.check.litmus.DesignColumn;
+import dev.pagetwin.checker.model.design.Designs;
+import dev.pagetwin.checker.model.design.TagStorageDesign;
+import dev.pagetwin.checker.model.twin.Compare;
+import dev.pagetwin.checker.model.twin.Design;
+import dev.pagetwin.checker.model.twin.Twin;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class CaseRunnerTest {
+    private static CaseResult run(CaseRunner runner, String lines) {
+        String text = lines.replace("SWAPPED", "TAGGED; madvise.pageout")
+                .replace("TAGGED", "mmap mte=yes; store data=1; stg tag=7")
+                .replace("BLOCK", "setup order=4; mmap len=16; store len=16 data=1");
+        Litmus test = Litmus.parse("test", text.replace("; ", "\n"));
+        return runner.run(test, test.cases().get(0));
+    }
+
+    private static CaseResult run(Design design, String lines) {
+        return run(new CaseRunner(design, Designs.compare(design)), lines);
+    }
+
+    private static CaseResult run(String lines) {
+        return run(Designs.reference(), lines);
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            SWAPPED; a: observe | saved-tags | yes
+            SWAPPED; a: observe | swapcache | no
+            setup swap=loop; SWAPPED; a: observe | swapcache | yes
+            SWAPPED; fork child=B; a: observe | swap-count | 2
+            SWAPPED; a: load | vmstat.pswpin | 1
+            SWAPPED; a: load | tlbi | unknown
+            TAGGED; a: observe | young | unknown
+            BLOCK; mprotect mte=yes; a: observe len=16 | mte-tagged | yes
+            BLOCK; mprotect va=1 mte=yes; a: observe len=16 | mte-tagged | no
+            SWAPPED; madvise.populate-write; a: observe | sw-dirty | yes
+            SWAPPED; load; store; a: observe | sw-dirty | unknown
+            BLOCK; madvise.free len=16; store; a: observe | sw-dirty | no
+            mmap; vm.write; a: observe | dirty | unknown
+            TAGGED; fork child=B; madvise.pageout; a: observe | swapped | no
+            TAGGED; process-madvise; a: observe | swapped | yes
+            TAGGED; fork child=B; migrate node=1 move=exclusive; a: observe | node | 0
+            TAGGED; mremap to=1 dontunmap=yes; a: read len=2 | tag | 0,7
+            TAGGED; stg granule=9 tag=2; a: read | data | 1,0
+            TAGGED; store granule=9 data=2; a: load | data | unknown
+            mmap len=2; store data=1; store va=1 data=16; a: read len=2 | data | 1,16
+            mmap; store data=1; store data=16; a: load | data | unknown
+            mmap len=2; store len=2 data=1; ksm len=2; a: observe | mapcount | 2
+            mmap map=shared; store data=1; truncate; a: file.read | data | 0
+            mmap prot=ro; a: store len=2 | signal | SIGSEGV
+            mmap; a: vm.read va=1 | signal | error
+            mmap; mlock; a: madvise.pageout | result | EINVAL
+            mmap; a: madvise.cold len=2 | result | ENOMEM
+            mmap len=2; store data=1; store va=1 data=2; mremap len=2 to=1; a: read va=1 len=2 | data | 1,2
+            BLOCK; mremap len=16 to=1; mremap va=1 len=16 to=0; a: observe | cont | yes
+            mmap len=2; a: mremap grow=1 | result | ENOMEM
+            mmap; a: madvise.populate-write fail-nth=* | result | 0 ENOMEM
+            SWAPPED; fork child=B fail-nth=*; a: ldg mm=B | tag | 7
+            SWAPPED; mremap to=1 fail-nth=*; a: ldg va=1 | tag | 7
+            setup order=2; mmap len=4; store fail-nth=*; a: observe | order | 0 2
+            setup order=4 smaller=yes; mmap len=8; store; a: observe | order | 3
+            BLOCK; fork child=B; exit mm=B; store; a: observe | order | 0 4
+            BLOCK; migrate node=1; a: observe | order | 4
+            BLOCK; migrate node=1; migrate; a: observe | order | 0
+            BLOCK; munmap va=15; migrate node=1; a: observe va=1 | order | 0
+            BLOCK; mprotect va=15 prot=ro; madvise.free len=16; a: observe | order | 0
+            BLOCK; fork child=B; munmap mm=B len=15; munmap va=15; madvise.cold; a: observe | order | 0 4
+            BLOCK; madvise.free len=16; store data=2; madvise.pageout len=16; a: observe | cont | no yes
+            BLOCK; mlock va=15; reclaim len=16; a: observe | swapped | yes
+            BLOCK; fork child=B; exit mm=B; madvise.pageout len=16; a: store len=16 | faults | 1 16
+            TAGGED; madvise.dontneed race=1 delay=*; a: ldg | tag | 0 7
+            TAGGED; munmap race=1 delay=*; a: ldg | signal | SIGSEGV none
+            TAGGED; mmap race=1 delay=*; a: load | signal | none
+            TAGGED; migrate node=1 race=1 delay=*; a: ldg | tag | 7
+            """)
+    void givesEveryValueOfAFact(String lines, String fact, String values) {
+        CaseResult result = run(lines + "; show a:" + fact);
+
+        assertThat(result.failures()).isEmpty();
+        assertThat(result.outcomes().keySet())
+                .extracting(outcome ->
+                        String.join(",", outcome.values(outcome.calls().size() - 1, fact)))
+                .containsOnly(values.split(" "));
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            mmap; uffd.register | uffd.register
+            mmap map=private | mmap map=private
+            mmap va=5000 | addresses from page 4096
+            mmap va=4093 len=2; mremap va=4093 len=2 to=4094 | mremap to an overlapping range
+            mmap len=4000 | room for 4000 pages
+            setup zswap=yes; mmap | setup zswap=yes
+            mmap; store fail-nth=2 | store fail-nth=2
+            setup order=4; mmap len=16 map=shared; store | large shmem folios
+            swapoff swap=loop; SWAPPED | a change of the swap device
+            setup order=2; mmap len=4; madvise.nohugepage; store | madvise.nohugepage
+            """)
+    void namesWhatTheModelLacks(String lines, String name) {
+        assertThat(run(lines).skipReason()).contains(name);
+    }
+
+    @Test
+    void mremapFailsAtEachPteAndRollsBack() {
+        CaseResult result = run("mmap len=3; store len=3 data=1; mremap len=3 to=4 fail-nth=*; read va=4 len=3");
+
+        assertThat(result.injectedRuns()).isEqualTo(3);
+        assertThat(result.outcomes().values()).containsExactly(4);
+    }
+
+    @Test
+    void reportsASetupWithoutEffect() {
+        assertThat(run("setup swap=zram; TAGGED").notes())
+                .containsExactly("setup swap=zram had no effect: no page was written to swap");
+        assertThat(run("setup swap=loop; SWAPPED").notes()).isEmpty();
+        assertThat(run("BLOCK").notes()).isEmpty();
+        assertThat(run("mmap mte=yes; stg tag=1; madvise.pageout").notes())
+                .singleElement()
+                .asString()
+                .contains("zero data");
+        assertThat(run("setup order=4; TAGGED").notes())
+                .singleElement()
+                .asString()
+                .contains("no large folio");
+    }
+
+    @Test
+    void makesEachInterleavingOnceOrSaysThatItHasNot() {
+        String race = "mmap len=4; store len=4; store len=2 race=1 delay=*; store va=2 len=2";
+        CaseResult complete = run(race);
+
+        assertThat(complete.outcomes().values()).containsExactly(6);
+        assertThat(complete.incomplete()).isNull();
+        assertThat(run(new CaseRunner(Designs.reference(), Compare.STATE, 1), race)
+                        .incomplete())
+                .contains("left out");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"SWAPPED; swapoff", "SWAPPED; fork child=B", "SWAPPED; mremap to=1", "SWAPPED; munmap"})
+    void aFailureShowsWithoutAReadAndReplays(String lines) {
+        Design adi = Designs.named("adi");
+        CaseResult.FailedRun failure = run(adi, lines).failures().get(0);
+
+        assertThat(Twin.run(failure.bounds(), adi, Compare.REFINEMENT, failure.ops())
+                        .divergence())
+                .isEqualTo(failure.divergence());
+        assertThat(run(Designs.named("adi-repaired"), lines).outcomes()).hasSize(1);
+    }
+
+    @Test
+    void aTagStorageDesignGetsTagStorage() {
+        String lines = "mmap; store data=1; mprotect mte=yes; a: stg tag=1; show a:vmstat.pgmigrate_success";
+
+        assertThat(run(TagStorageDesign.V2, lines).failures()).isNotEmpty();
+        assertThat(run(TagStorageDesign.V3, lines).outcomes().keySet())
+                .extracting(outcome -> outcome.values(3, "vmstat.pgmigrate_success"))
+                .containsExactly(List.of("1"));
+    }
+
+    @Test
+    void aJointTableExplainsRowsThatDifferOnlyInUnknownValues() {
+        JointTable table = new JointTable();
+        for (String call : List.of("mlock", "munlock")) {
+            Litmus test = Litmus.parse("test", "mmap\nstore\n" + call + "\na: observe\nshow a:mlocked");
+            table.add(
+                    call,
+                    DesignColumn.run(test, Designs.reference(), Compare.STATE, Progress.NONE, Stop.NEVER)
+                            .table());
+        }
+
+        assertThat(table.summary()).contains("differ in 0 of 1");
+        assertThat(String.join(" ", table.lines()))
+                .containsOnlyOnce("agrees")
+                .contains("a:mlocked=unknown (agrees with another row");
+    }
+}

@@ -1,0 +1,152 @@
+package dev.pagetwin.checker.reviews;
+
+import dev.pagetwin.checker.common.result.Progress;
+import dev.pagetwin.checker.common.stop.Stop;
+import dev.pagetwin.checker.model.bug.SeededBug;
+import dev.pagetwin.checker.model.cex.Counterexample;
+import dev.pagetwin.checker.model.design.DesignPresets;
+import dev.pagetwin.checker.model.explain.Hunt;
+import dev.pagetwin.checker.model.explore.ExplorationResult;
+import dev.pagetwin.checker.model.explore.Question;
+import dev.pagetwin.checker.model.random.Limit;
+import dev.pagetwin.checker.model.twin.Compare;
+import dev.pagetwin.checker.model.twin.Design;
+import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.preset.Preset;
+import dev.pagetwin.spec.preset.Presets;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Function;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/** Answers reviewers' questions about a patch series by searching its model. */
+public final class Answers {
+    private static final long SEED = 1;
+    private static final long STEPS = 5_000_000;
+
+    private final Function<Question, ExplorationResult> explorer;
+    private final Stop stop;
+    private final Map<List<Object>, Answer> known = new HashMap<>();
+
+    /**
+     * @param explorer runs an exhaustive search
+     * @param stop cancels random searches; the remaining answers are inconclusive
+     */
+    public Answers(Function<Question, ExplorationResult> explorer, Stop stop) {
+        this.explorer = explorer;
+        this.stop = stop;
+    }
+
+    /**
+     * The result of one question for one design.
+     *
+     * @param preset the model configuration searched
+     * @param explored states visited, or random steps taken
+     * @param incompleteBecause why the search is no proof, or null if it covered every state
+     * @param counterexample the failing trace, or null
+     */
+    public record Answer(
+            Design design,
+            Preset preset,
+            long explored,
+            @Nullable String incompleteBecause,
+            @Nullable Counterexample counterexample) {
+
+        /** Whether the search covered every state. */
+        public boolean complete() {
+            return incompleteBecause == null;
+        }
+    }
+
+    /**
+     * Answers each question for a design, counting only failures relevant to that question.
+     *
+     * @throws IllegalArgumentException if the review names an unknown preset
+     */
+    public List<Answer> answerAll(Review review, Design design) {
+        List<Answer> answers = new ArrayList<>();
+        for (Concern concern : review.concerns()) {
+            SeededBug bug = concern.bug();
+            if (bug == null) {
+                Design subject = concern.asPosted() ? design : review.rest();
+                answers.add(searchForAnyFailure(subject, concern.preset()));
+                continue;
+            }
+            SeededBug asked = design.equals(review.series()) ? bug : bug.of(design);
+            answers.add(searchForBug(asked));
+        }
+        return answers;
+    }
+
+    /** Searches the bug's preset for that bug alone. */
+    Answer searchForBug(SeededBug bug) {
+        if (bug.compare() == Compare.RESULTS) {
+            return searchAtRandom(bug);
+        }
+        return answer(
+                question(bug.design(), bug.preset()).comparing(bug.compare()).onlyMatching(bug::shownBy), bug);
+    }
+
+    /**
+     * Checks an alternative design once per preset, counting any failure.
+     *
+     * @throws IllegalArgumentException if the review names an unknown preset
+     */
+    public List<Answer> checkAlternative(Review review, Design design) {
+        List<Answer> answers = new ArrayList<>();
+        for (String preset : review.presets()) {
+            answers.add(searchForAnyFailure(design, preset));
+        }
+        return answers;
+    }
+
+    /** Searches a preset for any failure. Cached, because questions share presets. */
+    Answer searchForAnyFailure(Design design, String preset) {
+        return known.computeIfAbsent(List.of(design, preset), key -> answer(question(design, preset), null));
+    }
+
+    /** Finds user-visible failures by random testing. Exhaustive search stops earlier, at the first state mismatch. */
+    private Answer searchAtRandom(SeededBug bug) {
+        Hunt.Detected caught = new Hunt(SEED, stop).bug(bug, bug.compare(), Limit.ofSteps(STEPS), Progress.NONE);
+        return new Answer(
+                bug.design(),
+                Presets.get(bug.preset()),
+                caught.steps(),
+                "random steps did not find this bug, and are no proof",
+                caught.counterexample());
+    }
+
+    private static Question question(Design design, String name) {
+        return Question.all(DesignPresets.fitting(Presets.get(name), design), design, design.savesTagsBySlot());
+    }
+
+    private Answer answer(Question question, @Nullable SeededBug bug) {
+        Preset preset = question.preset();
+        Design design = question.design();
+        if (design == null) {
+            throw new IllegalArgumentException("a question without a design");
+        }
+        if (stop.requested()) {
+            return new Answer(design, preset, 0, "the review was interrupted", null);
+        }
+        ExplorationResult explored = explorer.apply(question);
+        List<Op> failing = explored.failing();
+        Counterexample cex = failing == null ? null : Hunt.shortest(design, explored.compare(), bug, preset, failing);
+        return new Answer(design, preset, explored.outcome().distinct(), whyIncomplete(explored), cex);
+    }
+
+    private static @Nullable String whyIncomplete(ExplorationResult explored) {
+        if (!explored.isExhausted()) {
+            return "the search ended early";
+        }
+        if (explored.unwanted() > 0) {
+            return "another bug hides some states; explore shows it";
+        }
+        if (!explored.provesProgress()) {
+            return "the search for deadlocks reached its limit";
+        }
+        return explored.featuresNeverMet() ? "the features never met on one page" : null;
+    }
+}

@@ -1,0 +1,195 @@
+package dev.pagetwin.checker.reviews;
+
+import dev.pagetwin.checker.model.design.Reference;
+import dev.pagetwin.impl.TagRegion;
+import dev.pagetwin.impl.arch.tagstorage.BlockRange;
+import dev.pagetwin.impl.arch.tagstorage.RfcBlockRange;
+import dev.pagetwin.spec.tagstorage.Blocks;
+import dev.pagetwin.spec.tagstorage.Region;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.SortedSet;
+import java.util.TreeSet;
+import java.util.function.Function;
+
+/**
+ * Dynamic tag storage: compares the tag blocks that 2^order data pages need with those reserved by each version of the
+ * patch series and by the reference implementation.
+ */
+public final class BlockReservation {
+    /** The name on the command line. */
+    public static final String NAME = "tag-storage";
+
+    /**
+     * The formulas: from v2, from the reply in review, from the next version, and from the reference implementation.
+     */
+    public static final List<Formula> FORMULAS = List.of(
+            new Formula("v2", RfcBlockRange.V2::new),
+            new Formula("reply", RfcBlockRange.Reply::new),
+            new Formula("v3", RfcBlockRange.V3::new),
+            new Formula("ours", BlockRange::new));
+
+    private static final List<Integer> SIZES = List.of(1, 2, 3, 4, 8, 16, 32);
+    private static final List<Integer> SIZES_OFF_START = List.of(1, 2, 3);
+    private static final int OFF_START = Region.RATIO / 2;
+    private static final int ORDERS = 11;
+
+    private BlockReservation() {}
+
+    /** A named formula for the range of tag blocks to reserve. */
+    public record Formula(String name, Function<TagRegion, BlockRange> maker) {
+        /** Applies the formula to a tag storage region. */
+        public BlockRange in(Region region) {
+            return maker.apply(Reference.region(region));
+        }
+
+        /** Compares the blocks reserved for these pages with the blocks needed. */
+        public Reserved reserved(Region region, int first, int pages) {
+            BlockRange range = in(region);
+            Set<Integer> reserved = new HashSet<>();
+            for (int i = 0; i < range.count(first, pages); i++) {
+                reserved.add(range.start(range.first(first) + i));
+            }
+            Set<Integer> missing = new HashSet<>(Blocks.of(region, first, pages).starts());
+            Set<Integer> surplus = new HashSet<>(reserved);
+            surplus.removeAll(missing);
+            missing.removeAll(reserved);
+            return new Reserved(reserved.size(), missing.size(), surplus.size());
+        }
+    }
+
+    /**
+     * The accuracy of a reservation.
+     *
+     * @param blocks blocks reserved
+     * @param missing blocks needed but not reserved
+     * @param surplus blocks reserved but not needed
+     */
+    public record Reserved(int blocks, int missing, int surplus) {
+        /** Whether exactly the needed blocks are reserved. */
+        public boolean right() {
+            return missing == 0 && surplus == 0;
+        }
+    }
+
+    /**
+     * A review question about one allocation.
+     *
+     * @param start the region's first data PFN
+     * @param size the number of data pages in the region
+     * @param first the allocation's first PFN
+     */
+    public record Question(String question, int start, int size, int block, int order, int first) {
+        private Region region() {
+            return BlockReservation.region(start, size, block);
+        }
+
+        private int pages() {
+            return 1 << order;
+        }
+
+        /** How many pages of tag storage are needed. */
+        public int needed() {
+            return block * Blocks.of(region(), first, pages()).count();
+        }
+
+        /** The reservation that a formula makes for this allocation. */
+        public Reserved reserved(Formula way) {
+            return way.reserved(region(), first, pages());
+        }
+
+        /** How many pages are reserved beyond the region's end. */
+        public int beyond(Formula way) {
+            Region region = region();
+            BlockRange range = way.in(region);
+            int end = range.start(range.first(first) + range.count(first, pages()));
+            return Math.max(end - region.tagStart() - region.tagPages(), 0);
+        }
+    }
+
+    /**
+     * One row of the comparison table.
+     *
+     * @param start the region's first data PFN; only its offset within the span of one tag page matters
+     * @param tagPages the offsets, within a block, of the allocation's first tag page that give this result
+     * @param everywhere whether all offsets give this result
+     * @param reserved the reservation made by each formula
+     */
+    public record Row(
+            int start,
+            int block,
+            int order,
+            List<Integer> tagPages,
+            boolean everywhere,
+            int needed,
+            List<Reserved> reserved) {}
+
+    private record Answer(int needed, List<Reserved> reserved) {}
+
+    /** The questions. The first comes from the review of v2. */
+    public static List<Question> questions() {
+        return List.of(
+                new Question("Order 6, blocks of 2 pages: how many pages?", 0, 1024, 2, 6, 0),
+                new Question("Order 7, blocks of 2 pages: are they enough?", 0, 1024, 2, 7, 0),
+                new Question("Order 6, blocks of 3 pages, at page 64: are they enough?", 0, 1024, 3, 6, 64),
+                new Question("Order 5 at page 32, the region starts at page 16: enough?", OFF_START, 1024, 1, 5, 32),
+                new Question("Order 9, blocks of 2 pages, at the region's end: past it?", 0, 1024, 2, 9, 512));
+    }
+
+    /** Results for every order and aligned folio position, with several block sizes. */
+    public static List<Row> grid() {
+        List<Row> rows = new ArrayList<>();
+        SIZES.forEach(block -> rows.addAll(rows(0, block)));
+        SIZES_OFF_START.forEach(block -> rows.addAll(rows(OFF_START, block)));
+        return rows;
+    }
+
+    private static List<Row> rows(int start, int block) {
+        List<Row> rows = new ArrayList<>();
+        for (int order = 0; order < ORDERS; order++) {
+            Map<Answer, SortedSet<Integer>> answers = answers(start, block, order);
+            for (Map.Entry<Answer, SortedSet<Integer>> entry : answers.entrySet()) {
+                Answer answer = entry.getKey();
+                List<Integer> at = List.copyOf(entry.getValue());
+                rows.add(new Row(start, block, order, at, answers.size() == 1, answer.needed(), answer.reserved()));
+            }
+        }
+        rows.sort(Comparator.comparing(Row::order)
+                .thenComparing(row -> row.tagPages().get(0)));
+        return rows;
+    }
+
+    private static Map<Answer, SortedSet<Integer>> answers(int start, int block, int order) {
+        int pages = 1 << order;
+        int span = Region.RATIO * block;
+        // Offsets repeat beyond this point.
+        int end = start + pages + pages * span;
+        Region region = region(start, end + pages - start, block);
+        Map<Answer, SortedSet<Integer>> answers = new LinkedHashMap<>();
+        Set<Integer> seen = new HashSet<>();
+        for (int first = start + (-start & pages - 1); first < end; first += pages) {
+            int off = (first - start) % span;
+            if (seen.add(off)) {
+                int at = first;
+                Answer answer = new Answer(
+                        Blocks.of(region, first, pages).count(),
+                        FORMULAS.stream()
+                                .map(way -> way.reserved(region, at, pages))
+                                .toList());
+                answers.computeIfAbsent(answer, fresh -> new TreeSet<>()).add(off / Region.RATIO);
+            }
+        }
+        return answers;
+    }
+
+    /** A region of data pages followed by just enough tag blocks. */
+    private static Region region(int start, int pages, int block) {
+        int blocks = (pages + Region.RATIO * block - 1) / (Region.RATIO * block);
+        return new Region(start, pages, start + pages, blocks * block, block, Region.RATIO);
+    }
+}

@@ -1,0 +1,31 @@
+package dev.pagetwin.checker.reviews;
+
+import dev.pagetwin.checker.model.bug.SeededBug;
+import dev.pagetwin.checker.model.design.Designs;
+import dev.pagetwin.checker.model.design.TagStorageDesign;
+import dev.pagetwin.checker.reviews.Answers.Answer;
+import java.util.List;
+
+/**
+ * One answer to the race of the tag storage thread: migration allocates an untagged destination, mprotect tags the source, and
+ * {@code copy_highpage} has no tag storage to copy to.
+ *
+ * @param handling what the copy then does with the tags
+ * @param answer the result of an exhaustive search
+ */
+public record CopyRace(String handling, Answer answer) {
+    /** The question, as the review prints it. */
+    public static final String QUESTION =
+            "mprotect(PROT_MTE) tags a page after migration has allocated an untagged destination. Does the copy keep the tags?";
+
+    /** Searches the two ways to ignore the race, and the series' safeguard, done right and as in v3. v2 is left out, since its other bugs end the search. */
+    public static List<CopyRace> answers(Answers answers) {
+        SeededBug writes = Review.bug("tagstorage-mprotect-race-writes-tags");
+        SeededBug skips = Review.bug("tagstorage-mprotect-race-loses-tags");
+        return List.of(
+                new CopyRace("writes them anyway", answers.searchForBug(writes)),
+                new CopyRace("skips them", answers.searchForBug(skips)),
+                new CopyRace("saves them by PFN", answers.searchForAnyFailure(Designs.reference(), writes.preset())),
+                new CopyRace("as in v3", answers.searchForAnyFailure(TagStorageDesign.V3, writes.preset())));
+    }
+}

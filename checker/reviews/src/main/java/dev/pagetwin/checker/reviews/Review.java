@@ -1,0 +1,186 @@
+package dev.pagetwin.checker.reviews;
+
+import static dev.pagetwin.checker.reviews.Concern.posted;
+
+import dev.pagetwin.checker.model.bug.SeededBug;
+import dev.pagetwin.checker.model.bug.SeededBugs;
+import dev.pagetwin.checker.model.design.AdiDesign;
+import dev.pagetwin.checker.model.design.ContpteDesign;
+import dev.pagetwin.checker.model.design.Designs;
+import dev.pagetwin.checker.model.design.Mte2020Design;
+import dev.pagetwin.checker.model.twin.Compare;
+import dev.pagetwin.checker.model.twin.Design;
+import java.util.List;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * A patch series, its reviewers' questions, and alternative designs.
+ *
+ * @param name the name on the command line
+ * @param series the design as posted
+ * @param rest the design with its known bugs fixed; used for the remaining questions, since a search stops at a bug
+ * @param proposals alternatives proposed in review, checked question by question
+ * @param others designs expected to pass everything
+ * @param concerns the questions
+ */
+public record Review(
+        String name, Design series, Design rest, List<Design> proposals, List<Design> others, List<Concern> concerns) {
+    private static final Review ADI = new Review(
+            "adi",
+            AdiDesign.POSTED,
+            AdiDesign.REPAIRED,
+            List.of(AdiDesign.CHECK_FIRST),
+            List.of(AdiDesign.REPAIRED, Designs.reference()),
+            List.of(
+                    new Withheld("Saving tags fails: is the swap count restored?", "adi-swap-count")
+                            .in(AdiDesign.POSTED, "tiny-adi", Compare.STATE, "SwapCountMatchesEntries"),
+                    concern("The save succeeds, the page is pinned: is it undone?", "adi-failed-unmap-leaks-tags"),
+                    new Withheld("swapoff maps the page (unuse_pte): are the tags back?", "adi-swapoff")
+                            .in(AdiDesign.POSTED, "tiny-adi", Compare.STATE, "ProgramReadsItsTags"),
+                    new Withheld("A fault maps the page: are tags restored first?", "adi-fault")
+                            .in(AdiDesign.POSTED, "mremap+adi", Compare.STATE, "FlagAfterTags"),
+                    concern("Migration succeeds or fails: are saved tags freed?", "adi-migration-leaks-tags"),
+                    concern("The swap entry is zapped: are saved tags freed?", "adi-zap-leaks-tags"),
+                    new Withheld("mremap moves the swap entry: do its tags follow?", "adi-mremap")
+                            .in(AdiDesign.POSTED, "mremap+adi", Compare.STATE, "NoLostTags"),
+                    new Withheld("mprotect: does a program see only its own tags?", "adi-mprotect")
+                            .in(AdiDesign.POSTED, "mprotect+adi", Compare.RESULTS, "ProgramReadsItsTags"),
+                    new Withheld("fork copies the swap entry: does the child get tags?", "adi-fork")
+                            .in(AdiDesign.POSTED, "tiny-adi", Compare.STATE, "NoLostTags"),
+                    new Withheld("shmem is swapped out: are its tags saved?", "adi-shmem")
+                            .in(AdiDesign.POSTED, "tiny-adi-shmem", Compare.STATE, "NoLostTags"),
+                    concern("THP split, then migration by PTE: are all saved tags freed?", "adi-split-leaks-tags"),
+                    posted("A PMD-mapped THP migrates: do its tags follow?", "NoLostTags", "tiny-adi-pmd"),
+                    posted("A PMD-mapped THP is split: are saved tags freed?", "NoLeakedTagStorage", "tiny-adi-pmd")));
+
+    /** A later kernel frees the slot before it sets the PTE. That has its own question, so the others ask about Linux 5.10. */
+    private static final Review MTE_2020 = new Review(
+            "mte-2020",
+            Mte2020Design.POSTED,
+            Mte2020Design.FIXED,
+            List.of(),
+            List.of(Designs.reference()),
+            List.of(
+                    new Withheld("Is PG_mte_tagged set before the tags are written?", "mte-2020-flag")
+                            .in(Mte2020Design.POSTED, "tiny-swap", Compare.STATE, "FlagAfterTags"),
+                    concern("The kernel frees the slot first, as from 5.18 on?", "mte-implicit-slot-freed-first"),
+                    concern("Tags restored in the swap cache: are they saved again?", "mte-cached-forgets-drop"),
+                    concern("The tags are restored twice: is it harmless?", "mte-2020-restores-over-newer-tags"),
+                    new Concern("Readahead reads an unmapped page: are tags kept?", "NoLostTags", "tiny-pair"),
+                    new Concern("fork: does the child get the tags?", "ProgramReadsItsTags", "swap+fork@linux-5.10"),
+                    new Concern(
+                            "The slot is reused: are old saved tags replaced?",
+                            "NoStaleTags",
+                            "swap+mremap@linux-5.10"),
+                    new Concern("Saving tags fails: are page and PTEs unchanged?", "NoLostTags", "tiny-pair"),
+                    new Concern("The swap entry is zapped: are saved tags freed?", "NoLeakedTagStorage", "tiny-pair"),
+                    new Concern("swapoff maps the page (unuse_pte): tags back?", "ProgramReadsItsTags", "fork+swapoff"),
+                    new Concern("mremap moves the swap entry: do its tags follow?", "NoLostTags", "tiny-mremap"),
+                    new Concern(
+                            "The page migrates: do its tags follow?", "NoLostTags", "swap+fork+migration@linux-5.10"),
+                    new Concern("shmem is swapped in without a PTE: tags restored?", "NoLostTags", "swapoff+shmem")));
+
+    private static final Review CONTPTE = new Review(
+            "contpte",
+            ContpteDesign.V2,
+            ContpteDesign.MERGED,
+            List.of(),
+            List.of(ContpteDesign.MERGED, Designs.reference()),
+            List.of(
+                    posted(
+                            "Partial MADV_DONTNEED: is the block unfolded?",
+                            "ContpteBlockIsWhole",
+                            "tiny-contpte-dontneed"),
+                    posted(
+                            "mprotect splits the VMA in a block: still valid?",
+                            "ContpteBlockIsUniform",
+                            "tiny-contpte-mprotect"),
+                    posted(
+                            "munmap splits the VMA in a block: still valid?",
+                            "ContpteBlockIsWhole",
+                            "tiny-contpte-blocks"),
+                    posted(
+                            "mlock splits the VMA in a block: may it stay contpte?",
+                            "ContpteBlockIsOneFolio",
+                            "tiny-contpte-mlock"),
+                    posted(
+                            "try_to_unmap_one clears one PTE: are the rest valid?",
+                            "ContpteBlockIsWhole",
+                            "swap+contpte"),
+                    posted(
+                            "mremap to another alignment: is CONT left behind?",
+                            "ContpteBlockIsAligned",
+                            "contpte+mremap"),
+                    posted(
+                            "mremap to a congruent address: is it folded again?",
+                            "ContpteBlockIsAligned",
+                            "contpte+mremap+mprotect"),
+                    posted(
+                            "PTEs are remapped one by one: folded when all match?",
+                            "ContpteBlockIsUniform",
+                            "swap+contpte"),
+                    posted(
+                            "The folio migrates: is the new mapping contpte?",
+                            "ContpteBlockIsOneFolio",
+                            "contpte+migration+split"),
+                    posted(
+                            "The folio is split: do its PTEs stay unfolded?",
+                            "ContpteBlockIsOneFolio",
+                            "contpte+migration+split"),
+                    posted(
+                            "MADV_FREE of a folio: is only that folio cleaned?",
+                            SeededBug.AGREEMENT,
+                            "tiny-contpte-dontneed"),
+                    new Concern(
+                            "fork copies part of a block: is the rest unchanged?",
+                            "ContpteBlockIsUniform",
+                            "contpte+fork"),
+                    new Concern(
+                            "COW replaces a page in a block: is it unfolded?",
+                            "ContpteBlockIsOneFolio",
+                            "contpte+fork"),
+                    concern("exit clears PTEs one by one: does the block stay valid?", "contpte-v2-exit-keeps-cont"),
+                    new Withheld("Is every device fault resolved?", "contpte-v2-device")
+                            .in(ContpteDesign.V2, "tiny-contpte-four", Compare.STATE, SeededBug.AGREEMENT),
+                    concern("Flags are set in a block, as in v1: is it flushed?", "flags-forget-flush")));
+
+    /** All available reviews. */
+    public static final List<Review> ALL = List.of(ADI, MTE_2020, CONTPTE);
+
+    /** A bug that a released kernel shares and whose steps may not be committed: see counterexamples/README.md. */
+    private record Withheld(String question, String id) {
+        Concern in(Design design, String preset, Compare compare, String property) {
+            return new Concern(question, new SeededBug(id, design.name(), preset, compare, property, question, design));
+        }
+    }
+
+    private static Concern concern(String question, String bug) {
+        return new Concern(question, bug(bug));
+    }
+
+    static SeededBug bug(String id) {
+        SeededBug bug = SeededBugs.named(id);
+        if (bug == null) {
+            throw new IllegalStateException("no bug " + id);
+        }
+        return bug;
+    }
+
+    /** The review with this name, or null. */
+    public static @Nullable Review named(String name) {
+        return ALL.stream()
+                .filter(review -> review.name().equals(name))
+                .findFirst()
+                .orElse(null);
+    }
+
+    /** This review without the designs expected to pass, which take most of the time. */
+    public Review withoutOthers() {
+        return new Review(name, series, rest, proposals, List.of(), concerns);
+    }
+
+    /** The distinct presets that the questions use, in question order. */
+    public List<String> presets() {
+        return concerns.stream().map(Concern::preset).distinct().toList();
+    }
+}

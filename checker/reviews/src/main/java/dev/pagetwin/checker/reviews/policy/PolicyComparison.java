@@ -1,0 +1,56 @@
+package dev.pagetwin.checker.reviews.policy;
+
+import dev.pagetwin.checker.common.result.Progress;
+import dev.pagetwin.checker.common.stop.Stop;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Supplier;
+
+/**
+ * Results of every workload under every allocation policy for dynamic tag storage.
+ *
+ * @param rows ordered by workload, then by policy
+ */
+public record PolicyComparison(Size size, long seed, List<PolicyMeasurement> rows) {
+
+    /** Runs all combinations in sequence, unless stopped. */
+    public static PolicyComparison of(Size size, long seed, Progress progress, Stop stop) {
+        List<PolicyMeasurement> rows = new ArrayList<>();
+        int totalRuns = runs();
+        for (Workload workload : Workload.values()) {
+            for (Supplier<Policy> policy : Policies.ALL) {
+                if (stop.requested()) {
+                    return new PolicyComparison(size, seed, List.copyOf(rows));
+                }
+                Policy instance = policy.get();
+                progress.at(workload.text() + " under " + instance.name(), rows.size(), totalRuns);
+                rows.add(new WorkloadPrograms(instance, workload, size, seed).run());
+            }
+        }
+        return new PolicyComparison(size, seed, List.copyOf(rows));
+    }
+
+    private static int runs() {
+        return Workload.values().length * Policies.ALL.size();
+    }
+
+    /** Whether every workload was run under every policy. */
+    public boolean complete() {
+        return rows.size() == runs();
+    }
+
+    /** The rows of a workload. */
+    public List<PolicyMeasurement> rows(Workload workload) {
+        return rows.stream().filter(row -> row.workload() == workload).toList();
+    }
+
+    /** Total steps checked against the specification. */
+    public long steps() {
+        return rows.stream().mapToLong(PolicyMeasurement::steps).sum();
+    }
+
+    /** Whether all runs passed, apart from policies known to violate the specification. */
+    public boolean holds() {
+        return rows.stream().allMatch(row -> row.holds() || row.mayTagStorage());
+    }
+}

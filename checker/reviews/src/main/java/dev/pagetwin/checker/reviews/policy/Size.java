@@ -1,0 +1,66 @@
+package dev.pagetwin.checker.reviews.policy;
+
+import dev.pagetwin.spec.Bounds;
+import dev.pagetwin.spec.Profile;
+import dev.pagetwin.spec.Profile.Claim;
+import dev.pagetwin.spec.tagstorage.Region;
+import java.util.List;
+
+/**
+ * The memory size and duration of a workload.
+ *
+ * @param pages data pages, 32 to 768
+ * @param ratio data pages per tag storage page, 4 to 32; hardware uses 32, less gives as many blocks in a smaller model
+ * @param block tag storage pages per block, 1 to 4
+ * @param ticks random process actions after start-up, 1 to 100,000
+ */
+public record Size(int pages, int ratio, int block, int ticks) {
+    /** The default; it runs in tens of seconds. */
+    public static final Size DEFAULT = new Size(128, 8, 1, 150);
+
+    /** The number of processes, excluding their parent, which maps no memory. */
+    public static final int PROGRAMS = 8;
+
+    private static final int MIN = 32;
+    private static final int MAX = 768;
+    private static final int MIN_RATIO = 4;
+    private static final int LARGEST_BLOCK = 4;
+    private static final int LONGEST = 100_000;
+
+    /** @throws IllegalArgumentException if a value is out of range; the message gives the range */
+    public Size {
+        check("pages", pages, MIN, MAX);
+        check("ratio", ratio, MIN_RATIO, Region.RATIO);
+        check("block", block, 1, LARGEST_BLOCK);
+        check("ticks", ticks, 1, LONGEST);
+    }
+
+    private static void check(String name, int value, int min, int max) {
+        if (value < min || value > max) {
+            throw new IllegalArgumentException(name + "=" + value + " is not " + min + " to " + max);
+        }
+    }
+
+    /** Pages of tag storage. */
+    public int tagPages() {
+        int span = ratio * block;
+        return (pages + span - 1) / span * block;
+    }
+
+    /** All pages. */
+    public int all() {
+        return pages + tagPages();
+    }
+
+    /** Pages in each process's VMA. Together the VMAs overcommit memory by about an eighth. */
+    public int vmaPages() {
+        return all() * 9 / 8 / PROGRAMS + 1;
+    }
+
+    /** The model's dimensions for this size. */
+    public Bounds bounds(Claim claim) {
+        Region region = new Region(0, pages, pages, tagPages(), block, ratio);
+        return new Bounds(PROGRAMS + 1, vmaPages(), all(), 1, 1, 2, 2, Profile.DEFAULT.withClaim(claim))
+                .withRegions(List.of(region));
+    }
+}

@@ -1,0 +1,87 @@
+package dev.pagetwin.checker.reviews.policy;
+
+import java.util.Locale;
+
+/**
+ * A synthetic workload of eight processes, each with one mapping, part of which may be PROT_MTE. They start in turn and
+ * fault in their working sets. At each tick a random process discards a page, pins one (briefly or long-term), writes
+ * to one, or exits. Its replacement faults in two pages per tick. There is no swap, sharing or reclaim.
+ */
+public enum Workload {
+    /** The first and the last process tag half of their pages. */
+    SERVICES("few secure services, half tagged from boot: the first and the last to begin", 1.00, 20, 4, 0) {
+        @Override
+        double tagged(int program, double time) {
+            return program % (Size.PROGRAMS - 1) == 0 ? 0.5 : 0;
+        }
+    },
+    /** One process after another enables PROT_MTE on half of its existing pages. */
+    ADOPTION("gradual adoption: one program after the other asks for PROT_MTE", 1.00, 20, 4, 0) {
+        @Override
+        double tagged(int program, double time) {
+            return time * Size.PROGRAMS >= program + 1 ? 0.5 : 0;
+        }
+    },
+    /** All pages are tagged, and the working sets fill all taggable memory. */
+    EVERYTHING("everything tagged", 1.00, 20, 4, 0) {
+        @Override
+        double tagged(int program, double time) {
+            return 1;
+        }
+    },
+    /** One process in four tags half of its pages. Processes are short-lived and memory is overcommitted. */
+    CHURN("heavy churn: one program in four half tagged, short lives, memory runs short", 1.10, 20, 6, 6) {
+        @Override
+        double tagged(int program, double time) {
+            return program % 4 == 0 ? 0.5 : 0;
+        }
+    };
+
+    private final String description;
+    private final double fill;
+    private final int discards;
+    private final int pins;
+    private final int exits;
+
+    Workload(String description, double fill, int discards, int pins, int exits) {
+        this.description = description;
+        this.fill = fill;
+        this.discards = discards;
+        this.pins = pins;
+        this.exits = exits;
+    }
+
+    /** The name in options and reports. */
+    public String text() {
+        return name().toLowerCase(Locale.ROOT);
+    }
+
+    /** A one-line description. */
+    public String description() {
+        return description;
+    }
+
+    /** The leading fraction of a process's mapping that is PROT_MTE at a time from 0 to 1. */
+    abstract double tagged(int program, double time);
+
+    /** A process's working set in pages. */
+    public int wanted(int program, Size size) {
+        int together = (int) Math.round(fill * (this == EVERYTHING ? size.pages() : size.all()));
+        return together / Size.PROGRAMS + (program < together % Size.PROGRAMS ? 1 : 0);
+    }
+
+    /** The percentage of ticks that discard a page. */
+    public int discards() {
+        return discards;
+    }
+
+    /** The percentage of ticks that pin a page. */
+    public int pins() {
+        return pins;
+    }
+
+    /** The percentage of ticks at which a process exits. */
+    public int exits() {
+        return exits;
+    }
+}

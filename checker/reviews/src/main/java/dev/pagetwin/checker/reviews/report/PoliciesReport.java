@@ -1,0 +1,219 @@
+package dev.pagetwin.checker.reviews.report;
+
+import dev.pagetwin.checker.common.report.Colours;
+import dev.pagetwin.checker.common.report.Json;
+import dev.pagetwin.checker.common.report.Table;
+import dev.pagetwin.checker.common.result.Verdict;
+import dev.pagetwin.checker.common.text.Phrases;
+import dev.pagetwin.checker.common.text.Wrap;
+import dev.pagetwin.checker.model.twin.Divergence;
+import dev.pagetwin.checker.reviews.BlockReservation;
+import dev.pagetwin.checker.reviews.policy.PolicyComparison;
+import dev.pagetwin.checker.reviews.policy.PolicyMeasurement;
+import dev.pagetwin.checker.reviews.policy.Size;
+import dev.pagetwin.checker.reviews.policy.Workload;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.stream.Collectors;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/** The comparison of tag storage allocation policies. */
+public record PoliciesReport(PolicyComparison comparison) {
+    /** The overall result, ignoring policies that are expected to violate the specification. */
+    public Verdict verdict() {
+        if (!comparison.holds()) {
+            return Verdict.FAIL;
+        }
+        return comparison.complete() ? Verdict.PASS : Verdict.INCONCLUSIVE;
+    }
+
+    /** Formats the model, one table per workload and a legend. */
+    public List<String> lines(Colours colours) {
+        List<String> lines = new ArrayList<>(Wrap.words("", model()));
+        for (Workload workload : Workload.values()) {
+            lines.add("");
+            Wrap.words("", workload.text() + ": " + workload.description())
+                    .forEach(line -> lines.add(colours.strong(line)));
+            lines.addAll(table(workload).lines(colours));
+            comparison.rows(workload).stream()
+                    .filter(row -> !row.holds())
+                    .forEach(row -> lines.addAll(Wrap.words("", row.policy() + ": " + verdictText(row))));
+        }
+        lines.add("");
+        lines.addAll(Wrap.words("", COLUMNS));
+        lines.add("");
+        Table policies = new Table("policy", "description");
+        comparison.rows(Workload.SERVICES).forEach(row -> policies.row(row.policy(), row.description()));
+        lines.addAll(policies.lines(colours));
+        return lines;
+    }
+
+    private static final String COLUMNS =
+            "idle: the share of tag storage, over all steps, that holds neither tags nor data. kept: the part unavailable "
+                    + "for data. moved: data pages moved for each page that became tagged, out of tag "
+                    + "storage or to where there is some. failed: allocations for tagged and untagged VMAs that got "
+                    + "no frame, of all. looked: the most free frames that one allocation looked "
+                    + "at. tries: the most tries to claim one block in one fault; - is none. waits: faults that found "
+                    + "no tag storage for a page; those that ended in a signal.";
+
+    private String model() {
+        Size size = comparison.size();
+        return String.format(
+                Locale.ROOT,
+                "%s, %s of tag storage in blocks of %d, each page with the tags of %d; a quarter of the data pages is "
+                        + "ordinary CMA. %d programs first populate their memory; then %s, at each of "
+                        + "which one of them writes to a page, frees one, pins one, or exits and is replaced "
+                        + "by another. All pages are of order 0 and movable; nothing is shared, swapped or reclaimed. "
+                        + "Seed %d.",
+                Phrases.count(size.pages(), "data page"),
+                Phrases.count(size.tagPages(), "page"),
+                size.block(),
+                size.ratio(),
+                Size.PROGRAMS,
+                Phrases.count(size.ticks(), "tick"),
+                comparison.seed());
+    }
+
+    private Table table(Workload workload) {
+        Table table = new Table(
+                "policy",
+                ">idle",
+                ">kept",
+                ">moved",
+                ">failed tagged",
+                ">failed other",
+                ">looked",
+                ">tries",
+                ">waits",
+                ">signals");
+        for (PolicyMeasurement row : comparison.rows(workload)) {
+            if (row.holds()) {
+                table.row(
+                        row.policy(),
+                        percent(row.idle()),
+                        percent(row.kept()),
+                        String.format(Locale.ROOT, "%.2f", row.movedEach()),
+                        row.refusedTagged() + "/" + row.askedTagged(),
+                        row.refusedData() + "/" + row.askedData(),
+                        row.looked(),
+                        row.tries() == 0 ? "-" : (Object) row.tries(),
+                        row.waits(),
+                        row.signals());
+            }
+        }
+        return table;
+    }
+
+    private static String percent(double share) {
+        return String.format(Locale.ROOT, "%.1f%%", 100 * share);
+    }
+
+    private static String verdictText(PolicyMeasurement row) {
+        Divergence divergence = row.wrong();
+        return divergence == null ? "PASS" : divergence.summary() + ", at " + row.at();
+    }
+
+    /** The summary line. */
+    public String sentence() {
+        List<PolicyMeasurement> rows = comparison.rows();
+        String mayTagStorage = rows.stream()
+                .filter(row -> !row.holds())
+                .map(row -> row.policy() + " in " + row.workload().text())
+                .collect(Collectors.joining(", "));
+        long holding = rows.stream().filter(PolicyMeasurement::holds).count();
+        return String.format(
+                Locale.ROOT,
+                "%s%d of %d runs pass, in %,d verified steps; %s",
+                comparison.complete() ? "" : "interrupted: ",
+                holding,
+                rows.size(),
+                comparison.steps(),
+                mayTagStorage.isEmpty() ? "none failed" : "failed: " + mayTagStorage);
+    }
+
+    /** The report as JSON. */
+    public Record json() {
+        return new Document(
+                "review",
+                BlockReservation.NAME,
+                verdict().name().toLowerCase(Locale.ROOT),
+                comparison.seed(),
+                SizeJson.of(comparison.size()),
+                model(),
+                comparison.steps(),
+                comparison.rows().stream().map(RowJson::of).toList());
+    }
+
+    private record Document(
+            String command,
+            String review,
+            String verdict,
+            long seed,
+            SizeJson size,
+            String model,
+            long steps,
+            List<RowJson> rows) {}
+
+    private record SizeJson(int pages, int tagPages, int ratio, int block, int programs, int ticks) {
+        static SizeJson of(Size size) {
+            return new SizeJson(size.pages(), size.tagPages(), size.ratio(), size.block(), Size.PROGRAMS, size.ticks());
+        }
+    }
+
+    private record RowJson(
+            String workload,
+            String policy,
+            String how,
+            long steps,
+            String answer,
+            @Nullable String divergence,
+            @Json.Inline @Nullable MetricsJson metrics) {
+        static RowJson of(PolicyMeasurement row) {
+            return new RowJson(
+                    row.workload().text(),
+                    row.policy(),
+                    row.description(),
+                    row.steps(),
+                    row.holds() ? "PASS" : "FAIL",
+                    row.holds() ? null : verdictText(row),
+                    row.holds() ? MetricsJson.of(row) : null);
+        }
+    }
+
+    private record MetricsJson(
+            double idle,
+            double kept,
+            double data,
+            long moved,
+            long tagged,
+            long askedTagged,
+            long refusedTagged,
+            long askedData,
+            long refusedData,
+            long looked,
+            long tries,
+            long waits,
+            long signals) {
+        static MetricsJson of(PolicyMeasurement row) {
+            return new MetricsJson(
+                    rounded(row.idle()),
+                    rounded(row.kept()),
+                    rounded(row.data()),
+                    row.moved(),
+                    row.tagged(),
+                    row.askedTagged(),
+                    row.refusedTagged(),
+                    row.askedData(),
+                    row.refusedData(),
+                    row.looked(),
+                    row.tries(),
+                    row.waits(),
+                    row.signals());
+        }
+    }
+
+    private static double rounded(double share) {
+        return Math.round(share * 10_000) / 10_000.0;
+    }
+}

@@ -1,0 +1,230 @@
+package dev.pagetwin.checker.reviews.report;
+
+import dev.pagetwin.checker.common.report.Colours;
+import dev.pagetwin.checker.common.report.Json;
+import dev.pagetwin.checker.common.report.Table;
+import dev.pagetwin.checker.common.result.Verdict;
+import dev.pagetwin.checker.common.text.Phrases;
+import dev.pagetwin.checker.common.text.Wrap;
+import dev.pagetwin.checker.model.cex.Counterexample;
+import dev.pagetwin.checker.reviews.BlockReservation;
+import dev.pagetwin.checker.reviews.BlockReservation.Formula;
+import dev.pagetwin.checker.reviews.BlockReservation.Question;
+import dev.pagetwin.checker.reviews.BlockReservation.Reserved;
+import dev.pagetwin.checker.reviews.BlockReservation.Row;
+import dev.pagetwin.checker.reviews.CopyRace;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.stream.Collectors;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/** The review of tag storage: the race of mprotect with migration, and the blocks needed against those reserved. */
+public record TagStorageReport(List<Question> questions, List<Row> grid, List<CopyRace> race) {
+    /** PASS if every variant reserves exactly the blocks needed, and survives the race. */
+    public Verdict verdict() {
+        boolean right = grid.stream().flatMap(row -> row.reserved().stream()).allMatch(Reserved::right)
+                && questions.stream()
+                        .allMatch(question -> BlockReservation.FORMULAS.stream()
+                                .allMatch(way -> question.reserved(way).right()));
+        if (!right || race.stream().anyMatch(row -> row.answer().counterexample() != null)) {
+            return Verdict.FAIL;
+        }
+        return race.stream().allMatch(row -> row.answer().complete()) ? Verdict.PASS : Verdict.INCONCLUSIVE;
+    }
+
+    /** Formats the review questions (in pages), then the parameter sweep (in blocks), then the race. */
+    public List<String> lines(Colours colours) {
+        List<String> lines = new ArrayList<>();
+        lines.add("Pages of tag storage needed and reserved; (+2): two too many, (-2): two too few");
+        lines.addAll(questionTable().lines(colours));
+        lines.add("");
+        lines.add("Blocks needed and reserved for 2^order aligned pages");
+        lines.addAll(gridTable().lines(colours));
+        lines.add("");
+        lines.addAll(Wrap.words("", CopyRace.QUESTION));
+        lines.addAll(raceTable().lines(colours));
+        lines.addAll(Wrap.words(
+                "",
+                "v3 saves them by PFN too, but restores them before it marks the page as having tag storage. "
+                        + "In the model, saving by PFN is atomic and cannot fail."));
+        return lines;
+    }
+
+    private Table raceTable() {
+        Table table = new Table("the copy", "result", "");
+        for (CopyRace row : race) {
+            Counterexample cex = row.answer().counterexample();
+            String detail = cex == null
+                    ? Phrases.count(row.answer().explored(), "state") + " of "
+                            + row.answer().preset().name()
+                    : Phrases.count(cex.steps().size(), "step") + " break "
+                            + String.join(", ", cex.divergence().broken());
+            table.row(row.handling(), ReviewReport.word(row.answer()), detail);
+        }
+        return table;
+    }
+
+    private Table questionTable() {
+        Table table = table("question");
+        for (Question question : questions) {
+            List<Object> cells = new ArrayList<>(List.of(question.question(), question.needed()));
+            for (Formula way : BlockReservation.FORMULAS) {
+                Reserved reserved = question.reserved(way);
+                int beyond = question.beyond(way);
+                String past = beyond == 0 ? "" : ", " + beyond + " past the end";
+                cells.add(reservationText(reserved, question.block(), past));
+            }
+            table.row(cells.toArray());
+        }
+        return table;
+    }
+
+    private Table gridTable() {
+        Table table = table("region starts", ">block", ">order", "first tag page");
+        for (int i = 0; i < grid.size(); i++) {
+            Row row = grid.get(i);
+            int first = row.order();
+            while (i + 1 < grid.size() && sameOutcome(row, grid.get(i + 1))) {
+                i++;
+            }
+            int last = grid.get(i).order();
+            List<Object> cells = new ArrayList<>(List.of(
+                    row.start() == 0 ? "aligned" : row.start() + " pages on",
+                    row.block(),
+                    first == last ? String.valueOf(first) : first + "-" + last,
+                    row.everywhere() ? "any" : words(row.tagPages()),
+                    row.needed()));
+            row.reserved().forEach(reserved -> cells.add(reservationText(reserved, 1, "")));
+            table.row(cells.toArray());
+        }
+        return table;
+    }
+
+    private static Table table(String... headings) {
+        List<String> columns = new ArrayList<>(List.of(headings));
+        columns.add(">needed");
+        BlockReservation.FORMULAS.forEach(way -> columns.add(way.name()));
+        return new Table(columns.toArray(String[]::new));
+    }
+
+    private static boolean sameOutcome(Row row, Row next) {
+        return row.everywhere()
+                && next.everywhere()
+                && row.start() == next.start()
+                && row.block() == next.block()
+                && row.needed() == next.needed()
+                && row.reserved().equals(next.reserved());
+    }
+
+    private static String words(List<Integer> numbers) {
+        return numbers.stream().map(String::valueOf).collect(Collectors.joining(", "));
+    }
+
+    private static String reservationText(Reserved reserved, int blockSize, String past) {
+        String number = String.valueOf(reserved.blocks() * blockSize);
+        String missing = reserved.missing() == 0 ? "" : "-" + reserved.missing() * blockSize;
+        String surplus = reserved.surplus() == 0 ? "" : "+" + reserved.surplus() * blockSize;
+        String between = missing.isEmpty() || surplus.isEmpty() ? "" : ",";
+        return reserved.right() ? number + past : number + " (" + missing + between + surplus + past + ")";
+    }
+
+    /** The summary line. */
+    public String sentence() {
+        List<String> parts = new ArrayList<>();
+        for (int i = 0; i < BlockReservation.FORMULAS.size(); i++) {
+            int way = i;
+            long tooFew = grid.stream()
+                    .filter(row -> row.reserved().get(way).missing() > 0)
+                    .count();
+            long tooMany = grid.stream()
+                    .filter(row -> row.reserved().get(way).surplus() > 0)
+                    .count();
+            String wrong = tooFew + tooMany == 0
+                    ? "reserves what is needed in all " + grid.size() + " rows"
+                    : "reserves too many in " + tooMany + ", too few in " + tooFew + " of " + grid.size() + " rows";
+            parts.add(BlockReservation.FORMULAS.get(way).name() + " " + wrong);
+        }
+        return String.join("; ", parts);
+    }
+
+    /** The report as JSON. */
+    public Record json() {
+        return new Document(
+                "review",
+                BlockReservation.NAME,
+                verdict().name().toLowerCase(Locale.ROOT),
+                questions.stream().map(QuestionJson::of).toList(),
+                grid.stream().map(RowJson::of).toList(),
+                race.stream()
+                        .map(row -> new RaceJson(row.handling(), ReviewReport.AnswerJson.of(row.answer())))
+                        .toList());
+    }
+
+    private record RaceJson(String copy, @Json.Inline ReviewReport.AnswerJson answer) {}
+
+    private record Document(
+            String command,
+            String review,
+            String verdict,
+            List<QuestionJson> questions,
+            List<RowJson> grid,
+            List<RaceJson> race) {}
+
+    private record QuestionJson(
+            String question,
+            int start,
+            int block,
+            int order,
+            int first,
+            int needed,
+            @Json.Inline Map<String, ReservedJson> formulas) {
+        static QuestionJson of(Question question) {
+            Map<String, ReservedJson> formulas = new LinkedHashMap<>();
+            for (Formula formula : BlockReservation.FORMULAS) {
+                formulas.put(
+                        formula.name(),
+                        ReservedJson.of(question.reserved(formula), question.block(), question.beyond(formula)));
+            }
+            return new QuestionJson(
+                    question.question(),
+                    question.start(),
+                    question.block(),
+                    question.order(),
+                    question.first(),
+                    question.needed(),
+                    formulas);
+        }
+    }
+
+    private record RowJson(
+            int start,
+            int block,
+            int order,
+            List<Integer> tagPages,
+            int needed,
+            @Json.Inline Map<String, ReservedJson> formulas) {
+        static RowJson of(Row row) {
+            Map<String, ReservedJson> formulas = new LinkedHashMap<>();
+            for (int i = 0; i < row.reserved().size(); i++) {
+                formulas.put(
+                        BlockReservation.FORMULAS.get(i).name(),
+                        ReservedJson.of(row.reserved().get(i), 1, null));
+            }
+            return new RowJson(row.start(), row.block(), row.order(), row.tagPages(), row.needed(), formulas);
+        }
+    }
+
+    private record ReservedJson(
+            int reserved,
+            int missing,
+            int surplus,
+            @Json.OmitNull @Nullable Integer beyond) {
+        static ReservedJson of(Reserved reserved, int scale, @Nullable Integer beyond) {
+            return new ReservedJson(
+                    reserved.blocks() * scale, reserved.missing() * scale, reserved.surplus() * scale, beyond);
+        }
+    }
+}

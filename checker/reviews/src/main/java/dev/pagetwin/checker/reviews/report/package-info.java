@@ -1,0 +1,2 @@
+/** The text and JSON of the reviews. */
+package dev.pagetwin.checker.reviews.report;
