@@ -99,7 +99,7 @@ public final class Refinement {
 
     /** The promise that the design's state breaks, or null if it differs from the specification's only by its choices. */
     public static @Nullable DesignPromise brokenBy(Machine specified, Machine design) {
-        Machine adopted = adopt(specified, design);
+        Machine adopted = design == specified ? design : adopt(specified, design);
         if (adopted.equals(design)) {
             return null;
         }

@@ -6,7 +6,6 @@ import dev.pagetwin.checker.common.result.Output;
 import dev.pagetwin.checker.common.result.RunContext;
 import dev.pagetwin.checker.common.result.RunResult;
 import dev.pagetwin.checker.common.result.TestResult;
-import dev.pagetwin.checker.common.result.Verdict;
 import dev.pagetwin.checker.common.stop.Unsupported;
 import dev.pagetwin.checker.csource.SourceDesign;
 import dev.pagetwin.checker.csource.wasm.SourceException;
@@ -18,9 +17,13 @@ import dev.pagetwin.checker.model.check.RandomCheck;
 import dev.pagetwin.checker.model.random.RandomSearch;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
+import dev.pagetwin.checker.model.twin.LiveRun;
 import dev.pagetwin.checker.model.twin.Observer;
 import dev.pagetwin.checker.model.twin.RaceSweep;
+import dev.pagetwin.checker.model.twin.Run;
 import dev.pagetwin.checker.model.twin.Twin;
+import dev.pagetwin.checker.model.verdict.ModelVerdicts;
+import dev.pagetwin.checker.model.verdict.RunEvidence.Diverged;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.Raced;
@@ -104,14 +107,15 @@ public final class ContpteInModel implements ModelCheck {
             String signature = signature(test.signature());
             // The caller applies the baseline, and says what it has accepted.
             boolean inBaseline = test.known() && !ofBase.contains(signature);
-            TestResult named = inBaseline ? TestResult.of(NAME, Verdict.FAIL, test.message()) : test.withName(NAME);
+            TestResult named =
+                    inBaseline ? ModelVerdicts.judge(new Diverged(NAME, test.message())) : test.withName(NAME);
             tests.add(named.withSignature(signature));
         }
         return new RunResult(tests, summary(design, result, check.reviewNotes()));
     }
 
     private static List<String> summary(SourceDesign design, RunResult result, List<String> reviewNotes) {
-        if (result.verdict() == Verdict.FAIL) {
+        if (result.hasFailed()) {
             return List.of("contpte.c fails on the model's hardware; replay that with --source " + FILE);
         }
         List<String> lines = new ArrayList<>(List.of("contpte.c has no new failure on the model's hardware"));
@@ -128,18 +132,19 @@ public final class ContpteInModel implements ModelCheck {
     private static boolean failsToo(Design base, RandomSearch.Found found) {
         Bounds bounds = found.preset().bounds();
         List<Op> ops = new ArrayList<>(found.ops());
-        if (Twin.run(bounds, base, Compare.REFINEMENT, ops).divergence() != null) {
+        if (Run.of(bounds, base, Compare.REFINEMENT, ops).divergence() != null) {
             return true;
         }
         if (!(ops.remove(ops.size() - 1) instanceof Raced last)) {
             return false;
         }
         ops.replaceAll(Raced::without);
-        Twin twin = new Twin(bounds, base, Compare.REFINEMENT, Observer.NONE);
-        if (ops.stream().anyMatch(op -> twin.step(op) != null)) {
+        LiveRun run = new LiveRun(new Twin(bounds, base, Compare.REFINEMENT, Observer.NONE));
+        ops.forEach(run::take);
+        if (run.hasFailed()) {
             return true;
         }
-        return new RaceSweep(bounds, base, Compare.REFINEMENT).worst(ops, twin.machine(), last.alone())
+        return new RaceSweep(bounds, base, Compare.REFINEMENT).worst(ops, run.machine(), last.alone())
                         instanceof Raced failing
                 && failing.race().access() == last.race().access();
     }

@@ -11,6 +11,7 @@ import dev.pagetwin.checker.common.result.Output;
 import dev.pagetwin.checker.linux.run.ExploreRequest;
 import dev.pagetwin.checker.model.bug.SeededBug;
 import dev.pagetwin.checker.model.check.ExhaustiveCheck;
+import dev.pagetwin.checker.model.check.Failures;
 import dev.pagetwin.checker.model.check.RandomCheck;
 import dev.pagetwin.checker.model.explore.Question;
 import dev.pagetwin.checker.model.random.cluster.SearchCluster;
@@ -136,7 +137,13 @@ final class ExploreCommand extends Command {
                     maxStates == null ? Long.MAX_VALUE : maxStates,
                     table);
             try (@Nullable SearchCluster cluster = search.connect(engine)) {
-                return check.run(search.explorer(), choice.on(cluster), search.words(cluster), verbose, context);
+                return check.run(
+                        search.explorer(),
+                        choice.on(cluster),
+                        search.words(cluster),
+                        verbose,
+                        Failures.writer(context),
+                        context);
             }
         });
     }

@@ -11,7 +11,6 @@ import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.result.Progress;
 import dev.pagetwin.checker.common.result.RunResult;
 import dev.pagetwin.checker.common.result.TestResult;
-import dev.pagetwin.checker.common.result.Verdict;
 import dev.pagetwin.checker.model.bug.SeededBug;
 import dev.pagetwin.checker.model.bug.SeededBugs;
 import dev.pagetwin.checker.model.cex.Counterexample;
@@ -27,6 +26,8 @@ import dev.pagetwin.checker.model.report.html.CexReportData;
 import dev.pagetwin.checker.model.report.html.RunPages;
 import dev.pagetwin.checker.model.report.html.Throughput;
 import dev.pagetwin.checker.model.twin.Compare;
+import dev.pagetwin.checker.model.verdict.ModelVerdicts;
+import dev.pagetwin.checker.model.verdict.SearchEvidence.Hunted;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -119,14 +120,14 @@ final class HuntCommand extends Command {
                 .map(SeededBug::id)
                 .toList();
         HuntReport report = new HuntReport(seedOptions.seed(), rows, left);
-        left.forEach(id -> tests.add(TestResult.of(id, Verdict.INCONCLUSIVE, "interrupted")));
+        left.forEach(id -> tests.add(ModelVerdicts.judge(new Hunted(id, /* found= */ false, "interrupted"))));
         List<RunPage.Found> links = rows.stream()
                 .flatMap(row -> Failures.link(row.caught().counterexample()).stream())
                 .toList();
         return new RunResult(
                 tests,
                 report.lines(),
-                report.sentence().replaceFirst("^\\w+: ", ""),
+                report.conclusion(),
                 report.json(),
                 last -> RunPages.of(report, links, throughput).html(last));
     }
@@ -156,8 +157,8 @@ final class HuntCommand extends Command {
         Counterexample cex = caught.counterexample();
         List<String> files = new ArrayList<>();
         if (cex != null) {
-            TestResult test = TestResult.of(
-                            bug.id(), Verdict.REPRODUCED, cex.divergence().summary())
+            TestResult test = ModelVerdicts.judge(new Hunted(
+                            bug.id(), /* found= */ true, cex.divergence().summary()))
                     .withHtml(
                             () -> CexPage.of(CexReportData.of(cex, RecordedRun.of(cex, bug.design()), caught.found())));
             Path directory = out != null ? out : reports.html();
@@ -168,10 +169,10 @@ final class HuntCommand extends Command {
             }
             tests.add(test);
         } else if (!stop().requested()) {
-            tests.add(TestResult.of(
+            tests.add(ModelVerdicts.judge(new Hunted(
                     bug.id(),
-                    Verdict.INCONCLUSIVE,
-                    "not found in " + caught.steps() + " random steps in " + bug.preset()));
+                    /* found= */ false,
+                    "not found in " + caught.steps() + " random steps in " + bug.preset())));
         }
         if (cex != null && blessing != null) {
             boolean cut = cex.minimal().claim() == Minimal.Claim.UNFINISHED && stop().requested();

@@ -16,7 +16,6 @@ import dev.pagetwin.checker.reviews.report.ReviewReport.AnswerJson;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
@@ -73,11 +72,7 @@ record KernelReview(Review review, List<Answer> model, List<Litmus> tests) {
                 .filter(result -> (result.name() + ":").startsWith(test.name() + ":"))
                 .map(TestResult::verdict)
                 .toList();
-        return Stream.of(Verdict.FAIL, Verdict.INCONCLUSIVE, Verdict.SKIP, Verdict.PASS)
-                .filter(verdicts::contains)
-                .findFirst()
-                .orElse(Verdict.INCONCLUSIVE)
-                .name();
+        return Verdict.worstOf(verdicts).name();
     }
 
     private record Document(

@@ -22,8 +22,8 @@ import picocli.CommandLine.Parameters;
         name = "replay",
         header = "Run counterexamples as regression tests.",
         description = "With --design, --source, --linux or --kernel, each file gives PASS, FAIL, or SKIP with a "
-                + "reason; the run is INCONCLUSIVE if all are skipped. Without a target, a file is "
-                + "REPRODUCED if it fails as recorded on its seeded bug and passes on the reference. "
+                + "reason; the run is INCONCLUSIVE if all are skipped. Without a target, the file of a seeded bug is "
+                + "REPRODUCED if it fails as recorded and passes on the reference. Any other file tests the built-in design that it names. "
                 + "A .steps file runs as in pagetwin run.",
         footer = {"", "Example:", "  pagetwin replay counterexamples"})
 final class ReplayCommand extends Command {
@@ -68,9 +68,9 @@ final class ReplayCommand extends Command {
         if (target.wholeKernel()) {
             StepFileRunner.rejectOnKernel(cexFiles);
         } else if (cexFiles.stream().anyMatch(StepFileRunner::accepts)) {
-            return runSteps(cexFiles);
+            reject("with model steps", "--trace", "--gdb", "--before", "--debug-info");
         }
-        if (cexFiles.size() == 1) {
+        if (cexFiles.size() == 1 && (target.wholeKernel() || !StepFileRunner.accepts(cexFiles.get(0)))) {
             target.checkInput(cexFiles.get(0));
         }
         DebugRequest debug = debugRequest(cexFiles.size());
@@ -108,19 +108,6 @@ final class ReplayCommand extends Command {
                             err().println(line);
                             err().flush();
                         }));
-    }
-
-    private int runSteps(List<Path> inputs) {
-        reject("with model steps", "--trace", "--gdb", "--before", "--debug-info");
-        return reports.run(
-                this,
-                Budget.DEFAULT,
-                0,
-                null,
-                null,
-                context -> new StepFileRunner(
-                                target.design().selected(), target.design().compare(), context)
-                        .run(inputs));
     }
 
     @Override

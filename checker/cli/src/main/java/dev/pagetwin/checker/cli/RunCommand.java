@@ -2,29 +2,22 @@ package dev.pagetwin.checker.cli;
 
 import dev.pagetwin.checker.cli.options.Command;
 import dev.pagetwin.checker.cli.options.Converters;
-import dev.pagetwin.checker.cli.options.ProgressReporter;
 import dev.pagetwin.checker.cli.options.Reports;
 import dev.pagetwin.checker.cli.watch.Watch;
 import dev.pagetwin.checker.common.result.BadInput;
-import dev.pagetwin.checker.common.result.Baseline;
 import dev.pagetwin.checker.common.result.Budget;
-import dev.pagetwin.checker.common.result.RunContext;
 import dev.pagetwin.checker.linux.run.DebugRequest;
-import dev.pagetwin.checker.linux.run.UserTests;
-import dev.pagetwin.checker.model.check.LitmusDesigns;
 import dev.pagetwin.checker.model.check.StepFileRunner;
-import dev.pagetwin.checker.model.script.steps.StepFile;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.function.ToIntFunction;
 import org.checkerframework.checker.nullness.qual.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code pagetwin run}. */
+/** {@code pagetwin run}: its options choose a {@link TestRunner}. */
 @CommandLine.Command(
         name = "run",
         header = "Run litmus tests on a design or a kernel, or your programs.",
@@ -91,104 +84,26 @@ final class RunCommand extends Command {
             reject("with --watch", "--bisect");
             reject("with --watch, which cannot load a design again", "--source", "--classpath");
         }
+        try (TestRunner runner = runner()) {
+            if (!watch) {
+                return runner.run(files);
+            }
+            runner.prepareToWatch();
+            return new Watch(this, runner::run, runner::close).follow(target.watched(files));
+        }
+    }
+
+    private TestRunner runner() {
+        TestRunner.Reporter reporter = work -> reports.run(this, Budget.DEFAULT, 0, threads, out, work);
         if (target.wholeKernel()) {
             StepFileRunner.rejectOnKernel(files);
-        } else if (files.stream().allMatch(StepFileRunner::accepts)) {
-            return runSteps();
-        } else {
-            return runOnDesigns();
+            return new KernelTestRunner(
+                    this, target, new KernelTestRunner.Settings(exhaustive, trace, threads, out), reporter);
         }
-        try (KeptKernel kernel = new KeptKernel(context -> target.openForTests(this, context))) {
-            return watch ? watch(kernel) : runOnce(kernel);
-        }
-    }
-
-    private int runOnce(KeptKernel kernel) {
-        UserTests read = target.tests(files, exhaustive);
-        if (read.litmus().isEmpty()) {
-            reject("without a litmus test", "--design", "--source");
-        }
-        UserTests tests = trace ? read.traced() : read;
-        validateKernelOptions();
-        return run(tests, kernel);
-    }
-
-    private int watch(KeptKernel kernel) {
-        validateKernelOptions();
-        // No save can correct an option, so a wrong kernel ends the command.
-        pollsStop();
-        try (ProgressReporter progress = progressReporter("run")) {
-            kernel.forRun(new RunContext(
-                    Budget.DEFAULT, 0, threads, out, false, progress, stop(), Baseline.NONE, root().unwritten()::add));
-        }
-        // The options may be meant for another test than the saved one, or for its next version.
-        ToIntFunction<List<Path>> runSaved =
-                saved -> run(target.tests(saved, false).with(exhaustive, trace), kernel);
-        return new Watch(this, runSaved, kernel::close).follow(target.watched(files));
-    }
-
-    private void validateKernelOptions() {
-
+        boolean onlySteps = files.stream().allMatch(StepFileRunner::accepts);
         target.validate(this);
-        target.acceptAnyCoverage(this);
-    }
-
-    private int run(UserTests tests, KeptKernel kernel) {
-        return reports.run(
-                this,
-                Budget.DEFAULT,
-                0,
-                threads,
-                out,
-                context -> kernel.forRun(context).run(target.compile(tests, this, context), context));
-    }
-
-    private int runOnDesigns() {
-        target.validate(this);
-        reject("without a kernel", "--exhaustive", "--trace", "--threads");
-        if (!watch) {
-            return runOnDesigns(files);
-        }
-        // No save can correct an option, so a wrong design ends the command.
-        target.design().columns();
-        return new Watch(this, this::runOnDesigns, () -> {}).follow(target.watched(files));
-    }
-
-    private int runOnDesigns(List<Path> testFiles) {
-        for (Path file : testFiles) {
-            if (file.toString().endsWith(StepFile.ENDING)) {
-                throw new BadInput(file + ": found model steps among litmus tests, expected a command for each kind");
-            }
-        }
-        UserTests tests = target.tests(testFiles, /* exhaustive= */ false);
-        if (!tests.programs().isEmpty()) {
-            throw new BadInput("run: found no kernel for a program, expected --kernel, or --linux without --source");
-        }
-        return reports.run(
-                this,
-                Budget.DEFAULT,
-                0,
-                null,
-                out,
-                context -> new LitmusDesigns(target.design().columns(), context).run(tests.litmus()));
-    }
-
-    private int runSteps() {
-        target.validate(this);
-        reject("with model steps", "--exhaustive", "--trace", "--threads");
-        return watch ? new Watch(this, this::runSteps, () -> {}).follow(target.watched(files)) : runSteps(files);
-    }
-
-    private int runSteps(List<Path> stepFiles) {
-        return reports.run(
-                this,
-                Budget.DEFAULT,
-                0,
-                null,
-                out,
-                context -> new StepFileRunner(
-                                target.design().selected(), target.design().compare(), context)
-                        .run(stepFiles));
+        reject(onlySteps ? "with model steps" : "without a kernel", "--exhaustive", "--trace", "--threads");
+        return new ModelTestRunner(target, onlySteps, reporter);
     }
 
     @Override

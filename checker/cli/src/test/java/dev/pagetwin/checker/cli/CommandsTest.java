@@ -18,7 +18,6 @@ import dev.pagetwin.checker.model.cex.Minimal;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.Run;
-import dev.pagetwin.checker.model.twin.Twin;
 import dev.pagetwin.spec.invariant.Invariants;
 import dev.pagetwin.spec.monitor.HardwareRules;
 import dev.pagetwin.spec.monitor.Monitors;
@@ -241,7 +240,7 @@ class CommandsTest {
                 .design();
         List<Op> ops = new ArrayList<>(cex.ops());
         ops.add(2, new Load(MmId.of(0), Va.of(0)));
-        Run run = Twin.run(cex.bounds(), design, Compare.STATE, ops);
+        Run run = Run.of(cex.bounds(), design, Compare.STATE, ops);
         Counterexample longer = cex.withRun(run, new Minimal(ops.size(), null, Minimal.Claim.UNFINISHED));
         Path file = temp.resolve("unuse-restore-skips-prot-none.cex");
         Files.writeString(file, Counterexamples.print(longer.withEnd(cex.end())));

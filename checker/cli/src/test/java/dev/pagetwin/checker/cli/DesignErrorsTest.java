@@ -10,6 +10,7 @@ import dev.pagetwin.checker.model.script.steps.StepFile;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.Divergence;
+import dev.pagetwin.checker.model.twin.LiveRun;
 import dev.pagetwin.checker.model.twin.Observer;
 import dev.pagetwin.checker.model.twin.Twin;
 import java.io.ByteArrayOutputStream;
@@ -92,9 +93,9 @@ class DesignErrorsTest {
     private Divergence divergence() throws Exception {
         Design design = UserDesign.load("Own", List.of(temp));
         StepFile file = StepFile.parse("steps", Files.readAllBytes(STEPS));
-        return file.runOn(new Twin(file.bounds(design), design, Compare.REFINEMENT, Observer.NONE))
-                .run()
-                .divergence();
+        LiveRun run = new LiveRun(new Twin(file.bounds(design), design, Compare.REFINEMENT, Observer.NONE));
+        file.runIn(run);
+        return run.recorded().divergence();
     }
 
     @ParameterizedTest

@@ -7,7 +7,7 @@ import dev.pagetwin.checker.model.design.Reference;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.Divergence;
-import dev.pagetwin.checker.model.twin.Twin;
+import dev.pagetwin.checker.model.twin.Run;
 import dev.pagetwin.impl.Kernel;
 import dev.pagetwin.impl.arch.ArchHooks;
 import dev.pagetwin.impl.mm.PageTables;
@@ -302,7 +302,7 @@ public final class SourceDesign implements Design {
             lines.addAll(SuspectLines.of(compiler, this, bounds, compare, ops));
         }
         if (before != null) {
-            Divergence old = Twin.run(bounds, before, compare, ops).divergence();
+            Divergence old = Run.of(bounds, before, compare, ops).divergence();
             lines.add(
                     old == null
                             ? "Without the patch these steps pass."

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.pagetwin.checker.model.fixture.Needs;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Run;
-import dev.pagetwin.checker.model.twin.Twin;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Result;
 import dev.pagetwin.spec.id.Prot;
@@ -45,7 +44,7 @@ class AdiInCTest {
                 new Reclaim.AddToSwap(page, new SlotId(0)),
                 new Reclaim.Unmap(mm, va, Alloc.OK, Alloc.OK));
 
-        Run run = Twin.run(bounds, design, Compare.STATE, swapOut);
+        Run run = Run.of(bounds, design, Compare.STATE, swapOut);
 
         assertThat(run.divergence()).isNull();
         assertThat(run.results()).containsOnly(Result.OK);

@@ -8,7 +8,7 @@ import dev.pagetwin.checker.model.cex.Counterexamples;
 import dev.pagetwin.checker.model.fixture.Needs;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Divergence;
-import dev.pagetwin.checker.model.twin.Twin;
+import dev.pagetwin.checker.model.twin.Run;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -44,7 +44,7 @@ class TagLockInCTest {
         SourceDesign design = SourceDesign.of(new SourceDesign.Request(List.of(file), null, null));
         Counterexample race =
                 Counterexamples.load(SeededBugs.named("tag-init-without-lock").file());
-        return Twin.run(race.bounds(), design, Compare.REFINEMENT, race.ops()).divergence();
+        return Run.of(race.bounds(), design, Compare.REFINEMENT, race.ops()).divergence();
     }
 
     @Test

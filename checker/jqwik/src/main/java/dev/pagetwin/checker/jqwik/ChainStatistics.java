@@ -85,14 +85,13 @@ final class ChainStatistics implements Observer {
     }
 
     /** Why the designs cannot pass, though no chain has failed. */
-    List<String> untested() {
-        return tries.values().stream()
-                .flatMap(ofDesign -> ofDesign.design().untested().stream())
-                .toList();
-    }
-
-    List<String> conditionsNeverMet() {
-        return design.conditionsNeverMet();
+    List<String> gaps() {
+        List<String> gaps = new ArrayList<>();
+        tries.values().forEach(ofDesign -> gaps.addAll(ofDesign.design().untested()));
+        if (!design.conditionsNeverMet().isEmpty()) {
+            gaps.add("no chain met @Sometimes " + String.join(", ", design.conditionsNeverMet()));
+        }
+        return gaps;
     }
 
     /** The notes on the design that a passing property prints. */

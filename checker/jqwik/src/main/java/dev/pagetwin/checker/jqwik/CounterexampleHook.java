@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.jqwik;
 
+import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.cex.shrink.FailureIdentity;
 import dev.pagetwin.checker.model.design.DesignException;
@@ -8,7 +9,9 @@ import dev.pagetwin.checker.model.design.UserDesign;
 import dev.pagetwin.checker.model.explain.Hunt;
 import dev.pagetwin.checker.model.random.RandomSearch;
 import dev.pagetwin.checker.model.twin.Design;
-import dev.pagetwin.checker.model.twin.Twin;
+import dev.pagetwin.checker.model.twin.Run;
+import dev.pagetwin.checker.model.verdict.ModelVerdicts;
+import dev.pagetwin.checker.model.verdict.SearchEvidence.Gaps;
 import dev.pagetwin.spec.op.Op;
 import java.util.HashSet;
 import java.util.List;
@@ -37,12 +40,9 @@ public final class CounterexampleHook implements AroundPropertyHook {
             return result.mapToFailed("no step ran; call run() on the chain, in the property's thread");
         }
         if (result.status() == PropertyExecutionResult.Status.SUCCESSFUL) {
-            if (!statistics.conditionsNeverMet().isEmpty()) {
-                return result.mapToFailed(
-                        "no chain met @Sometimes " + String.join(", ", statistics.conditionsNeverMet()));
-            }
-            if (!statistics.untested().isEmpty()) {
-                return result.mapToFailed("INCONCLUSIVE: " + String.join("; ", statistics.untested()));
+            TestResult coverage = ModelVerdicts.judge(new Gaps("coverage", statistics.gaps()));
+            if (coverage.isInconclusive()) {
+                return result.mapToFailed(coverage.text());
             }
             statistics.notes().forEach(note -> System.out.println("pagetwin: " + note));
         }
@@ -98,7 +98,7 @@ public final class CounterexampleHook implements AroundPropertyHook {
                 ? UserDesign.load(own.className(), FailureReport.classpath(own))
                 : s.design();
         return failure.keeps(
-                Twin.run(s.preset().bounds(), fresh, s.compare(), ops).divergence());
+                Run.of(s.preset().bounds(), fresh, s.compare(), ops).divergence());
     }
 
     private static AssertionError notRepeated(DivergenceError error) {

@@ -6,10 +6,11 @@ import dev.pagetwin.checker.model.explain.Hunt;
 import dev.pagetwin.checker.model.random.PlannedRun;
 import dev.pagetwin.checker.model.random.RandomSearch;
 import dev.pagetwin.checker.model.random.RunSchedule;
-import dev.pagetwin.checker.model.random.generate.LiveRun;
+import dev.pagetwin.checker.model.twin.LiveRun;
 import dev.pagetwin.checker.model.twin.ModelSize;
 import dev.pagetwin.checker.model.twin.Observer;
 import dev.pagetwin.checker.model.twin.Twin;
+import dev.pagetwin.checker.model.twin.ending.RunEnding;
 import dev.pagetwin.spec.op.Op;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicReference;
@@ -66,6 +67,12 @@ final class DrawnChain implements Shrinkable<ActionChain<Twin>> {
         public @Nullable DivergenceError take(Twin twin, IntPredicate afterEachStep) {
             execute(twin, run -> afterEachStep.test(run.ops().size()));
             RandomSearch.Found failure = found;
+            ChainStatistics statistics = ChainStatistics.CURRENT.get();
+            if (failure == null
+                    && statistics != null
+                    && !RunEnding.leftOver(twin.machine()).isEmpty()) {
+                statistics.addNote("the restrictions kept some chains from reading back and freeing all their pages");
+            }
             return failure == null ? null : new DivergenceError(scenario, failure.ops(), failure.divergence());
         }
 
@@ -81,14 +88,15 @@ final class DrawnChain implements Shrinkable<ActionChain<Twin>> {
     }
 
     private List<Op> execute(Twin twin, Consumer<LiveRun> afterEachStep) {
-        LiveRun run = new LiveRun(twin, scenario.allowed(), maxSteps, afterEachStep);
+        LiveRun run = new LiveRun(twin).restrictedTo(scenario.allowed()).limitedTo(maxSteps);
+        run.afterEachStep(op -> afterEachStep.accept(run));
         taken = run.ops();
         RandomSearch.Found failure;
         try {
             failure = planned.execute(run);
         } catch (Unsupported | IllegalStateException e) {
-            inconclusive = e instanceof Unsupported || run.isSuspect();
-            if (!run.isSuspect()) {
+            inconclusive = e instanceof Unsupported || run.hasFailed();
+            if (!run.hasFailed()) {
                 throw e;
             }
             throw new AssertionError(

@@ -1,6 +1,7 @@
 package dev.pagetwin.checker.jqwik;
 
 import dev.pagetwin.checker.model.twin.Divergence;
+import dev.pagetwin.checker.model.twin.LiveRun;
 import dev.pagetwin.checker.model.twin.Observer;
 import dev.pagetwin.checker.model.twin.Twin;
 import dev.pagetwin.spec.op.Op;
@@ -17,8 +18,10 @@ record FixedSteps(Scenario scenario, List<Op> ops) implements TwinChain.Steps {
 
     @Override
     public @Nullable DivergenceError take(Twin twin, IntPredicate afterEachStep) {
+        LiveRun run = new LiveRun(twin).replaying(ops.size());
         for (int number = 1; number <= ops.size(); number++) {
-            Divergence divergence = twin.replayStep(ops.get(number - 1), ops.size());
+            run.take(ops.get(number - 1));
+            Divergence divergence = run.divergence();
             if (divergence != null) {
                 return new DivergenceError(scenario, ops.subList(0, number), divergence);
             }

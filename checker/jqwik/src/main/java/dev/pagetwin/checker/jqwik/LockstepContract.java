@@ -1,36 +1,20 @@
 package dev.pagetwin.checker.jqwik;
 
 import dev.pagetwin.checker.common.result.BadInput;
-import dev.pagetwin.checker.common.result.Progress;
-import dev.pagetwin.checker.common.result.TestResult;
-import dev.pagetwin.checker.common.result.Verdict;
-import dev.pagetwin.checker.common.stop.Stop;
-import dev.pagetwin.checker.common.stop.Unsupported;
+import dev.pagetwin.checker.common.result.RunContext;
+import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.litmus.Litmus;
 import dev.pagetwin.checker.model.bug.input.LitmusFiles;
-import dev.pagetwin.checker.model.cex.CexException;
-import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.cex.Counterexamples;
-import dev.pagetwin.checker.model.cex.TargetReplay;
-import dev.pagetwin.checker.model.check.litmus.DesignColumn;
-import dev.pagetwin.checker.model.design.DesignPresets;
-import dev.pagetwin.checker.model.design.PresetSelection;
-import dev.pagetwin.checker.model.explain.Hunt;
-import dev.pagetwin.checker.model.explore.Exploration;
-import dev.pagetwin.checker.model.explore.ExplorationResult;
-import dev.pagetwin.checker.model.explore.Question;
-import dev.pagetwin.checker.model.explore.engine.Options;
-import dev.pagetwin.checker.model.twin.Compare;
+import dev.pagetwin.checker.model.check.ExhaustiveCheck;
+import dev.pagetwin.checker.model.check.FileCheck;
+import dev.pagetwin.checker.model.check.LitmusDesigns;
 import dev.pagetwin.checker.model.twin.Design;
-import dev.pagetwin.checker.model.twin.Divergence;
 import dev.pagetwin.checker.model.twin.Twin;
 import dev.pagetwin.impl.arch.DesignHooks;
-import dev.pagetwin.spec.op.Op;
-import dev.pagetwin.spec.preset.Preset;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 import net.jqwik.api.Arbitrary;
@@ -120,75 +104,27 @@ public abstract class LockstepContract {
     @Example
     public void everyStateAgrees() {
         Design design = LockstepChains.load(design());
-        List<Preset> asked = PresetSelection.of("preset", presets().isEmpty() ? DEFAULT_EXHAUSTED : presets());
-        DesignPresets.notes(asked, design).forEach(note -> System.out.println("pagetwin: " + note));
-        List<Preset> presets = DesignPresets.onEachCpu(DesignPresets.applying(asked, design), design).stream()
-                .map(preset -> DesignPresets.forExhaustiveSearch(preset, design))
-                .toList();
-        try {
-            design.checkFinite();
-            design.boot(presets.get(0).bounds()).snapshot();
-        } catch (Unsupported e) {
-            failIfUntested(design);
-            System.out.println("pagetwin: SKIP the exhaustive search: " + e.getMessage());
-            throw new TestAbortedException(String.valueOf(e.getMessage()), e);
-        }
-        Compare compare = chains().compare();
-        for (Preset preset : presets) {
-            explore(design, preset, compare);
-        }
-        failIfUntested(design);
-    }
-
-    private static void failIfUntested(Design design) {
-        if (!design.untested().isEmpty()) {
-            throw new AssertionError("INCONCLUSIVE: " + String.join("; ", design.untested()));
-        }
-    }
-
-    private void explore(Design design, Preset preset, Compare compare) {
-
-        Heartbeat progress = Heartbeat.start("exploring " + preset.name());
-        ExplorationResult result = Exploration.of(
-                Question.all(preset, design, /* symmetry= */ false).comparing(compare),
-                Options.defaults().withStop(progress));
-        List<Op> failing = result.failing();
-        if (failing != null) {
-            Counterexample cex = Hunt.shortest(design, result.compare(), null, preset, failing);
-            throw FailureReport.write(cex, design, reports(), getClass().getName() + ".everyStateAgrees");
-        }
-        if (!result.isExhausted()) {
-            throw new AssertionError(
-                    preset.name() + " was not exhausted: " + result.outcome().reason());
-        }
-        if (!result.provesProgress()) {
-            throw new AssertionError(
-                    preset.name() + ": the progress check gave up in " + result.progressUndecided() + " states");
-        }
-        if (result.featuresNeverMet()) {
-            throw new AssertionError("the features of " + preset.name() + " never met on one page");
-        }
+        List<String> presets = presets().isEmpty() ? DEFAULT_EXHAUSTED : presets();
+        JunitCheck check = check("everyStateAgrees");
+        RunContext context = check.start("exploring " + Phrases.first(3, presets));
+        check.conclude(ExhaustiveCheck.of(design, chains().compare(), presets).runBesideChains(check, context));
     }
 
     /**
-     * The design passes the counterexamples of all fixed bugs.
+     * The design passes the counterexamples of all fixed bugs, as in {@code pagetwin replay}. A file that does not test the design is printed as SKIP.
      *
      * @throws AssertionError if the design diverges, or the chosen directory has no counterexample
-     * @throws TestAbortedException if the default directory does not exist
-     * @throws IOException if a file cannot be read
-     * @throws CexException if a file is malformed
+     * @throws TestAbortedException if the default directory does not exist, or all files are skipped
+     * @throws IOException if the directory cannot be read
+     * @throws BadInput if a file cannot be read, or is malformed
      */
     @Example
-    public void fixedCounterexamplesPass() throws IOException, CexException {
+    public void fixedCounterexamplesPass() throws IOException {
         Design design = LockstepChains.load(design());
-        for (Path file : files(counterexamples(), DEFAULT_COUNTEREXAMPLES, Counterexamples.ENDING)) {
-            Counterexample cex = Counterexamples.load(file);
-            Divergence divergence =
-                    TargetReplay.of(cex, design, chains().compare()).divergence();
-            if (divergence != null) {
-                throw new AssertionError(file + ": " + design.name() + " " + divergence.tree());
-            }
-        }
+        List<Path> files = files(counterexamples(), DEFAULT_COUNTEREXAMPLES, Counterexamples.ENDING);
+        JunitCheck check = check("fixedCounterexamplesPass");
+        check.conclude(
+                new FileCheck(design, chains().compare(), check.start("replaying " + counterexamples())).run(files));
     }
 
     /**
@@ -204,45 +140,14 @@ public abstract class LockstepContract {
     public void litmusTestsPass() throws IOException {
         List<Path> files = files(litmusTests(), DEFAULT_LITMUS_TESTS, Litmus.ENDING);
         Design design = LockstepChains.load(design());
-        boolean passedOne = false;
-        List<String> inconclusive = new ArrayList<>();
-        for (Path file : files) {
-            TestResult result = run(LitmusFiles.read(file), design);
-            passedOne |= result.verdict() == Verdict.PASS;
-            if (result.verdict() == Verdict.INCONCLUSIVE) {
-                inconclusive.add(result.name() + ": " + result.text());
-            }
-        }
-        if (!inconclusive.isEmpty()) {
-            throw new TestAbortedException(String.join(System.lineSeparator(), inconclusive));
-        }
-        if (!passedOne) {
-            throw new TestAbortedException(litmusTests() + ": every test was skipped");
-        }
+        LitmusDesigns.Judged judged = new LitmusDesigns.Judged(design.name(), design, chains().compare());
+        JunitCheck check = check("litmusTestsPass");
+        check.conclude(new LitmusDesigns(List.of(judged), check, check.start("running " + litmusTests()))
+                .run(files.stream().map(LitmusFiles::read).toList()));
     }
 
-    /** Returns the result, unless the design or the test is wrong. */
-    private TestResult run(Litmus test, Design design) {
-        Compare compare = chains().compare();
-        DesignColumn column =
-                DesignColumn.run(test, design, compare, Progress.NONE, Heartbeat.start("running " + test.fileName()));
-        List<TestResult> claims = column.brokenClaims(testCase -> false);
-        TestResult result = column.verdict(claims);
-        List<String> lines = new ArrayList<>(List.of(test.name() + ": " + result.text()));
-        lines.addAll(column.lines());
-        claims.forEach(claim -> lines.add(claim.name() + ": " + claim.text()));
-        if (!column.failures().isEmpty()) {
-            Counterexample cex = column.failures().get(0).shrunk(design, compare, Stop.NEVER);
-            lines.add(String.valueOf(
-                    FailureReport.write(cex, design, reports(), getClass().getName() + ".litmusTestsPass")
-                            .getMessage()));
-        }
-        String report = String.join(System.lineSeparator(), lines);
-        if (result.verdict() == Verdict.FAIL || column.assumesTooMuch()) {
-            throw new AssertionError(report);
-        }
-        System.out.println("pagetwin: " + report);
-        return result;
+    private JunitCheck check(String method) {
+        return new JunitCheck(getClass().getName() + "." + method, reports());
     }
 
     private static List<Path> files(Path directory, Path defaultDirectory, String ending) throws IOException {

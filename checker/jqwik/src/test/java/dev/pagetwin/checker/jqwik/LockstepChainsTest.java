@@ -14,6 +14,7 @@ import dev.pagetwin.checker.model.design.Designs;
 import dev.pagetwin.checker.model.random.KnownScenario;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.FailureClass;
+import dev.pagetwin.checker.model.twin.Run;
 import dev.pagetwin.checker.model.twin.Twin;
 import dev.pagetwin.spec.op.Mmap;
 import dev.pagetwin.spec.preset.Presets;
@@ -97,7 +98,7 @@ class LockstepChainsTest {
         assertThat(file.counterexample().bug()).isEqualTo(BUG);
         assertThat(file.counterexample().steps()).hasSize(SeededBugs.named(BUG).shortest());
         assertThat(file.counterexample().minimal().from()).as("after jqwik").isLessThan(15);
-        assertThat(new Replay(Twin::run).findings(file, BUGGY, Designs.reference()))
+        assertThat(new Replay(Run::of).findings(file, BUGGY, Designs.reference()))
                 .isEmpty();
     }
 

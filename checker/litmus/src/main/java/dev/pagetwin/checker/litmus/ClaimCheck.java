@@ -1,30 +1,54 @@
 package dev.pagetwin.checker.litmus;
 
-import dev.pagetwin.checker.common.result.TestResult;
-import dev.pagetwin.checker.common.result.Verdict;
+import dev.pagetwin.checker.litmus.UnmetClaim.Cause;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.function.BiFunction;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Judges one claim of a litmus test. A case that breaks the claim on the base too is not blamed on the patch.
+ * Checks one claim of a litmus test. A case that breaks the claim on the base too is not blamed on the patch.
  *
  * @param namesCases whether a message says for which values the claim does not hold
- * @param explain adds to a FAIL what a run that breaks the claim shows
  */
-record ClaimCheck(
-        Litmus test, Claim claim, boolean namesCases, BiFunction<TestResult, BreakingRun, TestResult> explain) {
+public record ClaimCheck(Litmus test, Claim claim, boolean namesCases) {
+    /**
+     * The claims of a table's test that do not hold, or cannot be judged.
+     *
+     * @param namesCases false for a test with a possible security bug, since naming the other cases would give its case away
+     */
+    public static List<UnmetClaim> unmetIn(OutcomeTable<?> table, boolean namesCases) {
+        List<UnmetClaim> unmet = new ArrayList<>();
+        for (Claim claim : table.test().claims()) {
+            UnmetClaim found = new ClaimCheck(table.test(), claim, namesCases).check(table.tested(), table.base());
+            if (found != null) {
+                unmet.add(found);
+            }
+        }
+        return unmet;
+    }
+
+    /** A statement for each {@code exists} that a run bears out. Each names a case, as the table does. */
+    public static List<String> witnessesIn(OutcomeTable<?> table) {
+        List<String> statements = new ArrayList<>();
+        for (Claim claim : table.test().claims()) {
+            String witness =
+                    new ClaimCheck(table.test(), claim, /* namesCases= */ true).shortestWitness(table.tested());
+            if (witness != null) {
+                statements.add(witness);
+            }
+        }
+        return statements;
+    }
+
     /** Returns null if the claim holds. */
-    @Nullable
-    TestResult judge(Column tested, @Nullable Column base) {
+    private @Nullable UnmetClaim check(Column tested, @Nullable Column base) {
         if (coveredCases().isEmpty()) {
-            return result(Verdict.SKIP, "is about cases that were skipped");
+            return unjudged(Cause.CASES_SKIPPED, "is about cases that were skipped");
         }
         List<Litmus.Case> broken = breakingCases(tested);
         if (!broken.isEmpty()) {
@@ -39,58 +63,58 @@ record ClaimCheck(
             }
         }
         if (!openCases(tested).stream().allMatch(tested::isComplete)) {
-            return result(Verdict.INCONCLUSIVE, "cannot be judged: some runs have no outcome");
+            return unjudged(Cause.RUNS_MISSING, "cannot be judged: some runs have no outcome");
         }
         return null;
     }
 
-    private TestResult unknownFact(Fact fact, List<Litmus.Case> cases, Column tested) {
+    private UnmetClaim unknownFact(Fact fact, List<Litmus.Case> cases, Column tested) {
         if (!tested.isModel()) {
-            return result(Verdict.INCONCLUSIVE, "cannot be judged: the kernel reports no " + fact.name());
+            return unjudged(Cause.FACT_UNKNOWN, "cannot be judged: the kernel reports no " + fact.name());
         }
         if (tested.lacks(test, fact.name())) {
-            return result(Verdict.SKIP, "cannot be judged: the model lacks the fact " + fact.name() + " here");
+            return unjudged(Cause.FACT_LACKING, "cannot be judged: the model lacks the fact " + fact.name() + " here");
         }
         String values = test.describe(cases);
-        return result(
-                Verdict.INCONCLUSIVE,
+        return unjudged(
+                Cause.FACT_UNKNOWN,
                 "cannot be judged: the model cannot always tell " + fact.name()
                         + (values.isEmpty() ? "" : " for " + values));
     }
 
     /** A call that {@code any} has left out may be the witness of an {@code exists}. */
-    private TestResult failsUnlessLeftOut(List<Litmus.Case> broken, Column tested) {
+    private UnmetClaim failsUnlessLeftOut(List<Litmus.Case> broken, Column tested) {
         List<Litmus.Case> certain = broken.stream()
                 .filter(testCase ->
                         claim.kind() != Claim.Kind.EXISTS || !test.partial().contains(testCase.values()))
                 .toList();
         return certain.isEmpty()
-                ? doesNotHold(Verdict.INCONCLUSIVE, broken, " after the calls that can run here")
+                ? doesNotHold(Cause.WITNESS_LEFT_OUT, broken, " after the calls that can run here", null)
                 : fails(certain, tested, "");
     }
 
-    private TestResult blame(List<Litmus.Case> broken, Column tested, Column base) {
+    private UnmetClaim blame(List<Litmus.Case> broken, Column tested, Column base) {
         List<Litmus.Case> onlyWithPatch = new ArrayList<>(broken);
         onlyWithPatch.removeAll(Set.copyOf(breakingCases(base)));
         if (onlyWithPatch.isEmpty()) {
-            return doesNotHold(Verdict.INCONCLUSIVE, broken, "; nor does it on the base");
+            return doesNotHold(Cause.BROKEN_ON_BASE_TOO, broken, "; nor does it on the base", null);
         }
         boolean holdsOnBase = onlyWithPatch.stream().allMatch(testCase -> isShownToHold(testCase, base));
         return fails(onlyWithPatch, tested, holdsOnBase ? "; it does on the base" : "");
     }
 
     /** The result for cases that count against the tested kernel, explained by the first run that breaks the claim. */
-    private TestResult fails(List<Litmus.Case> cases, Column tested, String aboutBase) {
-        TestResult result = doesNotHold(Verdict.FAIL, cases, aboutBase);
+    private UnmetClaim fails(List<Litmus.Case> cases, Column tested, String aboutBase) {
+
         Litmus.Case first = cases.get(0);
         for (Map.Entry<Answer, CaseRuns.Tally> runs :
                 tested.runsOf(first).tallies().entrySet()) {
             List<Answer> outcome = List.of(runs.getKey());
-            if (result.verdict() == Verdict.FAIL && claim.isKnownIn(outcome) && !claim.holds(first, outcome)) {
-                return explain.apply(result, breakingRun(first, runs.getValue()));
+            if (claim.kind() != Claim.Kind.ASSUME && claim.isKnownIn(outcome) && !claim.holds(first, outcome)) {
+                return doesNotHold(Cause.BROKEN, cases, aboutBase, breakingRun(first, runs.getValue()));
             }
         }
-        return result;
+        return doesNotHold(Cause.BROKEN, cases, aboutBase, null);
     }
 
     /** A run fails at the last call that the claim names. A sweep may have moved that call. */
@@ -108,20 +132,17 @@ record ClaimCheck(
         return column.isComplete(testCase) && claim.isKnownIn(outcomes) && claim.holds(testCase, outcomes);
     }
 
-    /** The result of a broken claim. A broken assumption is never a FAIL. */
-    private TestResult doesNotHold(Verdict verdict, List<Litmus.Case> cases, String remark) {
+    private UnmetClaim doesNotHold(Cause cause, List<Litmus.Case> cases, String remark, @Nullable BreakingRun run) {
         String values = "";
         if (namesCases) {
             values = needsOneWitness() ? test.describeValues(cases) : test.describe(cases);
         }
         String message = "does not hold" + (values.isEmpty() ? "" : " for " + values) + remark;
-        return result(claim.kind() == Claim.Kind.ASSUME ? Verdict.INCONCLUSIVE : verdict, message)
-                .withSignature(claim.text() + " in " + test.fileName())
-                .withLocation(new TestResult.Location(test.name(), claim.line(), "Claim", List.of()));
+        return new UnmetClaim(test, claim, cause, message, run);
     }
 
-    private TestResult result(Verdict verdict, String message) {
-        return TestResult.of(test.name() + ":" + claim.line(), verdict, claim.text() + " " + message);
+    private UnmetClaim unjudged(Cause cause, String message) {
+        return new UnmetClaim(test, claim, cause, message, null);
     }
 
     private List<Litmus.Case> coveredCases() {
@@ -159,8 +180,7 @@ record ClaimCheck(
     }
 
     /** Describes the run with the fewest calls that bears out an {@code exists}. Null for another claim, or if there is no such run. */
-    @Nullable
-    String shortestWitness(Column column) {
+    private @Nullable String shortestWitness(Column column) {
         if (claim.kind() != Claim.Kind.EXISTS) {
             return null;
         }

@@ -1,7 +1,5 @@
 package dev.pagetwin.checker.litmus;
 
-import dev.pagetwin.checker.common.result.TestResult;
-import dev.pagetwin.checker.common.result.Verdict;
 import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.common.text.Wrap;
 import java.util.ArrayList;
@@ -67,13 +65,6 @@ public final class JointTable {
 
     public boolean hasGaps() {
         return !gaps.isEmpty();
-    }
-
-    /** The table as a result. Each column has a verdict of its own, so differences do not fail this one. */
-    public TestResult result(List<TestResult> ofColumns) {
-        Verdict verdict =
-                ofColumns.stream().allMatch(result -> result.verdict() == Verdict.SKIP) ? Verdict.SKIP : Verdict.PASS;
-        return TestResult.of("outcomes of " + test().name(), verdict, summary()).withDetail(String.join("\n", lines()));
     }
 
     /** Says in how many cases the columns have different outcomes. */
@@ -197,7 +188,7 @@ public final class JointTable {
     }
 
     /** The test with each case that any of the columns has run. */
-    private Litmus test() {
+    public Litmus test() {
         Map<Object, Litmus.Case> cases = new LinkedHashMap<>();
         for (Headed column : columns) {
             column.table.test().cases().forEach(testCase -> cases.putIfAbsent(testCase.key(), testCase));

@@ -1,8 +1,6 @@
 package dev.pagetwin.checker.litmus;
 
 import dev.pagetwin.checker.common.result.Output;
-import dev.pagetwin.checker.common.result.TestResult;
-import dev.pagetwin.checker.common.result.Verdict;
 import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.spec.monitor.Exemption;
 import dev.pagetwin.spec.syscall.Program;
@@ -14,11 +12,10 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.BiFunction;
 import java.util.function.Function;
-import java.util.function.Supplier;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The outcomes of a litmus test on a design, or on a kernel and its base, and what follows from them. Counts and delays differ between
+ * The outcomes of a litmus test on a design, or on a kernel and its base. Counts and delays differ between
  * equivalent builds, so only the sets of outcomes are compared, case by case.
  */
 public record OutcomeTable<C extends Column>(
@@ -146,82 +143,6 @@ public record OutcomeTable<C extends Column>(
             }
         }
         return exemptions;
-    }
-
-    /** A result for each claim that does not hold, or cannot be judged. */
-    public List<TestResult> brokenClaims() {
-        return brokenClaims((result, run) -> result);
-    }
-
-    /** As {@link #brokenClaims()}. Each FAIL passes through {@code explain}, with a run that breaks its claim. */
-    public List<TestResult> brokenClaims(BiFunction<TestResult, BreakingRun, TestResult> explain) {
-        return judgeClaims(/* namesCases= */ true, explain);
-    }
-
-    /** As {@link #brokenClaims()}, for a test with a possible security bug. Naming the other cases would give its case away. */
-    public List<TestResult> brokenClaimsWithoutCases() {
-        return judgeClaims(/* namesCases= */ false, (result, run) -> result);
-    }
-
-    private List<TestResult> judgeClaims(boolean namesCases, BiFunction<TestResult, BreakingRun, TestResult> explain) {
-        List<TestResult> results = new ArrayList<>();
-        for (Claim claim : test.claims()) {
-            TestResult result = new ClaimCheck(test, claim, namesCases, explain).judge(tested, base);
-            if (result != null) {
-                results.add(result);
-            }
-        }
-        return results;
-    }
-
-    /** The result of a test in which no run has a new failure. */
-    public TestResult verdict(List<TestResult> brokenClaims, long runs, boolean interrupted) {
-        String counts = Phrases.count(examples().size(), "outcome") + " in "
-                + Phrases.count(runs, "run") + " of "
-                + Phrases.count(test.cases().size(), "case");
-        for (TestResult claim : brokenClaims) {
-            if (claim.isNewFailure()) {
-                TestResult failed = TestResult.of(test.name(), Verdict.FAIL, counts + "; a claim does not hold")
-                        .withSignature(claim.signature());
-                Supplier<String> pages = claim.html();
-                return pages == null ? failed : failed.withHtml(pages);
-            }
-        }
-        if (interrupted) {
-            return TestResult.of(test.name(), Verdict.INCONCLUSIVE, "interrupted");
-        }
-        if (unanswered() > 0) {
-            return TestResult.of(
-                    test.name(),
-                    Verdict.INCONCLUSIVE,
-                    "no outcome for " + Phrases.count(unanswered(), "case") + " of " + test.name());
-        }
-        for (TestResult claim : brokenClaims) {
-            if (claim.verdict() == Verdict.INCONCLUSIVE) {
-                return TestResult.of(test.name(), Verdict.INCONCLUSIVE, claim.message());
-            }
-        }
-        int held = test.claims().size() - brokenClaims.size();
-        if (held == 0) {
-            return TestResult.of(test.name(), Verdict.PASS, counts);
-        }
-        return TestResult.of(
-                test.name(),
-                Verdict.PASS,
-                counts + "; " + Phrases.count(held, "claim") + (held == 1 ? " holds" : " hold"));
-    }
-
-    /** A statement for each {@code exists} that a run bears out. Each names a case, as the table does. */
-    public List<String> witnesses() {
-        List<String> statements = new ArrayList<>();
-        for (Claim claim : test.claims()) {
-            String witness = new ClaimCheck(test, claim, /* namesCases= */ true, (result, run) -> result)
-                    .shortestWitness(tested);
-            if (witness != null) {
-                statements.add(witness);
-            }
-        }
-        return statements;
     }
 
     /** The table as text. Empty if no run has ended. */

@@ -9,31 +9,24 @@ import dev.pagetwin.checker.model.report.RecordedRun;
 import dev.pagetwin.checker.model.script.steps.StepCandidates;
 import dev.pagetwin.checker.model.script.steps.Transcript;
 import dev.pagetwin.checker.model.twin.Compare;
-import dev.pagetwin.checker.model.twin.Divergence;
-import dev.pagetwin.checker.model.twin.Run;
-import dev.pagetwin.checker.model.twin.Twin;
+import dev.pagetwin.checker.model.twin.LiveRun;
+import dev.pagetwin.checker.model.twin.ending.RunEnding;
 import dev.pagetwin.spec.Machine;
-import dev.pagetwin.spec.Result;
 import dev.pagetwin.spec.id.Rejection;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.OpKind;
 import dev.pagetwin.spec.op.Ops;
 import dev.pagetwin.spec.op.Raced;
-import java.util.ArrayList;
 import java.util.List;
-import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** The steps of one request, replayed from boot on the specification and the design. */
 final class ChosenRun {
     private final Opening opening;
-    private final Twin twin;
-    private final List<Op> ops = new ArrayList<>();
-    private final List<Result> results = new ArrayList<>();
-    private @Nullable Divergence divergence;
+    private final LiveRun run;
 
     ChosenRun(Opening opening, Compare compare) {
         this.opening = opening;
-        this.twin = opening.boot(compare);
+        this.run = opening.boot(compare);
     }
 
     /**
@@ -60,21 +53,19 @@ final class ChosenRun {
         requireNoFailure();
         Surroundings near = Surroundings.of(this, page);
         if (WholeCall.isCall(line)) {
-            WholeCall.parse(line, near).run(twin.machine(), op -> {
-                take(op);
-                return divergence == null ? twin.machine() : null;
-            });
+            WholeCall.parse(line, near).makeIn(run);
+            requireRoomFor(0);
             return;
         }
         String step = line.replaceFirst("^\\d+ ", "");
         List<String> arguments =
                 Ops.kindOf(read(step)).args().stream().map(OpKind.Arg::name).toList();
         Op op = read(near.complete(step, arguments, "mm", "va"));
-        Rejection reason = op.guard(twin.machine());
+        Rejection reason = op.guard(run.machine());
         if (reason != null) {
             throw new BadInput(OpText.of(op) + " is not possible: " + reason.description());
         }
-        if (op instanceof Raced raced && !raced.race().isPossible(twin.machine())) {
+        if (op instanceof Raced raced && !raced.race().isPossible(run.machine())) {
             throw refusal("found a race that cannot happen, expected a PTE of a running process");
         }
         take(op);
@@ -82,7 +73,7 @@ final class ChosenRun {
 
     private Op read(String text) {
         try {
-            return StepCandidates.read(text, twin.machine());
+            return StepCandidates.read(text, run.machine());
         } catch (CexException e) {
             throw refusal(e.problem());
         }
@@ -90,22 +81,37 @@ final class ChosenRun {
 
     void take(Op op) {
         requireNoFailure();
-        if (ops.size() == opening.mostSteps()) {
+        requireRoomFor(1);
+        run.take(op);
+    }
+
+    private void requireRoomFor(int steps) {
+        if (run.ops().size() + steps > opening.mostSteps()) {
             throw refusal("found too many steps, expected at most " + opening.mostSteps());
         }
-        divergence = twin.step(op);
-        ops.add(op);
-        results.add(twin.result());
+    }
+
+    /** A copy of this run with its ending. This one stays open for further steps. */
+    ChosenRun ended() {
+        ChosenRun ended = new ChosenRun(opening, compare());
+        run.ops().forEach(ended.run::take);
+        RunEnding.end(ended.run);
+        return ended;
+    }
+
+    /** The failure in one line. Call only if the run {@link #hasFailed}. */
+    String failure() {
+        return run.recorded().failure().summary();
     }
 
     void requireNoFailure() {
-        if (divergence != null) {
-            throw new BadInput("the run has failed at step " + ops.size() + "; go back to an earlier step");
+        if (run.hasFailed()) {
+            throw new BadInput("the run has failed at step " + run.ops().size() + "; go back to an earlier step");
         }
     }
 
     private BadInput refusal(String problem) {
-        return new BadInput("step " + (ops.size() + 1) + ": " + problem);
+        return new BadInput("step " + (run.ops().size() + 1) + ": " + problem);
     }
 
     Opening opening() {
@@ -113,29 +119,29 @@ final class ChosenRun {
     }
 
     Compare compare() {
-        return twin.comparison();
+        return run.twin().comparison();
     }
 
     Machine machine() {
-        return twin.machine();
+        return run.machine();
     }
 
     List<Op> ops() {
-        return List.copyOf(ops);
+        return List.copyOf(run.ops());
     }
 
     boolean hasFailed() {
-        return divergence != null;
+        return run.hasFailed();
     }
 
     List<Counterexample.Step> steps() {
-        return Counterexample.steps(new Run(ops, results, divergence));
+        return Counterexample.steps(run.recorded());
     }
 
     /** Runs the steps again, with every state and hook. */
     RecordedRun recording() {
-        RecordedRun recording = RecordedRun.of(opening.bounds(), opening.design(), compare(), ops);
-        if (recording.lastStep() != ops.size() || (recording.divergence() != null) != hasFailed()) {
+        RecordedRun recording = RecordedRun.of(opening.bounds(), opening.design(), compare(), ops());
+        if (recording.lastStep() != run.ops().size() || (recording.divergence() != null) != hasFailed()) {
             throw opening.design().notRepeated();
         }
         return recording;
@@ -143,15 +149,17 @@ final class ChosenRun {
 
     /** The failure, with all steps. Call only if the run {@link #hasFailed}. */
     Counterexample counterexample() {
-        return Hunt.byHand(
-                opening.design(), compare(), opening.bug(), opening.bounds(), new Run(ops, results, divergence));
+        return Hunt.byHand(opening.design(), compare(), opening.bug(), opening.bounds(), run.recorded());
     }
 
     /** The file of steps. Call only if the run has not failed. */
     String stepFile() {
-        if (ops.isEmpty()) {
+        if (run.ops().isEmpty()) {
             throw new BadInput("found no step, expected at least one to download");
         }
-        return Transcript.of(opening.boot(compare()), ops);
+        LiveRun again = opening.boot(compare());
+        Transcript transcript = Transcript.following(again);
+        run.ops().forEach(again::take);
+        return transcript.close();
     }
 }

@@ -2,7 +2,6 @@ package dev.pagetwin.checker.cli.serve;
 
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.stop.Unsupported;
-import dev.pagetwin.checker.linux.triage.cex.KernelMail;
 import dev.pagetwin.checker.litmus.Litmus;
 import dev.pagetwin.checker.model.bug.input.CexFiles;
 import dev.pagetwin.checker.model.bug.input.LitmusFiles;
@@ -17,11 +16,10 @@ import dev.pagetwin.checker.model.script.litmus.CaseRunner;
 import dev.pagetwin.checker.model.script.steps.StepFile;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
+import dev.pagetwin.checker.model.twin.LiveRun;
 import dev.pagetwin.checker.model.twin.ModelSize;
-import dev.pagetwin.checker.model.twin.Observer;
+import dev.pagetwin.checker.model.twin.NotApplicable;
 import dev.pagetwin.checker.model.twin.Run;
-import dev.pagetwin.checker.model.twin.Thrown;
-import dev.pagetwin.checker.model.twin.Twin;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Profile;
 import dev.pagetwin.spec.op.Op;
@@ -90,24 +88,18 @@ public record Opening(Design design, @Nullable String bug, Compare compare, Boun
     private static Opening ofSteps(CexFiles.Input input, Design design, Compare compare) {
         try {
             StepFile file = StepFile.parse(input.name(), input.bytes());
-            String skipReason = file.skipReason(design);
-            if (skipReason != null) {
-                throw new BadInput(input.name() + ": " + skipReason);
-            }
-            Twin twin = new Opening(design, null, compare, file.bounds(design), List.of()).boot(compare);
-            return new Opening(
-                    design,
-                    null,
-                    compare,
-                    file.bounds(design),
-                    file.runOn(twin).run().ops());
+            LiveRun run = file.boot(design, compare);
+            file.runIn(run);
+            return new Opening(design, null, compare, file.bounds(design), List.copyOf(run.ops()));
+        } catch (NotApplicable reason) {
+            throw new BadInput(input.name() + ": " + reason.getMessage());
         } catch (CexException e) {
             throw new BadInput(String.valueOf(e.getMessage()));
         }
     }
 
     private static Opening ofCounterexample(CexFiles.Input input, @Nullable Design selected, Compare compare) {
-        if (KernelMail.find(input.name(), input.bytes()) != null) {
+        if (input.hasSystemCalls()) {
             throw new BadInput(input.name()
                     + ": found a kernel's counterexample, expected the model's; put its calls into a litmus test");
         }
@@ -116,7 +108,11 @@ public record Opening(Design design, @Nullable String bug, Compare compare, Boun
             Bounds bounds =
                     cex.bounds().withProfile(selected.profile(cex.bounds().profile()));
             return new Opening(
-                    selected, null, cex.compare() == Compare.PROGRESS ? Compare.PROGRESS : compare, bounds, cex.ops());
+                    selected,
+                    null,
+                    cex.compare() == Compare.PROGRESS ? Compare.PROGRESS : compare,
+                    bounds,
+                    cex.allOps());
         }
         Design design = DesignTarget.designOf(cex, null);
         if (design == null) {
@@ -133,15 +129,11 @@ public record Opening(Design design, @Nullable String bug, Compare compare, Boun
 
     /** This opening up to its divergence, if the design and the page can take it. */
     private Opening checked() {
-        String skipReason = design.skipReason(bounds);
-        if (skipReason != null) {
-            throw new BadInput("design " + design.name() + ": " + skipReason);
-        }
+        boot(compare);
         if (steps.size() > mostSteps()) {
             throw new Unsupported("--serve: found " + steps.size() + " steps, expected at most " + mostSteps()
                     + " on a machine of this size");
         }
-        boot(compare);
         return new Opening(design, bug, compare, bounds, run().ops());
     }
 
@@ -170,16 +162,14 @@ public record Opening(Design design, @Nullable String bug, Compare compare, Boun
     }
 
     private Run run() {
-        return Twin.run(bounds, design, compare, steps);
+        return Run.of(bounds, design, compare, steps);
     }
 
-    Twin boot(Compare comparison) {
+    LiveRun boot(Compare comparison) {
         try {
-            return new Twin(bounds, design, comparison, Observer.NONE);
-        } catch (BadInput | Unsupported e) {
-            throw e;
-        } catch (RuntimeException | LinkageError e) {
-            throw new BadInput("design " + design.name() + ": does not boot, " + Thrown.describe(e));
+            return LiveRun.boot(bounds, design, comparison);
+        } catch (NotApplicable reason) {
+            throw new BadInput("design " + design.name() + ": " + reason.getMessage());
         }
     }
 

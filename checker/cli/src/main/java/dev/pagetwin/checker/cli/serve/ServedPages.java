@@ -26,6 +26,8 @@ final class ServedPages {
 
     private record PageChoice(String name, boolean chosen) {}
 
+    private record FailingEnding(String failure, String address) {}
+
     private final List<Drawing> drawings;
 
     ServedPages(Bounds bounds) {
@@ -75,7 +77,7 @@ final class ServedPages {
     }
 
     /** What can follow the run, and where the chosen page is after it. */
-    static String next(ChosenRun run, Surroundings near) {
+    static String next(ChosenRun run, Surroundings near, StepQuery query) {
         Map<String, Object> model = new HashMap<>();
         model.put("failed", run.hasFailed());
         model.put("page", near.name());
@@ -90,6 +92,12 @@ final class ServedPages {
         model.put("unfinished", String.join(", ", Finishing.unfinished(run.machine())));
         if (!run.hasFailed()) {
             model.put("next", NextSteps.of(near));
+            ChosenRun ended = run.ended();
+            model.put(
+                    "failingEnding",
+                    ended.hasFailed()
+                            ? List.of(new FailingEnding(ended.failure(), query.addressOf(ended)))
+                            : List.of());
         }
         return Templates.page(ServedPages.class, "next", model, "");
     }

@@ -150,7 +150,7 @@ public final class StepServer implements AutoCloseable {
             case "" -> sendPage(exchange, query);
             case "next" -> {
                 ChosenRun run = replay(query);
-                send(exchange, HTTP_OK, HTML, ServedPages.next(run, Surroundings.of(run, query.page())));
+                send(exchange, HTTP_OK, HTML, ServedPages.next(run, Surroundings.of(run, query.page()), query));
             }
             case "take" -> {
                 ChosenRun run = replay(query);

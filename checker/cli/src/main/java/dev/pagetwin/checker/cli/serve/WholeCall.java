@@ -2,6 +2,8 @@ package dev.pagetwin.checker.cli.serve;
 
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.text.Phrases;
+import dev.pagetwin.checker.model.script.CallInProgress;
+import dev.pagetwin.checker.model.twin.LiveRun;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.id.Rejection;
@@ -9,21 +11,17 @@ import dev.pagetwin.spec.op.Finishing;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.plan.CallPlans;
 import dev.pagetwin.spec.plan.Choosing;
-import dev.pagetwin.spec.plan.FolioSizes;
 import dev.pagetwin.spec.plan.Move;
-import dev.pagetwin.spec.plan.Plan;
 import dev.pagetwin.spec.plan.Remark;
 import dev.pagetwin.spec.plan.UsualChoices;
 import dev.pagetwin.spec.state.MmId;
 import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Call;
 import dev.pagetwin.spec.syscall.CallType;
-import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.Function;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
@@ -106,61 +104,50 @@ record WholeCall(Call call) {
                 .toList();
     }
 
-    /** The call's steps on the specification alone. Throws as {@link #run} does. */
+    /** The call's steps on the specification alone. Throws as {@link #makeIn} does. */
     List<Op> steps(Machine start) {
-        List<Machine> states = new ArrayList<>(List.of(start));
-        return run(start, op -> {
-            states.add(op.apply(states.get(states.size() - 1)).machine());
-            return states.get(states.size() - 1);
-        });
+        CallInProgress trial = begin(start);
+        requireEffect(trial.finishFrom(start), trial, start);
+        return trial.steps();
     }
 
     /**
-     * Makes the call, and returns its steps.
+     * Makes the call, up to its end or that of the run.
      *
-     * @param take takes one step, and gives the next state; or null to end the call there
      * @throws BadInput if the call cannot end now, or takes no step
      */
-    List<Op> run(Machine start, Function<Op, @Nullable Machine> take) {
-        checkArguments(start);
-        Plan plan = new CallPlans(
-                        new FolioSizes(start.bounds().order(), /* smaller= */ false, /* pmd= */ false), List.of(0))
-                .of(call);
-        List<Op> steps = new ArrayList<>();
-        Machine machine = start;
-        while (machine != null) {
-            Move move = nextMove(plan, machine);
-            Op op = move.op();
-            if (op == null && steps.isEmpty()) {
-                throw refusal(remark(move, Remark.Kind.RESULT)
-                        .or(() -> remark(move, Remark.Kind.SIGNAL))
-                        .map(end -> "it only gives " + end)
-                        .orElse("it has nothing to do"));
-            }
-            if (op == null) {
-                break;
-            }
-            steps.add(op);
-            machine = take.apply(op);
-            plan = move.rest();
+    void makeIn(LiveRun run) {
+        Machine start = run.machine();
+        CallInProgress running = begin(start);
+        Move last = running.finishIn(run);
+        if (!run.isOver()) {
+            requireEffect(last, running, start);
         }
-        return steps;
     }
 
-    private Move nextMove(Plan plan, Machine machine) {
-        List<Move> moves = plan.next(machine, USUAL);
-        if (moves.isEmpty() || moves.get(0).waits()) {
-            List<String> unfinished = Finishing.unfinished(machine);
+    private CallInProgress begin(Machine start) {
+        checkArguments(start);
+        return CallInProgress.on(start.bounds(), call, USUAL);
+    }
+
+    private void requireEffect(@Nullable Move last, CallInProgress ended, Machine start) {
+        if (last == null) {
+            List<String> unfinished = Finishing.unfinished(start);
             throw refusal(
                     unfinished.isEmpty()
                             ? "one of its steps is not, or the machine has no room"
                             : "it waits; in progress: " + String.join(", ", unfinished));
         }
-        Optional<String> lacking = remark(moves.get(0), Remark.Kind.LACKS);
+        Optional<String> lacking = remark(last, Remark.Kind.LACKS);
         if (lacking.isPresent()) {
             throw refusal("the model lacks " + lacking.get());
         }
-        return moves.get(0);
+        if (ended.steps().isEmpty()) {
+            throw refusal(remark(last, Remark.Kind.RESULT)
+                    .or(() -> remark(last, Remark.Kind.SIGNAL))
+                    .map(end -> "it only gives " + end)
+                    .orElse("it has nothing to do"));
+        }
     }
 
     private static Optional<String> remark(Move move, Remark.Kind kind) {

@@ -11,7 +11,7 @@ import dev.pagetwin.checker.model.design.Designs;
 import dev.pagetwin.checker.model.explain.Hunt;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.Divergence;
-import dev.pagetwin.checker.model.twin.Twin;
+import dev.pagetwin.checker.model.twin.Run;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
@@ -23,7 +23,7 @@ final class ReplayTarget implements FuzzTarget {
 
     private static final int MAX_SHRUNK = 3;
 
-    private final Replay replay = new Replay(Twin::run);
+    private final Replay replay = new Replay(Run::of);
 
     @Override
     public String name() {
@@ -51,7 +51,7 @@ final class ReplayTarget implements FuzzTarget {
         CexFile file = new CexFile("some/file.cex", new String(repaired, StandardCharsets.UTF_8), cex);
         replay.findings(file, design, Designs.reference()).forEach(OneLine::check);
         Divergence found =
-                Twin.run(cex.bounds(), design, cex.compare(), cex.ops()).divergence();
+                Run.of(cex.bounds(), design, cex.compare(), cex.ops()).divergence();
         if (cex.steps().size() <= MAX_SHRUNK
                 && FailureIdentity.of(cex.divergence()).keeps(found)) {
             Counterexample shrunk = Hunt.shrunk(cex, design, Stop.NEVER);

@@ -36,12 +36,22 @@ public record RunResult(
 
     /** FAIL for a new failure; else INCONCLUSIVE if any test is, or if no test ran; else PASS. */
     public Verdict verdict() {
-        if (tests.stream().anyMatch(TestResult::isNewFailure)) {
+        if (hasFailed()) {
             return Verdict.FAIL;
         }
         return count(Verdict.INCONCLUSIVE) > 0 || count(Verdict.SKIP) == tests.size()
                 ? Verdict.INCONCLUSIVE
                 : Verdict.PASS;
+    }
+
+    /** The verdict of a run with these results. */
+    public static Verdict verdictOf(List<TestResult> tests) {
+        return new RunResult(tests, List.of()).verdict();
+    }
+
+    /** Whether a test has a new failure. */
+    public boolean hasFailed() {
+        return tests.stream().anyMatch(TestResult::isNewFailure);
     }
 
     /** The last line of the output: the verdict and its reason. */

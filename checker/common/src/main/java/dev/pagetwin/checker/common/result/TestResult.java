@@ -15,7 +15,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param counterexample the file written for this failure
  * @param location where the SARIF report points
  * @param html renders a self-contained HTML report of this test
- * @param known whether this failure is expected, and so does not fail the run
+ * @param excuse why the target is not to blame for this result
  */
 public record TestResult(
         String name,
@@ -27,7 +27,16 @@ public record TestResult(
         @Nullable Path counterexample,
         @Nullable Location location,
         @Nullable Supplier<String> html,
-        boolean known) {
+        Excuse excuse) {
+    /** Why a result that is no PASS does not count against the target. */
+    public enum Excuse {
+        NONE,
+        /** The failure is expected, and so does not fail the run. */
+        KNOWN,
+        /** The test is inconclusive only because the model cannot answer it. */
+        BEYOND_MODEL
+    }
+
     /** A line of a file, counted from 1, with the rule violated there and the steps that lead to it. */
     public record Location(String file, int line, String rule, List<Step> trace) {}
 
@@ -37,11 +46,11 @@ public record TestResult(
     /** A result whose signature is its name and message. */
     public static TestResult of(String name, Verdict verdict, String message) {
         String signature = name + ": " + message;
-        return new TestResult(name, verdict, message, signature, signature, "", null, null, null, /* known= */ false);
+        return new TestResult(name, verdict, message, signature, signature, "", null, null, null, Excuse.NONE);
     }
 
     public TestResult withName(String name) {
-        return new TestResult(name, verdict, message, signature, title, detail, counterexample, location, html, known);
+        return new TestResult(name, verdict, message, signature, title, detail, counterexample, location, html, excuse);
     }
 
     /** Sets a signature that is also the title. */
@@ -50,33 +59,50 @@ public record TestResult(
     }
 
     public TestResult withSignature(String signature, String title) {
-        return new TestResult(name, verdict, message, signature, title, detail, counterexample, location, html, known);
+        return new TestResult(name, verdict, message, signature, title, detail, counterexample, location, html, excuse);
     }
 
     public TestResult withDetail(String detail) {
-        return new TestResult(name, verdict, message, signature, title, detail, counterexample, location, html, known);
+        return new TestResult(name, verdict, message, signature, title, detail, counterexample, location, html, excuse);
     }
 
     public TestResult withCounterexample(Path counterexample) {
-        return new TestResult(name, verdict, message, signature, title, detail, counterexample, location, html, known);
+        return new TestResult(name, verdict, message, signature, title, detail, counterexample, location, html, excuse);
     }
 
     public TestResult withLocation(Location location) {
-        return new TestResult(name, verdict, message, signature, title, detail, counterexample, location, html, known);
+        return new TestResult(name, verdict, message, signature, title, detail, counterexample, location, html, excuse);
     }
 
     public TestResult withHtml(Supplier<String> html) {
-        return new TestResult(name, verdict, message, signature, title, detail, counterexample, location, html, known);
+        return new TestResult(name, verdict, message, signature, title, detail, counterexample, location, html, excuse);
     }
 
     /** Marks this failure as expected. */
     public TestResult asKnown() {
-        return new TestResult(
-                name, verdict, message, signature, title, detail, counterexample, location, html, /* known= */ true);
+        return excused(Excuse.KNOWN);
+    }
+
+    TestResult excused(Excuse excuse) {
+        return new TestResult(name, verdict, message, signature, title, detail, counterexample, location, html, excuse);
+    }
+
+    /** Whether this failure is expected, and so does not fail the run. */
+    public boolean known() {
+        return excuse == Excuse.KNOWN;
+    }
+
+    /** Whether the test is inconclusive only because the model cannot answer it. */
+    public boolean isBeyondModel() {
+        return excuse == Excuse.BEYOND_MODEL;
+    }
+
+    public boolean isSkipped() {
+        return verdict == Verdict.SKIP;
     }
 
     public boolean isNewFailure() {
-        return verdict == Verdict.FAIL && !known;
+        return verdict == Verdict.FAIL && !known();
     }
 
     public boolean isInconclusive() {
@@ -85,6 +111,6 @@ public record TestResult(
 
     /** The result word and the message. */
     public String text() {
-        return verdict + (known ? " (known)" : "") + (message.isEmpty() ? "" : ": " + message);
+        return verdict + (known() ? " (known)" : "") + (message.isEmpty() ? "" : ": " + message);
     }
 }

@@ -1,5 +1,8 @@
 package dev.pagetwin.checker.common.result;
 
+import java.util.List;
+import java.util.stream.Stream;
+
 /** The result of a test or of a whole run. Output uses these names. */
 public enum Verdict {
     /** The target behaved as specified. */
@@ -20,5 +23,13 @@ public enum Verdict {
             case FAIL -> ExitCode.FAIL;
             case SKIP, INCONCLUSIVE -> ExitCode.INCONCLUSIVE;
         };
+    }
+
+    /** The verdict of a question with several parts, each of which must be answered. Without any, the question is open. */
+    public static Verdict worstOf(List<Verdict> parts) {
+        return Stream.of(FAIL, INCONCLUSIVE, SKIP, PASS)
+                .filter(parts::contains)
+                .findFirst()
+                .orElse(INCONCLUSIVE);
     }
 }

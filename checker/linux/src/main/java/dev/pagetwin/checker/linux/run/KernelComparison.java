@@ -6,6 +6,8 @@ import dev.pagetwin.checker.linux.report.KernelSummary;
 import dev.pagetwin.checker.linux.report.Topic;
 import dev.pagetwin.checker.litmus.JointTable;
 import dev.pagetwin.checker.litmus.Litmus;
+import dev.pagetwin.checker.model.verdict.LitmusEvidence.JointOutcomes;
+import dev.pagetwin.checker.model.verdict.ModelVerdicts;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -69,7 +71,7 @@ public final class KernelComparison implements OpenKernel {
                 summary.caveat("pagetwin's model has a gap");
             }
             if (!table.isEmpty()) {
-                summary.show(table.result(summary.tests()));
+                summary.show(ModelVerdicts.judge(new JointOutcomes(table, summary.tests())));
             }
         }
         return summary.report(summary.tests(), context, UserTests.PASSED).brief();

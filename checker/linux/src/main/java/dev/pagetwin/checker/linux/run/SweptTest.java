@@ -16,8 +16,15 @@ import dev.pagetwin.checker.linux.triage.cex.KernelCexText;
 import dev.pagetwin.checker.linux.verdict.ComparisonEvidence.BehaviourChange;
 import dev.pagetwin.checker.linux.verdict.FailureEvidence.BugInLitmusTest;
 import dev.pagetwin.checker.linux.verdict.VerdictTable;
+import dev.pagetwin.checker.litmus.BreakingRun;
+import dev.pagetwin.checker.litmus.ClaimCheck;
 import dev.pagetwin.checker.litmus.Litmus;
 import dev.pagetwin.checker.litmus.OutcomeTable;
+import dev.pagetwin.checker.litmus.UnmetClaim;
+import dev.pagetwin.checker.model.verdict.LitmusEvidence;
+import dev.pagetwin.checker.model.verdict.LitmusEvidence.OpenClaim;
+import dev.pagetwin.checker.model.verdict.LitmusEvidence.Outcomes;
+import dev.pagetwin.checker.model.verdict.ModelVerdicts;
 import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Program;
 import java.nio.file.Path;
@@ -44,11 +51,14 @@ record SweptTest(
         }
         report().addCaveats(summary);
         Bug bug = triage.newBug();
-        List<TestResult> claims = triage.withholdsAny()
-                ? table.brokenClaimsWithoutCases()
-                : table.brokenClaims(new FailurePages(run)::explainClaim);
+        List<TestResult> claims = openClaims();
         TestResult verdict = bug == null
-                ? table.verdict(claims, table.tested().results().runs(), triage.endedEarly())
+                ? ModelVerdicts.judge(new Outcomes(
+                        table,
+                        claims,
+                        table.tested().results().runs(),
+                        triage.endedEarly(),
+                        LitmusEvidence.ModelLimits.NONE))
                 : verdictByBug(bug);
         summary.show(verdict.withDetail(String.join("\n", detail(bug, skipped))));
         for (TestResult claim : claims) {
@@ -59,6 +69,19 @@ record SweptTest(
         if (table.uncompared() < test().cases().size()) {
             addComparison();
         }
+    }
+
+    /** A broken claim is explained by a run, unless that could give a possible security bug away. */
+    private List<TestResult> openClaims() {
+        boolean showsCases = !triage.withholdsAny();
+        FailurePages pages = new FailurePages(run);
+        List<TestResult> results = new ArrayList<>();
+        for (UnmetClaim unmet : ClaimCheck.unmetIn(table, showsCases)) {
+            TestResult result = ModelVerdicts.judge(new OpenClaim(unmet));
+            BreakingRun breaking = unmet.run();
+            results.add(showsCases && breaking != null ? pages.explainClaim(result, breaking) : result);
+        }
+        return results;
     }
 
     /** The choices of {@code any} run in a fixed order, so the number of runs would tell which has a possible security bug. */
@@ -102,7 +125,7 @@ record SweptTest(
             lines.addAll(withhold(table.lines()));
         } else {
             lines.addAll(run.summary().present(table));
-            table.witnesses().forEach(witness -> lines.addAll(Wrap.words("  - ", witness)));
+            ClaimCheck.witnessesIn(table).forEach(witness -> lines.addAll(Wrap.words("  - ", witness)));
         }
         for (String statement : hidesCounts() ? skipped : report().extent(skipped, idleSettings())) {
             lines.addAll(Wrap.words("  - ", statement));

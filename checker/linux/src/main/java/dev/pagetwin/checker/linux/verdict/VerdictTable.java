@@ -4,9 +4,12 @@ import static dev.pagetwin.checker.common.result.Verdict.FAIL;
 import static dev.pagetwin.checker.common.result.Verdict.INCONCLUSIVE;
 import static dev.pagetwin.checker.common.result.Verdict.PASS;
 import static dev.pagetwin.checker.common.result.Verdict.SKIP;
+import static dev.pagetwin.checker.common.result.VerdictRow.always;
+import static dev.pagetwin.checker.common.result.VerdictRow.otherwise;
+import static dev.pagetwin.checker.common.result.VerdictRow.when;
 
 import dev.pagetwin.checker.common.result.TestResult;
-import dev.pagetwin.checker.common.result.Verdict;
+import dev.pagetwin.checker.common.result.VerdictRow;
 import dev.pagetwin.checker.linux.oracle.ReplayEnd;
 import dev.pagetwin.checker.linux.verdict.ComparisonEvidence.BehaviourChange;
 import dev.pagetwin.checker.linux.verdict.ComparisonEvidence.GainedFeature;
@@ -41,14 +44,13 @@ import dev.pagetwin.checker.linux.verdict.SeriesEvidence.KnobsExercised;
 import dev.pagetwin.checker.linux.verdict.SeriesEvidence.LockdepBuildStopped;
 import dev.pagetwin.checker.linux.verdict.SeriesEvidence.LockdepCompileError;
 import java.util.List;
-import java.util.function.Predicate;
 
 /**
  * Turns {@link Evidence} into verdicts. The first row that matches decides, and the last row of each kind has no condition.
  * A run has the worst verdict of its results. {@code checker/docs/verdicts.md} shows the same rows.
  */
 public final class VerdictTable {
-    static final List<Row> ROWS = List.of(
+    static final List<VerdictRow> ROWS = List.of(
             always(BootCrash.class).then(FAIL, "A kernel must boot."),
             always(TestsPrevented.class)
                     .then(INCONCLUSIVE, "A baseline may accept a crash at boot, but nothing was tested."),
@@ -170,50 +172,15 @@ public final class VerdictTable {
             always(ChangedOrdering.class)
                     .then(SKIP, "The guest shows no weak memory ordering. The last line says so."));
 
-    /** One rule. A {@code known} failure is reported, and does not fail the run. */
-    record Row(Premise premise, Verdict verdict, boolean known, String reason) {}
-
-    /** The evidence that a row applies to. {@code condition} says in words what {@code matches} tests. */
-    record Premise(Class<? extends Evidence> kind, String condition, Predicate<Evidence> matches) {
-        Row then(Verdict verdict, String reason) {
-            return new Row(this, verdict, /* known= */ false, reason);
-        }
-
-        Row thenKnown(String reason) {
-            return new Row(this, FAIL, /* known= */ true, reason);
-        }
-    }
-
     private VerdictTable() {}
 
     /** Returns the result of one observation. */
     public static TestResult judge(Evidence evidence) {
-        Row row = rowFor(evidence);
-        TestResult result = evidence.addDetails(TestResult.of(evidence.test(), row.verdict(), evidence.message()));
-        return row.known() ? result.asKnown() : result;
+        return evidence.addDetails(VerdictRow.matching(ROWS, evidence).result(evidence.test(), evidence.message()));
     }
 
     /** Whether an observation would pass. Stages ask this to decide whether more work is needed. */
     public static boolean passes(Evidence evidence) {
-        return rowFor(evidence).verdict() == PASS;
-    }
-
-    static Row rowFor(Evidence evidence) {
-        return ROWS.stream()
-                .filter(row -> row.premise().matches().test(evidence))
-                .findFirst()
-                .orElseThrow();
-    }
-
-    private static <E extends Evidence> Premise when(Class<E> kind, String condition, Predicate<E> holds) {
-        return new Premise(kind, condition, evidence -> kind.isInstance(evidence) && holds.test(kind.cast(evidence)));
-    }
-
-    private static Premise otherwise(Class<? extends Evidence> kind) {
-        return new Premise(kind, "otherwise", kind::isInstance);
-    }
-
-    private static Premise always(Class<? extends Evidence> kind) {
-        return new Premise(kind, "always", kind::isInstance);
+        return VerdictRow.matching(ROWS, evidence).verdict() == PASS;
     }
 }

@@ -3,6 +3,7 @@ package dev.pagetwin.checker.linux.verdict;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.pagetwin.checker.common.result.BadInput;
+import dev.pagetwin.checker.common.result.VerdictRow;
 import dev.pagetwin.checker.common.stop.Unsupported;
 import dev.pagetwin.checker.linux.guest.calls.Capabilities;
 import dev.pagetwin.checker.linux.guest.calls.Capabilities.Reason.Cause;
@@ -156,7 +157,7 @@ class VerdictTableTest {
 
     @Test
     void eachRowDecidesAnExample() {
-        assertThat(EXAMPLES.stream().map(example -> VerdictTable.rowFor(example.evidence)))
+        assertThat(EXAMPLES.stream().map(example -> VerdictRow.matching(VerdictTable.ROWS, example.evidence)))
                 .containsAll(VerdictTable.ROWS);
     }
 
@@ -165,9 +166,9 @@ class VerdictTableTest {
         for (Class<?> group : Evidence.class.getPermittedSubclasses()) {
             for (Class<?> kind : group.getPermittedSubclasses()) {
                 assertThat(VerdictTable.ROWS.stream()
-                                .map(VerdictTable.Row::premise)
+                                .map(VerdictRow::premise)
                                 .filter(premise -> premise.kind() == kind)
-                                .map(VerdictTable.Premise::condition))
+                                .map(VerdictRow.Premise::condition))
                         .as(kind.getName())
                         .last()
                         .isIn("always", "otherwise");
@@ -177,14 +178,8 @@ class VerdictTableTest {
 
     @Test
     void theManualHasTheSameRows() {
-        String rows = VerdictTable.ROWS.stream()
-                .map(row -> "| `%s` | %s | %s | %s |\n"
-                        .formatted(
-                                row.premise().kind().getSimpleName(),
-                                row.premise().condition(),
-                                row.known() ? "known" : row.verdict(),
-                                row.reason()))
-                .collect(Collectors.joining());
+        String rows =
+                VerdictTable.ROWS.stream().map(row -> row.markdown() + "\n").collect(Collectors.joining());
         assertThat(Path.of(System.getProperty("pagetwin.root"), "checker/docs/verdicts.md"))
                 .content()
                 .contains("--- |\n" + rows + "\n");

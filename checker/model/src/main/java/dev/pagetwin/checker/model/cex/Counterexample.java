@@ -208,6 +208,11 @@ public record Counterexample(
                 : Stream.concat(steps.stream(), end.steps().stream()).toList();
     }
 
+    /** The operations of {@link #allSteps}. */
+    public List<Op> allOps() {
+        return allSteps().stream().map(Step::op).toList();
+    }
+
     /** A copy with this user-visible effect. */
     public Counterexample withEnd(@Nullable End value) {
         return with(copy -> copy.end = value);

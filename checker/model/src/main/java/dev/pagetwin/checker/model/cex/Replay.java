@@ -16,7 +16,7 @@ import java.util.Objects;
 
 /** Verifies a counterexample: it must reproduce as recorded, pass on the reference design and be minimal. */
 public final class Replay {
-    /** Runs operations until the first divergence, like {@code Twin.run}. */
+    /** Runs operations until the first divergence, like {@code Run.of}. */
     @FunctionalInterface
     public interface Runner {
         Run run(Bounds bounds, Design design, Compare compare, List<Op> ops);
@@ -126,7 +126,7 @@ public final class Replay {
     }
 
     private void reference(Counterexample cex, Design reference, List<String> findings) {
-        List<Op> ops = cex.allSteps().stream().map(Step::op).toList();
+        List<Op> ops = cex.allOps();
         Run run = runner.run(cex.bounds(), reference, Compare.STATE, ops);
         Divergence divergence = run.divergence();
         if (divergence != null) {

@@ -5,61 +5,65 @@ import dev.pagetwin.checker.model.design.ReferenceBug;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.Divergence;
+import dev.pagetwin.checker.model.twin.LiveRun;
+import dev.pagetwin.checker.model.twin.NotApplicable;
 import dev.pagetwin.checker.model.twin.Run;
-import dev.pagetwin.checker.model.twin.Twin;
+import dev.pagetwin.checker.model.twin.ending.RunEnding;
 import dev.pagetwin.spec.Bounds;
-import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The result of running a counterexample's steps as a regression test for the user's design.
+ * The result of running a counterexample's steps, and then the ending, as a regression test for a design.
  *
- * @param divergence where the design departs from the specification, or null
  * @param skipped why the steps do not test this design, or null if they do
  * @param failure the steps up to the divergence as the design ran them, or null
+ * @param divergence the failure with its full text, which a file may have to cut; or null
  */
 public record TargetReplay(
         @Nullable Divergence divergence,
         @Nullable String skipped,
         @Nullable Counterexample failure) {
-    private TargetReplay(@Nullable String skipped) {
-        this(null, skipped, null);
-    }
-
-    /** Runs the steps on the design, whichever design or seeded bug the file was recorded with. */
+    /**
+     * Runs the steps on the design, whichever design or seeded bug the file was recorded with.
+     *
+     * @throws ReferenceBug if the reference implementation fails the same steps
+     */
     public static TargetReplay of(Counterexample cex, Design design, Compare compare) {
         Bounds bounds = cex.bounds().withProfile(design.profile(cex.bounds().profile()));
-        String skipReason = design.skipReason(bounds);
-        if (skipReason != null) {
-            return new TargetReplay(skipReason);
-        }
-        List<Counterexample.Step> steps = cex.allSteps();
         Compare judged = cex.compare() == Compare.PROGRESS ? Compare.PROGRESS : compare;
-        Run run = Twin.run(
-                bounds,
-                design,
-                judged,
-                steps.stream().map(Counterexample.Step::op).toList());
-        if (run.divergence() != null) {
-            ReferenceBug.ruleOut(bounds, design, run.ops());
-            Minimal unshrunk = new Minimal(run.ops().size(), null, Minimal.Claim.UNFINISHED);
-            return new TargetReplay(
-                    run.divergence(),
-                    null,
-                    Counterexample.found(
-                            cex.id(), cex.design(), cex.preset(), bounds, judged, run, unshrunk, cex.source()));
+        LiveRun run;
+        try {
+            run = LiveRun.boot(bounds, design, judged).replaying(cex.allSteps().size());
+        } catch (NotApplicable reason) {
+            return new TargetReplay(null, reason.getMessage(), null);
         }
-        // If the specification refuses a step that the file took, agreement says nothing about the recorded scenario.
-        if (Counterexample.steps(run).subList(0, cex.steps().size()).equals(cex.steps())) {
-            return new TargetReplay(null);
+        cex.allOps().forEach(run::take);
+        RunEnding.end(run);
+        if (!run.hasFailed()) {
+            return new TargetReplay(null, whyAnotherScenario(cex, run), null);
         }
-        if (Counterexample.steps(Twin.run(bounds, Designs.reference(), Compare.STATE, cex.ops()))
-                .equals(cex.steps())) {
-            return new TargetReplay("the design's choices give the steps other results");
-        }
+        Run failed = run.replayFailure(design);
+        ReferenceBug.ruleOut(bounds, design, failed.ops());
+        Minimal unshrunk = new Minimal(failed.ops().size(), null, Minimal.Claim.UNFINISHED);
         return new TargetReplay(
-                bounds.equals(cex.bounds())
-                        ? "the file's step results are not the specification's"
-                        : "the steps need a swap profile that the design does not have");
+                failed.failure(),
+                null,
+                Counterexample.found(
+                        cex.id(), cex.design(), cex.preset(), bounds, judged, failed, unshrunk, cex.source()));
+    }
+
+    /** If the specification refuses a step that the file took, agreement says nothing about the recorded scenario. Null if the results are as recorded. */
+    private static @Nullable String whyAnotherScenario(Counterexample cex, LiveRun run) {
+        if (Counterexample.steps(run.recorded()).subList(0, cex.steps().size()).equals(cex.steps())) {
+            return null;
+        }
+        Bounds bounds = run.machine().bounds();
+        if (Counterexample.steps(Run.of(bounds, Designs.reference(), Compare.STATE, cex.ops()))
+                .equals(cex.steps())) {
+            return "the design's choices give the steps other results";
+        }
+        return bounds.equals(cex.bounds())
+                ? "the file's step results are not the specification's"
+                : "the steps need a swap profile that the design does not have";
     }
 }

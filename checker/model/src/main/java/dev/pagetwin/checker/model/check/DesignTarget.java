@@ -4,8 +4,6 @@ import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.result.RunContext;
 import dev.pagetwin.checker.common.result.RunResult;
 import dev.pagetwin.checker.common.result.Target;
-import dev.pagetwin.checker.common.result.TestResult;
-import dev.pagetwin.checker.common.result.Verdict;
 import dev.pagetwin.checker.model.bug.SeededBug;
 import dev.pagetwin.checker.model.bug.SeededBugs;
 import dev.pagetwin.checker.model.bug.input.CexFiles;
@@ -18,16 +16,15 @@ import dev.pagetwin.checker.model.explain.Hunt;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.Divergence;
-import dev.pagetwin.checker.model.twin.Twin;
+import dev.pagetwin.checker.model.twin.Run;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * A target that runs in this process, in lockstep with the specification: a Java design, or C compiled to WebAssembly.
  *
- * @param design null for the self-test: check uses the reference, replay and shrink use each file's seeded bug
+ * @param design null for the self-test: check uses the reference, replay and shrink use the design or seeded bug of each file
  * @param compare how check and replay judge the design
  * @param exhaustive the search with which shrink proves a length minimal, or null
  */
@@ -43,17 +40,7 @@ public record DesignTarget(
 
     @Override
     public RunResult replay(List<Path> files, RunContext context) {
-        Replays replays = Replays.of(files, design, compare, context);
-        replays.showDesignOutput();
-        replays.unreadable().forEach(context.errors());
-        List<TestResult> tests = new ArrayList<>(replays.tests());
-        List<String> summary = List.of();
-        Design given = design;
-        if (given != null) {
-            summary = SourceNotes.withCoverage(given, summary, tests.stream().anyMatch(TestResult::isNewFailure));
-            tests.addAll(Failures.gaps("coverage", SourceNotes.untested(given)));
-        }
-        return new RunResult(tests, summary);
+        return new FileCheck(design, compare, context).run(files);
     }
 
     /**
@@ -71,20 +58,16 @@ public record DesignTarget(
         CexFiles.check(read, exhaustive != null ? ReplayCost.tooManyOperations(cex) : null);
         Shrinking shrinking = new Shrinking(file, read, context);
         Divergence found =
-                Twin.run(cex.bounds(), subject, cex.compare(), cex.ops()).divergence();
+                Run.of(cex.bounds(), subject, cex.compare(), cex.ops()).divergence();
         if (!FailureIdentity.of(cex.divergence()).keeps(found)) {
-            return shrinking.unchanged(
-                    Verdict.FAIL,
-                    "does not reproduce: " + (found == null ? "all steps pass" : "it " + found.summary()));
+            return shrinking.doesNotReproduce(found);
         }
         Explorer explorer = exhaustive;
         Counterexample shrunk = explorer == null
                 ? Hunt.shrunk(cex, subject, context.stop())
                 : explorer.shortest(read, subject, context);
         if (shrunk == null) {
-            return shrinking.unchanged(
-                    Verdict.INCONCLUSIVE,
-                    "not proven minimal: " + (context.stop().requested() ? "interrupted" : "a limit was reached"));
+            return shrinking.notProven();
         }
         return shrinking.write(
                 shrunk.steps().equals(cex.steps())

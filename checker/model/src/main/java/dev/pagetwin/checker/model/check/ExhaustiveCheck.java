@@ -6,6 +6,7 @@ import dev.pagetwin.checker.common.result.RunContext;
 import dev.pagetwin.checker.common.result.RunResult;
 import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.common.result.Verdict;
+import dev.pagetwin.checker.common.stop.Unsupported;
 import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.model.bug.SeededBug;
 import dev.pagetwin.checker.model.bug.input.DesignName;
@@ -18,13 +19,15 @@ import dev.pagetwin.checker.model.explain.Hunt;
 import dev.pagetwin.checker.model.explore.ExplorationResult;
 import dev.pagetwin.checker.model.explore.PairModelSource;
 import dev.pagetwin.checker.model.explore.Question;
+import dev.pagetwin.checker.model.explore.engine.Options;
 import dev.pagetwin.checker.model.report.ExploreReport;
-import dev.pagetwin.checker.model.report.RecordedRun;
 import dev.pagetwin.checker.model.report.html.RunPages;
 import dev.pagetwin.checker.model.report.html.Throughput;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
-import dev.pagetwin.checker.model.twin.DesignOutput;
+import dev.pagetwin.checker.model.verdict.ModelVerdicts;
+import dev.pagetwin.checker.model.verdict.RunEvidence.Inapplicable;
+import dev.pagetwin.checker.model.verdict.SearchEvidence.Gaps;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.preset.Preset;
 import dev.pagetwin.spec.preset.Presets;
@@ -51,13 +54,32 @@ public record ExhaustiveCheck(
         int depth,
         long maxStates,
         @Nullable Path table) {
+    /** A check of every state of some presets, without symmetry or a limit. */
+    public static ExhaustiveCheck of(Design design, Compare compare, List<String> presets) {
+        return new ExhaustiveCheck(
+                design,
+                compare,
+                null,
+                presets,
+                /* specOnly= */ false,
+                /* symmetry= */ false,
+                Question.ANY,
+                Long.MAX_VALUE,
+                null);
+    }
+
     /**
      * Searches up to the first failure. {@code engine} describes the threads or the cluster for the report.
      *
      * @throws BadInput if a preset is unknown, or the table cannot be written
      */
     public RunResult run(
-            Explorer explorer, @Nullable Remote remote, String engine, boolean verbose, RunContext context) {
+            Explorer explorer,
+            @Nullable Remote remote,
+            String engine,
+            boolean verbose,
+            FailureWriter writer,
+            RunContext context) {
         Throughput throughput = new Throughput();
         List<Question> questions = questions();
         List<ExplorationResult> rows = new ArrayList<>();
@@ -80,25 +102,24 @@ public record ExhaustiveCheck(
                 .toList();
         ExploreReport report = new ExploreReport(
                 subject() + ", " + engine,
-                SourceNotes.withCoverage(design, notes(questions, rows), failed),
+                notes(questions, rows, failed),
                 wanted == null && design == Designs.reference(),
                 rows,
                 cex,
                 cex == null ? null : cex.id() + Counterexamples.ENDING,
                 left,
-                SourceNotes.untested(design));
+                design.untested());
         if (table != null) {
             Output.write(table, report.table());
         }
         List<TestResult> tests = new ArrayList<>(report.tests());
         if (cex != null) {
-            DesignOutput.show(cex.bounds(), design, cex.compare(), cex.ops());
-            tests.add(Failures.found(cex, RecordedRun.of(cex, design), List.of(), context));
+            tests.add(writer.write(cex, design, List.of()));
         }
         if (tests.stream()
                 .anyMatch(test -> test.isNewFailure() && context.baseline().accepts(test.signature()))) {
-            tests.add(TestResult.of(
-                    "search", Verdict.INCONCLUSIVE, "an exhaustive search cannot continue past a known failure"));
+            tests.add(ModelVerdicts.judge(
+                    new Gaps("search", "an exhaustive search cannot continue past a known failure")));
         }
         return new RunResult(
                 tests,
@@ -106,6 +127,32 @@ public record ExhaustiveCheck(
                 report.conclusion(),
                 report.json(),
                 last -> RunPages.of(report, Failures.link(cex), throughput).html(last));
+    }
+
+    /**
+     * Searches as a part of a suite that also has random chains. Those judge {@code @Sometimes}, which may need other presets, and test a
+     * design whose states are endless or cannot be copied. So the search of such a design is skipped.
+     */
+    public RunResult runBesideChains(FailureWriter writer, RunContext context) {
+        try {
+            questions();
+        } catch (Unsupported limit) {
+            List<TestResult> tests = new ArrayList<>(DesignCoverage.gaps(design));
+            tests.add(ModelVerdicts.judge(new Inapplicable("exhaustive search", String.valueOf(limit.getMessage()))));
+            return new RunResult(tests, List.of());
+        }
+        Options options = Options.defaults();
+        RunResult result = run(
+                new Explorer(options),
+                null,
+                Phrases.count(options.workers(), "thread"),
+                /* verbose= */ false,
+                writer,
+                context);
+        List<TestResult> tests = result.tests().stream()
+                .filter(test -> !test.name().equals(ExploreReport.SOMETIMES))
+                .toList();
+        return result.verdict() == Verdict.PASS ? result : new RunResult(tests, result.summary());
     }
 
     private List<Preset> selectedPresets() {
@@ -162,7 +209,7 @@ public record ExhaustiveCheck(
         return (specOnly ? "the specification alone" : subject) + ", symmetry " + (symmetric() ? "on" : "off");
     }
 
-    private List<String> notes(List<Question> questions, List<ExplorationResult> rows) {
+    private List<String> notes(List<Question> questions, List<ExplorationResult> rows, boolean failed) {
         List<String> notes = new ArrayList<>(symmetryNotes(questions));
         notes.addAll(DesignPresets.notes(selectedPresets(), design));
         long differing = rows.stream().mapToLong(ExplorationResult::differing).sum();
@@ -170,6 +217,7 @@ public record ExhaustiveCheck(
             notes.add("chooses otherwise than the reference in " + Phrases.count(differing, "transition")
                     + "; see --strict");
         }
+        notes.addAll(DesignCoverage.notes(design, failed));
         return notes;
     }
 

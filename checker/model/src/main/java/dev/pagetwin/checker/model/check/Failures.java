@@ -3,22 +3,23 @@ package dev.pagetwin.checker.model.check;
 import dev.pagetwin.checker.common.report.RunPage;
 import dev.pagetwin.checker.common.result.RunContext;
 import dev.pagetwin.checker.common.result.TestResult;
-import dev.pagetwin.checker.common.result.Verdict;
 import dev.pagetwin.checker.common.text.Wrap;
 import dev.pagetwin.checker.model.bug.input.CexFiles;
 import dev.pagetwin.checker.model.cex.CexFile;
 import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.cex.Counterexamples;
-import dev.pagetwin.checker.model.cex.Texts;
 import dev.pagetwin.checker.model.design.Designs;
-import dev.pagetwin.checker.model.design.UserDesign;
 import dev.pagetwin.checker.model.report.CexText;
 import dev.pagetwin.checker.model.report.Locations;
 import dev.pagetwin.checker.model.report.RecordedRun;
 import dev.pagetwin.checker.model.report.html.CexPage;
 import dev.pagetwin.checker.model.report.html.CexReportData;
+import dev.pagetwin.checker.model.twin.Design;
+import dev.pagetwin.checker.model.twin.DesignOutput;
 import dev.pagetwin.checker.model.twin.Divergence;
 import dev.pagetwin.checker.model.twin.Thrown;
+import dev.pagetwin.checker.model.verdict.ModelVerdicts;
+import dev.pagetwin.checker.model.verdict.RunEvidence.Diverged;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -27,6 +28,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** Turns step-level divergences and counterexamples into test results. */
 public final class Failures {
+    /** Explains to a user the steps that no file or test has. */
+    static final String ENDING = "the ending, which finishes all calls, reads every page back and frees it.";
+
     private Failures() {}
 
     /** Identifies a kind of failure, whichever step, page or swap slot shows it. */
@@ -39,17 +43,8 @@ public final class Failures {
                 + (divergence.broken().isEmpty() ? "" : " (breaks " + String.join(", ", divergence.broken()) + ")");
     }
 
-    /** A replayed file that the target failed. */
-    static TestResult replayed(CexFile file, Divergence divergence) {
-        Divergence clean = Texts.clean(divergence);
-        return TestResult.of(file.name(), Verdict.FAIL, clean.words())
-                .withSignature(file.counterexample().id() + ": " + divergence.words())
-                .withDetail(clean.tree().indent(4))
-                .withLocation(Locations.of(divergence, file.name()));
-    }
-
-    /** A replayed file that a user's design failed, with what the design did. */
-    static TestResult replayed(CexFile file, Counterexample failure, Divergence divergence, UserDesign design) {
+    /** A replayed file that a design has failed, with the steps as the design ran them. */
+    static TestResult replayed(CexFile file, Counterexample failure, Divergence divergence, Design design) {
         List<String> steps = CexText.stepsBelowHeadline(failure, RecordedRun.of(failure, design));
         List<String> lines = new ArrayList<>();
         if (!divergence.differences().isEmpty() && !divergence.broken().isEmpty()) {
@@ -59,17 +54,38 @@ public final class Failures {
         if (where != null) {
             lines.addAll(Wrap.words("  ", where));
         }
+        int ownSteps = file.counterexample().allSteps().size();
+        if (divergence.step() > ownSteps) {
+            lines.addAll(Wrap.words("  ", "The file's last step is " + ownSteps + ". The others are from " + ENDING));
+        }
         lines.addAll(steps);
-        return replayed(file, divergence).withDetail(String.join("\n", lines));
+        return ModelVerdicts.judge(
+                        new Diverged(file.name(), failure.divergence().words()))
+                .withSignature(file.counterexample().id() + ": " + divergence.words())
+                .withDetail(String.join("\n", lines))
+                .withLocation(Locations.of(divergence, file.name()));
+    }
+
+    /** The result of a counterexample that has no file yet. */
+    public static TestResult of(Counterexample cex) {
+        return ModelVerdicts.judge(new Diverged(cex.id(), cex.divergence().summary()))
+                .withSignature(signature(cex.divergence()));
+    }
+
+    /** Writes each counterexample to the output directory, under its id. */
+    public static FailureWriter writer(RunContext context) {
+        return (cex, design, notes) -> write(cex, design, notes, context);
     }
 
     /** Writes a new counterexample. If that fails, its text goes into the result instead. */
-    static TestResult found(Counterexample cex, RecordedRun run, List<String> notes, RunContext context) {
+    private static TestResult write(Counterexample cex, Design design, List<String> origin, RunContext context) {
+        DesignOutput.show(cex.bounds(), design, cex.compare(), cex.ops());
+        RecordedRun run = RecordedRun.of(cex, design);
+        List<String> notes = new ArrayList<>(design.failureNotes(cex.bounds(), cex.compare(), cex.ops()));
+        notes.addAll(origin);
         Path file = context.out().resolve(cex.id() + Counterexamples.ENDING);
         String detail = "\n" + String.join("\n", CexText.belowHeadline(cex, run)) + "\n\n" + String.join("\n", notes);
-        TestResult test = TestResult.of(cex.id(), Verdict.FAIL, cex.divergence().summary())
-                .withSignature(signature(cex.divergence()))
-                .withHtml(() -> CexPage.of(CexReportData.of(cex, run)));
+        TestResult test = of(cex).withHtml(() -> CexPage.of(CexReportData.of(cex, run)));
         return context.tryWrite(() -> CexFiles.write(file, cex))
                 ? test.withDetail(detail).withCounterexample(file).withLocation(Locations.of(cex, file.toString()))
                 : test.withDetail(detail + "\n" + Counterexamples.print(cex));
@@ -83,12 +99,5 @@ public final class Failures {
     /** The link to a counterexample's HTML report, if there is a counterexample. */
     public static List<RunPage.Found> link(@Nullable Counterexample cex) {
         return cex == null ? List.of() : List.of(CexPage.link(cex));
-    }
-
-    /** One INCONCLUSIVE result if there are any reasons. */
-    static List<TestResult> gaps(String name, List<String> reasons) {
-        return reasons.isEmpty()
-                ? List.of()
-                : List.of(TestResult.of(name, Verdict.INCONCLUSIVE, String.join("; ", reasons)));
     }
 }

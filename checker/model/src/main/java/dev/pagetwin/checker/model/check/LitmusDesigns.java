@@ -3,7 +3,6 @@ package dev.pagetwin.checker.model.check;
 import dev.pagetwin.checker.common.result.RunContext;
 import dev.pagetwin.checker.common.result.RunResult;
 import dev.pagetwin.checker.common.result.TestResult;
-import dev.pagetwin.checker.common.result.Verdict;
 import dev.pagetwin.checker.common.text.Wrap;
 import dev.pagetwin.checker.litmus.JointTable;
 import dev.pagetwin.checker.litmus.Litmus;
@@ -12,11 +11,12 @@ import dev.pagetwin.checker.model.cex.Texts;
 import dev.pagetwin.checker.model.check.litmus.DesignColumn;
 import dev.pagetwin.checker.model.check.litmus.DesignFailure;
 import dev.pagetwin.checker.model.design.Designs;
-import dev.pagetwin.checker.model.report.RecordedRun;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
-import dev.pagetwin.checker.model.twin.DesignOutput;
 import dev.pagetwin.checker.model.twin.Divergence;
+import dev.pagetwin.checker.model.verdict.LitmusEvidence.JointOutcomes;
+import dev.pagetwin.checker.model.verdict.ModelVerdicts;
+import dev.pagetwin.checker.model.verdict.RunEvidence.Diverged;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
@@ -38,6 +38,7 @@ public final class LitmusDesigns {
     private static final int MAX_ID_STEM = 55;
 
     private final List<Judged> designs;
+    private final FailureWriter writer;
     private final RunContext context;
     private final Set<String> counterexampleIds = new HashSet<>();
     private final Set<String> caveats = new LinkedHashSet<>();
@@ -46,7 +47,12 @@ public final class LitmusDesigns {
     private final List<TestResult> verdicts = new ArrayList<>();
 
     public LitmusDesigns(List<Judged> designs, RunContext context) {
+        this(designs, Failures.writer(context), context);
+    }
+
+    public LitmusDesigns(List<Judged> designs, FailureWriter writer, RunContext context) {
         this.designs = designs;
+        this.writer = writer;
         this.context = context;
     }
 
@@ -66,7 +72,7 @@ public final class LitmusDesigns {
             List<TestResult> ofColumns = addColumns(test, table);
             results.addAll(ofColumns);
             if (!table.isEmpty()) {
-                results.add(table.result(ofColumns));
+                results.add(ModelVerdicts.judge(new JointOutcomes(table, ofColumns)));
             }
         }
         List<String> notes = addCoverage(results);
@@ -91,12 +97,12 @@ public final class LitmusDesigns {
     /** Adds a result for code of a design that has not run, and returns the notes on coverage. */
     private List<String> addCoverage(List<TestResult> results) {
         boolean failed = results.stream().anyMatch(TestResult::isNewFailure);
-        List<String> notes = List.of();
+        List<String> notes = new ArrayList<>();
         for (Judged judged : designs) {
-            List<TestResult> gaps = Failures.gaps("coverage", SourceNotes.untested(judged.design));
+            List<TestResult> gaps = DesignCoverage.gaps(judged.design);
             results.addAll(gaps);
             verdicts.addAll(gaps);
-            notes = SourceNotes.withCoverage(judged.design, notes, failed);
+            notes.addAll(DesignCoverage.notes(judged.design, failed));
         }
         return notes;
     }
@@ -147,15 +153,12 @@ public final class LitmusDesigns {
         context.progress().at("shrinking a failure of " + judged.heading, 0, 0);
         Counterexample found = failure.shrunk(judged.design, judged.compare, context.stop());
         Counterexample cex = found.named(unusedId(found.id()), found.title());
-        DesignOutput.show(cex.bounds(), judged.design, cex.compare(), cex.ops());
-        List<String> notes = new ArrayList<>(SourceNotes.description(judged.design, cex));
-        notes.addAll(Wrap.words("", failure.origin()));
-        return Failures.found(cex, RecordedRun.of(cex, judged.design), notes, context);
+        return writer.write(cex, judged.design, Wrap.words("", failure.origin()));
     }
 
     private static TestResult unshrunk(DesignFailure failure) {
         Divergence divergence = Texts.clean(failure.run().divergence());
-        return TestResult.of(failure.origin(), Verdict.FAIL, divergence.summary() + "; not shrunk")
+        return ModelVerdicts.judge(new Diverged(failure.origin(), divergence.summary() + "; not shrunk"))
                 .withSignature(Failures.signature(divergence));
     }
 

@@ -3,8 +3,6 @@ package dev.pagetwin.checker.model.check;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.result.RunContext;
 import dev.pagetwin.checker.common.result.TestResult;
-import dev.pagetwin.checker.common.result.Verdict;
-import dev.pagetwin.checker.common.stop.Unsupported;
 import dev.pagetwin.checker.model.bug.SeededBugs;
 import dev.pagetwin.checker.model.bug.input.CexFiles;
 import dev.pagetwin.checker.model.cex.CexFile;
@@ -13,15 +11,18 @@ import dev.pagetwin.checker.model.cex.Replay;
 import dev.pagetwin.checker.model.cex.ReplayCost;
 import dev.pagetwin.checker.model.cex.TargetReplay;
 import dev.pagetwin.checker.model.design.Designs;
-import dev.pagetwin.checker.model.design.UserDesign;
 import dev.pagetwin.checker.model.report.Locations;
 import dev.pagetwin.checker.model.report.Replayed;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.DesignOutput;
 import dev.pagetwin.checker.model.twin.Divergence;
-import dev.pagetwin.checker.model.twin.Thrown;
-import dev.pagetwin.checker.model.twin.Twin;
+import dev.pagetwin.checker.model.twin.Run;
+import dev.pagetwin.checker.model.verdict.ModelVerdicts;
+import dev.pagetwin.checker.model.verdict.RunEvidence.Agreed;
+import dev.pagetwin.checker.model.verdict.RunEvidence.Inapplicable;
+import dev.pagetwin.checker.model.verdict.RunEvidence.RecordedFailure;
+import dev.pagetwin.checker.model.verdict.RunEvidence.UnusableFile;
 import dev.pagetwin.spec.Bounds;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -29,21 +30,20 @@ import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** Replays files on the user's design or, without one, each on its seeded bug and on the reference. */
+/** Replays counterexamples on the user's design or, without one, each on the design or seeded bug that it names. */
 final class Replays {
     private final @Nullable Design target;
     private final Compare compare;
-    private final Replay replay = new Replay(Twin::run);
+    private final Replay replay = new Replay(Run::of);
     private final List<TestResult> tests = new ArrayList<>();
     private final List<String> unreadable = new ArrayList<>();
     private final List<Counterexample> ranOnTarget = new ArrayList<>();
     private final Set<String> reproduced = new HashSet<>();
 
-    private Replays(@Nullable Design target, Compare compare) {
+    Replays(@Nullable Design target, Compare compare) {
         this.target = target;
         this.compare = compare;
     }
@@ -56,82 +56,75 @@ final class Replays {
                 break;
             }
             context.progress().at(String.valueOf(file.getFileName()), replays.tests.size(), files.size());
-            replays.tests.add(replays.replayFile(file));
+            replays.replay(file);
         }
         return replays;
+    }
+
+    TestResult replay(Path file) {
+        TestResult result = replayFile(file);
+        tests.add(result);
+        return result;
     }
 
     private TestResult replayFile(Path path) {
         try {
             CexFiles.Input input = CexFiles.input(path);
             if (input.hasSystemCalls()) {
-                return TestResult.of(input.name(), Verdict.SKIP, "a program of system calls needs --kernel or --linux");
+                return ModelVerdicts.judge(
+                        new Inapplicable(input.name(), "a program of system calls needs --kernel or --linux"));
             }
             CexFile file = input.steps();
-            CexFiles.check(
-                    file,
-                    target == null
-                            ? ReplayCost.tooLongToReplay(file.counterexample())
-                            : ReplayCost.tooLongToRun(file.counterexample()));
-            if (target == null) {
-                return onSeededBug(file);
-            }
-            return onDesign(file, target);
+            Design given = target;
+            return given == null ? onItsOwnDesign(file) : onDesign(file, given, compare);
         } catch (BadInput e) {
             unreadable.addAll(e.lines());
-            return TestResult.of(
-                            path.toString(), Verdict.INCONCLUSIVE, e.lines().get(0))
+            return ModelVerdicts.judge(
+                            new UnusableFile(path.toString(), e.lines().get(0)))
                     .withLocation(Locations.stale(path.toString()));
         }
     }
 
-    private TestResult onSeededBug(CexFile file) {
+    /** A seeded bug is meant to fail. The file of any other bug is a regression test, which passes once the bug is fixed. */
+    private TestResult onItsOwnDesign(CexFile file) {
         Counterexample cex = file.counterexample();
         Design design = DesignTarget.designOf(cex, null);
-        List<String> findings = design == null
-                ? List.of(DesignTarget.unknown(cex))
-                : replay.findings(file, design, Designs.reference());
+        if (design == null) {
+            throw new BadInput(file.name() + ": " + DesignTarget.unknown(cex));
+        }
+        String bug = cex.bug();
+        return bug == null ? onDesign(file, design, cex.compare()) : onSeededBug(file, bug, design);
+    }
+
+    private TestResult onSeededBug(CexFile file, String bug, Design design) {
+        Counterexample cex = file.counterexample();
+        CexFiles.check(file, ReplayCost.tooLongToReplay(cex));
+        List<String> findings = replay.findings(file, design, Designs.reference());
         String message = String.join("; ", findings).replace(file.name() + ": ", "");
-        if (design == null || !findings.isEmpty() && !replay.reproduces(cex, design, Designs.reference())) {
-            return TestResult.of(file.name(), Verdict.FAIL, message)
+        if (!findings.isEmpty() && !replay.reproduces(cex, design, Designs.reference())) {
+            return ModelVerdicts.judge(new RecordedFailure(file.name(), /* reproduces= */ false, message))
                     .withSignature(cex.id() + ": " + message)
                     .withLocation(Locations.stale(file.name()));
         }
-        String bug = cex.bug();
-        if (bug != null) {
-            reproduced.add(bug);
-        }
+        reproduced.add(bug);
         String outdated = findings.isEmpty() ? "" : ". The file is out of date: " + message;
-        return TestResult.of(file.name(), Verdict.REPRODUCED, cex.divergence().words() + outdated);
+        return ModelVerdicts.judge(new RecordedFailure(
+                file.name(), /* reproduces= */ true, cex.divergence().words() + outdated));
     }
 
-    private TestResult onDesign(CexFile file, Design design) {
-        TargetReplay result;
-        try {
-            result = TargetReplay.of(file.counterexample(), design, compare);
-        } catch (RuntimeException | LinkageError e) {
-            Unsupported.rethrow(e);
-            // An exception in a step is a divergence, so this one comes from booting the design.
-            return passOrSkip(
-                    file,
-                    "the design does not boot within the file's bounds, "
-                            + Objects.requireNonNullElse(Thrown.place(e), e.toString()));
-        }
-        if (result.skipped() == null) {
-            ranOnTarget.add(file.counterexample());
+    private TestResult onDesign(CexFile file, Design design, Compare comparison) {
+        CexFiles.check(file, ReplayCost.tooLongToRun(file.counterexample()));
+        TargetReplay result = TargetReplay.of(file.counterexample(), design, comparison);
+        String skipped = result.skipped();
+        if (skipped != null) {
+            return ModelVerdicts.judge(new Inapplicable(file.name(), skipped));
         }
         Divergence divergence = result.divergence();
         Counterexample failure = result.failure();
-        if (divergence != null && failure != null && design instanceof UserDesign users) {
-            return Failures.replayed(file, failure, divergence, users);
-        }
-        return divergence == null ? passOrSkip(file, result.skipped()) : Failures.replayed(file, divergence);
-    }
-
-    static TestResult passOrSkip(CexFile file, @Nullable String skipped) {
-        return skipped == null
-                ? TestResult.of(file.name(), Verdict.PASS, "every step agrees with the specification")
-                : TestResult.of(file.name(), Verdict.SKIP, skipped);
+        ranOnTarget.add(failure == null ? file.counterexample() : failure);
+        return divergence == null || failure == null
+                ? ModelVerdicts.judge(new Agreed(file.name()))
+                : Failures.replayed(file, failure, divergence, design);
     }
 
     /** Writes what the design prints in the files' steps to standard error. */
@@ -142,11 +135,7 @@ final class Replays {
         }
         for (Counterexample cex : ranOnTarget) {
             Bounds bounds = cex.bounds().withProfile(design.profile(cex.bounds().profile()));
-            DesignOutput.show(
-                    bounds,
-                    design,
-                    compare,
-                    cex.allSteps().stream().map(Counterexample.Step::op).toList());
+            DesignOutput.show(bounds, design, compare, cex.allOps());
         }
     }
 
@@ -166,11 +155,8 @@ final class Replays {
                 .map(test -> test.name() + ": " + test.message())
                 .toList();
         Map<String, Integer> skips = new LinkedHashMap<>();
-        tests.stream()
-                .filter(test -> test.verdict() == Verdict.SKIP)
-                .forEach(test -> skips.merge(test.message(), 1, Integer::sum));
-        int testsRun = (int)
-                tests.stream().filter(test -> test.verdict() != Verdict.SKIP).count();
+        tests.stream().filter(TestResult::isSkipped).forEach(test -> skips.merge(test.message(), 1, Integer::sum));
+        int testsRun = (int) tests.stream().filter(test -> !test.isSkipped()).count();
         Map<String, Boolean> bugs = new LinkedHashMap<>();
         if (target == null) {
             SeededBugs.ALL.forEach(bug -> bugs.put(bug.id(), reproduced.contains(bug.id())));

@@ -2,47 +2,45 @@ package dev.pagetwin.checker.model.check;
 
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.result.RunContext;
-import dev.pagetwin.checker.common.result.RunResult;
 import dev.pagetwin.checker.common.result.TestResult;
-import dev.pagetwin.checker.common.result.Verdict;
-import dev.pagetwin.checker.common.stop.Unsupported;
+import dev.pagetwin.checker.common.text.Wrap;
 import dev.pagetwin.checker.model.bug.input.CexFiles;
 import dev.pagetwin.checker.model.cex.CexException;
 import dev.pagetwin.checker.model.cex.Counterexample;
-import dev.pagetwin.checker.model.design.Designs;
 import dev.pagetwin.checker.model.explain.Hunt;
 import dev.pagetwin.checker.model.random.RandomSearch;
-import dev.pagetwin.checker.model.report.RecordedRun;
+import dev.pagetwin.checker.model.script.steps.LineResults;
 import dev.pagetwin.checker.model.script.steps.StepFile;
-import dev.pagetwin.checker.model.script.steps.StepRun;
+import dev.pagetwin.checker.model.script.steps.Transcript;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.DesignOutput;
-import dev.pagetwin.checker.model.twin.Divergence;
-import dev.pagetwin.checker.model.twin.Observer;
+import dev.pagetwin.checker.model.twin.LiveRun;
+import dev.pagetwin.checker.model.twin.NotApplicable;
 import dev.pagetwin.checker.model.twin.Run;
-import dev.pagetwin.checker.model.twin.Thrown;
-import dev.pagetwin.checker.model.twin.Twin;
-import dev.pagetwin.spec.Bounds;
+import dev.pagetwin.checker.model.twin.ending.RunEnding;
+import dev.pagetwin.checker.model.verdict.ModelVerdicts;
+import dev.pagetwin.checker.model.verdict.RunEvidence.Agreed;
+import dev.pagetwin.checker.model.verdict.RunEvidence.Inapplicable;
+import dev.pagetwin.checker.model.verdict.RunEvidence.UnusableFile;
+import dev.pagetwin.spec.op.Finishing;
+import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.preset.Preset;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
-import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** Runs hand-written files of model steps on a design. */
 public final class StepFileRunner {
-    private final @Nullable Design selected;
+
     private final Design design;
     private final Compare compare;
     private final RunContext context;
 
-    /** Runs on the selected design, or on the reference if that is null. */
-    public StepFileRunner(@Nullable Design selected, Compare compare, RunContext context) {
-        this.selected = selected;
-        this.design = selected == null ? Designs.reference() : selected;
+    StepFileRunner(Design design, Compare compare, RunContext context) {
+        this.design = design;
         this.compare = compare;
         this.context = context;
     }
@@ -71,72 +69,56 @@ public final class StepFileRunner {
         }
     }
 
-    /**
-     * Runs every file, even if some cannot be read. Counterexamples among the files are replayed.
-     *
-     * @throws BadInput if the only file has steps that cannot be run
-     */
-    public RunResult run(List<Path> files) {
-        List<TestResult> tests = new ArrayList<>();
-        for (Path file : files) {
-            if (context.stop().requested()) {
-                break;
-            }
-            if (accepts(file)) {
-                tests.add(runFile(file, /* isOnlyFile= */ files.size() == 1));
-            } else {
-                Replays replays = Replays.of(List.of(file), selected, compare, context);
-                replays.showDesignOutput();
-                replays.unreadable().forEach(context.errors());
-                tests.addAll(replays.tests());
-            }
-        }
-        boolean failed = tests.stream().anyMatch(TestResult::isNewFailure);
-        tests.addAll(Failures.gaps("coverage", SourceNotes.untested(design)));
-        return new RunResult(tests, SourceNotes.withCoverage(design, List.of(), failed));
-    }
-
-    private TestResult runFile(Path path, boolean isOnlyFile) {
+    TestResult run(Path path, boolean isOnlyFile) {
         try {
             return runSteps(
                     path, StepFile.parse(path.toString(), CexFiles.input(path).bytes()));
+        } catch (NotApplicable reason) {
+            return ModelVerdicts.judge(new Inapplicable(path.toString(), String.valueOf(reason.getMessage())));
         } catch (CexException | BadInput e) {
             if (isOnlyFile) {
                 throw new BadInput(String.valueOf(e.getMessage()));
             }
             String.valueOf(e.getMessage()).lines().forEach(context.errors());
-            return TestResult.of(path.toString(), Verdict.INCONCLUSIVE, "the steps cannot be run");
+            return ModelVerdicts.judge(new UnusableFile(path.toString(), "the steps cannot be run"));
         }
     }
 
-    private TestResult runSteps(Path path, StepFile file) {
-        String name = path.toString();
-        String skipReason = file.skipReason(design);
-        if (skipReason != null) {
-            return TestResult.of(name, Verdict.SKIP, skipReason);
+    private TestResult runSteps(Path path, StepFile file) throws NotApplicable {
+        LiveRun run = file.boot(design, compare);
+        Transcript transcript = Transcript.following(run);
+        LineResults lines = file.runIn(run);
+        if (run.hasFailed()) {
+            return shrunk(path, run, List.of());
         }
-        Bounds bounds = file.bounds(design);
-        Twin twin;
-        try {
-            twin = new Twin(bounds, design, compare, Observer.NONE);
-        } catch (RuntimeException | LinkageError e) {
-            Unsupported.rethrow(e);
-            return TestResult.of(
-                    name, Verdict.SKIP, "the design does not boot within the file's bounds, " + Thrown.describe(e));
+        String steps = transcript.close();
+        List<Op> ownSteps = List.copyOf(run.ops());
+        List<String> notes = new ArrayList<>(lines.failed());
+        List<String> unfinished = Finishing.unfinished(run.machine());
+        if (!unfinished.isEmpty()) {
+            notes.add("still in progress: " + String.join(", ", unfinished));
         }
-        StepRun steps = file.runOn(twin);
-        Run run = steps.run();
-        Divergence divergence = run.divergence();
-        if (divergence != null) {
-            Preset preset = new Preset(String.valueOf(path.getFileName()), name, bounds, Preset.MORE, Set.of());
 
-            Counterexample cex = new Hunt(context.seed(), context.stop())
-                    .chainOfOwnOps(design, compare, new RandomSearch.Found(preset, run.ops(), divergence))
-                    .withSource("hand-written steps");
-            DesignOutput.show(cex.bounds(), design, cex.compare(), cex.ops());
-            return Failures.found(cex, RecordedRun.of(cex, design), SourceNotes.description(design, cex), context);
+        RunEnding.end(run);
+        if (run.hasFailed()) {
+            return shrunk(path, run, Wrap.words("", "The steps of " + path + " fail in " + Failures.ENDING));
         }
-        DesignOutput.show(bounds, design, compare, run.ops());
-        return steps.result();
+        DesignOutput.show(file.bounds(design), design, compare, ownSteps);
+        return ModelVerdicts.judge(new Agreed(path.toString(), lines.wrongResult(), lines.withoutEffect(), notes))
+                .withDetail(steps.indent(4));
+    }
+
+    private TestResult shrunk(Path path, LiveRun run, List<String> notes) {
+        Run failed = run.replayFailure(design);
+        Preset preset = new Preset(
+                String.valueOf(path.getFileName()),
+                path.toString(),
+                run.machine().bounds(),
+                Preset.MORE,
+                Set.of());
+        Counterexample cex = new Hunt(context.seed(), context.stop())
+                .chainOfOwnOps(design, compare, new RandomSearch.Found(preset, failed.ops(), failed.failure()))
+                .withSource("hand-written steps");
+        return Failures.writer(context).write(cex, design, notes);
     }
 }

@@ -5,7 +5,6 @@ import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.Divergence;
 import dev.pagetwin.checker.model.twin.Run;
-import dev.pagetwin.checker.model.twin.Twin;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Profile;
 import dev.pagetwin.spec.op.Op;
@@ -33,7 +32,7 @@ public final class ReferenceBug extends IllegalStateException {
         Profile profile = bounds.profile();
         boolean scrubs = profile.scrub() && profile.save() == Profile.SaveAt.UNMAP;
         Bounds supported = bounds.withProfile(profile.withTagHandling(profile.save(), scrubs));
-        Run run = Twin.run(supported, Designs.reference(), Compare.STATE, ops);
+        Run run = Run.of(supported, Designs.reference(), Compare.STATE, ops);
         Divergence divergence = run.divergence();
         if (divergence != null) {
             throw new ReferenceBug("this is a bug of pagetwin, and not of " + design.name()

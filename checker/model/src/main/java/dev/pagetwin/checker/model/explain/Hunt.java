@@ -24,7 +24,6 @@ import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.Divergence;
 import dev.pagetwin.checker.model.twin.ModelSize;
 import dev.pagetwin.checker.model.twin.Run;
-import dev.pagetwin.checker.model.twin.Twin;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.OpKind;
@@ -131,7 +130,7 @@ public final class Hunt {
         Minimal minimal;
         if (compare == Compare.PROGRESS) {
             // The search reports the state that is stuck. An earlier one may already have no way out.
-            Run stalled = Twin.run(preset.bounds(), design, compare, ops);
+            Run stalled = Run.of(preset.bounds(), design, compare, ops);
             FailureIdentity keep = FailureIdentity.of(reproduced(stalled.divergence(), design));
             MinimisedRun shrunk = minimisedWithin(preset, design, compare, stalled.ops(), keep);
             run = shrunk.run();
@@ -159,7 +158,7 @@ public final class Hunt {
      * @throws Unsupported if the run does not fail at its last operation
      */
     public static Run plain(Preset preset, Design design, Compare compare, List<Op> ops, List<String> mustBreak) {
-        Run found = Twin.run(preset.bounds(), design, compare, ops);
+        Run found = Run.of(preset.bounds(), design, compare, ops);
         Divergence divergence = reproduced(found.ops().size() == ops.size() ? found.divergence() : null, design);
         FailureIdentity keep = new FailureIdentity(divergence.failure(), mustBreak);
         MinimisedRun plain = minimisedWithin(preset, design, compare, ops, keep);
@@ -216,7 +215,7 @@ public final class Hunt {
             return found;
         }
         SizedRun smaller = shrinker(design, compare, found, allowed, stop).shrink();
-        Run replay = Twin.run(smaller.bounds(), design, compare, smaller.ops());
+        Run replay = Run.of(smaller.bounds(), design, compare, smaller.ops());
         Divergence divergence = replay.divergence();
         return divergence == null
                 ? found
@@ -260,7 +259,7 @@ public final class Hunt {
             Bounds bounds, Design design, Compare compare, List<Op> ops, FailureIdentity keep, Stop stop) {
         ShrinkBudget budget = ReplayCost.shrinking(bounds, ops.size()).or(stop);
         try {
-            return Minimiser.minimise(bounds, ops, keep, list -> Twin.run(bounds, design, compare, list), budget);
+            return Minimiser.minimise(bounds, ops, keep, list -> Run.of(bounds, design, compare, list), budget);
         } catch (NoFailureToShrink e) {
             throw design.notRepeated();
         }
@@ -277,7 +276,7 @@ public final class Hunt {
                     bounds,
                     ops,
                     keep,
-                    list -> Twin.run(
+                    list -> Run.of(
                             bounds,
                             design,
                             compare,

@@ -2,7 +2,7 @@ package dev.pagetwin.checker.model.explore;
 
 import dev.pagetwin.checker.model.explore.engine.Model;
 import dev.pagetwin.checker.model.twin.Binding;
-import dev.pagetwin.checker.model.twin.StepChecker;
+import dev.pagetwin.checker.model.twin.QuickChecks;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.op.Actor;
 import dev.pagetwin.spec.op.Finishing;
@@ -58,9 +58,9 @@ final class ActionTable {
         return bindings[action];
     }
 
-    /** {@link StepChecker#rejectsAlike} for all operations. */
-    boolean rejectsAlike(StepChecker judge, Machine spec, int[] reasons) {
-        return judge.rejectsAlike(ops, bindings, kindEnds, spec, reasons);
+    /** {@link QuickChecks#rejectsAlike} for all operations. */
+    boolean rejectsAlike(QuickChecks quick, Machine spec, int[] reasons) {
+        return quick.rejectsAlike(ops, bindings, kindEnds, spec, reasons);
     }
 
     Op op(int action) {

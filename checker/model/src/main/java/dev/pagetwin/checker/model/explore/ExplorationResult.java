@@ -215,12 +215,4 @@ public record ExplorationResult(
             }
         }
     }
-
-    /** Why the search ended, as tables show it: {@code exhausted}, {@code FAIL} or {@code limit}. */
-    public String ending() {
-        if (isExhausted()) {
-            return "exhausted";
-        }
-        return failing() == null ? "limit" : "FAIL";
-    }
 }

@@ -7,7 +7,12 @@ import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.Divergence;
 import dev.pagetwin.checker.model.twin.HiddenState;
+import dev.pagetwin.checker.model.twin.Implementation;
+import dev.pagetwin.checker.model.twin.JudgedStep;
+import dev.pagetwin.checker.model.twin.LiveRun;
 import dev.pagetwin.checker.model.twin.Observer;
+import dev.pagetwin.checker.model.twin.Oracle;
+import dev.pagetwin.checker.model.twin.QuickChecks;
 import dev.pagetwin.checker.model.twin.Stall;
 import dev.pagetwin.checker.model.twin.StepChecker;
 import dev.pagetwin.checker.model.twin.Twin;
@@ -47,7 +52,10 @@ final class PairExpander extends MachineExpander {
 
     private final Design design;
     private final Kernel kernel;
-    private final StepChecker judge;
+    private final Implementation impl;
+    private final QuickChecks quick;
+    private final Oracle oracleOfChecker = new Oracle();
+    private final StepChecker checker;
     private final Machine startMachine;
     private final Snapshot startSnapshot;
 
@@ -89,7 +97,11 @@ final class PairExpander extends MachineExpander {
         this.design = design;
         this.kernel = design.boot(bounds);
         this.startMachine = runStart(question, design, kernel);
-        this.judge = new StepChecker(kernel, bounds);
+        this.refines = question.compare().refines();
+        this.impl = new Implementation(kernel, bounds);
+        this.quick = new QuickChecks(impl);
+        // The search itself checks progress, once for each state.
+        this.checker = new StepChecker(impl, refines ? Compare.REFINEMENT : Compare.STATE, oracleOfChecker);
         this.startSnapshot = kernel.snapshot();
         this.reasons = new int[moves.size()];
         this.bootDesignWords = kernel.designState().save().length;
@@ -97,17 +109,15 @@ final class PairExpander extends MachineExpander {
         this.snapshot = startSnapshot;
         this.hasRaces = question.preset().hasRaces();
         this.loadsSetFlags = question.preset().isOn("age");
-        this.refines = question.compare() == Compare.REFINEMENT || question.compare() == Compare.PROGRESS;
     }
 
     private static Machine runStart(Question question, Design design, Kernel kernel) {
-        Twin twin = new Twin(question.preset().bounds(), kernel, question.compare(), Observer.NONE);
-        for (Op op : question.start()) {
-            if (twin.step(op) != null) {
-                throw design.notRepeated();
-            }
+        LiveRun run = new LiveRun(new Twin(question.preset().bounds(), kernel, question.compare(), Observer.NONE));
+        question.start().forEach(run::take);
+        if (run.hasFailed()) {
+            throw design.notRepeated();
         }
-        return twin.machine();
+        return run.machine();
     }
 
     @Override
@@ -137,7 +147,7 @@ final class PairExpander extends MachineExpander {
     public void expand(Sink sink) {
         coverageCounts.count(machine, sink);
         int counter = CoverageCounters.SOMETIMES;
-        for (boolean holds : judge.ownProperties().reached(machine).values()) {
+        for (boolean holds : impl.ownProperties().reached(machine).values()) {
             if (holds) {
                 sink.count(counter);
             }
@@ -160,13 +170,13 @@ final class PairExpander extends MachineExpander {
             designBefore = kernel.designState().save();
         }
         descent.begin(machine, sink);
-        if (!moves.rejectsAlike(judge, machine, reasons) || !kernel.isAt(snapshot)) {
+        if (!moves.rejectsAlike(quick, machine, reasons) || !kernel.isAt(snapshot)) {
             checkEachRejection(sink);
         }
         moved = false;
         stuck = true;
         for (int action = 0; action < reasons.length; action++) {
-            if (reasons[action] == StepChecker.ENABLED) {
+            if (reasons[action] == QuickChecks.ENABLED) {
                 step(action, sink);
             } else {
                 sink.count(CoverageCounters.rejection(moves.kind(action), reasons[action]));
@@ -184,7 +194,7 @@ final class PairExpander extends MachineExpander {
     @Nullable
     Stall stall() {
         kernel.restore(snapshot);
-        return judge.stall();
+        return impl.stall();
     }
 
     /** Finds the rejected operations to which the implementation answers otherwise, or which change its state. */
@@ -193,8 +203,8 @@ final class PairExpander extends MachineExpander {
         for (int action = 0; action < reasons.length; action++) {
             kernel.restore(snapshot);
             Rejection rejection = moves.op(action).guard(machine);
-            reasons[action] = rejection == null ? StepChecker.ENABLED : rejection.ordinal();
-            if (rejection != null && (!judge.isRejected(moves.op(action), rejection) || !kernel.isAt(snapshot))) {
+            reasons[action] = rejection == null ? QuickChecks.ENABLED : rejection.ordinal();
+            if (rejection != null && (!quick.isRejected(moves.op(action), rejection) || !kernel.isAt(snapshot))) {
                 found = true;
                 disagree(action, sink);
             }
@@ -212,10 +222,10 @@ final class PairExpander extends MachineExpander {
         }
         moved = true;
         Outcome spec = moves.op(action).step(machine);
-        int monitorsMet = judge.quickStep(moves.get(action), moves.op(action), machine, spec.result());
-        Set<PteRace> races = hasRaces ? judge.racesOfLastStep() : Set.of();
+        int monitorsMet = quick.step(moves.get(action), moves.op(action), machine, spec.result());
+        Set<PteRace> races = hasRaces ? impl.raceWindows().inWrittenBlocks() : Set.of();
         LongArrayList change = races.isEmpty() ? null : lastChange();
-        if (monitorsMet != StepChecker.WRONG && arrives(action, spec.machine(), sink)) {
+        if (monitorsMet != QuickChecks.WRONG && arrives(action, spec.machine(), sink)) {
             countMonitors(monitorsMet, sink);
             descent.see(machine, action, spec.machine());
         } else {
@@ -238,7 +248,7 @@ final class PairExpander extends MachineExpander {
 
     private LongArrayList lastChange() {
         LongArrayList change = new LongArrayList();
-        judge.appendLastStep(change);
+        quick.appendLastStep(change);
         change.addAll(designBefore);
         return change;
     }
@@ -259,14 +269,14 @@ final class PairExpander extends MachineExpander {
         countMonitors(known == null ? judgeReaders(action, readers, change, sink) : known, sink);
     }
 
-    private void atEachMoment(int action, PteRace race, BiConsumer<Raced, StepChecker.QuickRace> judgeRun) {
+    private void atEachMoment(int action, PteRace race, BiConsumer<Raced, QuickChecks.Race> judgeRun) {
         for (boolean beforeWrite : List.of(true, false)) {
             boolean overlapped = true;
             for (int number = 1; overlapped; number++) {
                 Raced op = new Raced(moves.op(action), race.at(beforeWrite, number));
                 raced = op;
                 kernel.restore(snapshot);
-                StepChecker.QuickRace run = judge.quickRace(op, machine);
+                QuickChecks.Race run = quick.race(op, machine);
                 judgeRun.accept(op, run);
                 overlapped = run.overlapped();
             }
@@ -276,9 +286,9 @@ final class PairExpander extends MachineExpander {
     }
 
     /** Many moments end alike. Each ending is one transition. */
-    private void judgeAccess(int action, Raced op, StepChecker.QuickRace run, Set<List<Object>> endings, Sink sink) {
+    private void judgeAccess(int action, Raced op, QuickChecks.Race run, Set<List<Object>> endings, Sink sink) {
         HardwareEvent.Marked mark = run.mark();
-        if (run.monitorsMet() != StepChecker.WRONG) {
+        if (run.monitorsMet() != QuickChecks.WRONG) {
             if (mark == null || !endings.add(List.of(run.result(), mark, kernel.snapshot(snapshot)))) {
                 return;
             }
@@ -299,12 +309,12 @@ final class PairExpander extends MachineExpander {
         for (PteRace reader : readers) {
             atEachMoment(action, reader, (op, run) -> {
                 verdicts.add(run.monitorsMet());
-                if (run.monitorsMet() == StepChecker.WRONG) {
+                if (run.monitorsMet() == QuickChecks.WRONG) {
                     disagree(action, sink);
                 }
             });
         }
-        if (verdicts.contains(StepChecker.WRONG)) {
+        if (verdicts.contains(QuickChecks.WRONG)) {
             return 0;
         }
         if (safeForReaders.size() == MAX_REMEMBERED_CHANGES) {
@@ -319,16 +329,16 @@ final class PairExpander extends MachineExpander {
 
     /** Emits the step's resulting state; returns false if the two sides differ. */
     private boolean arrives(int action, Machine spec, Sink sink) {
-        Machine next = judge.quickAdopted(spec);
+        Machine next = quick.adopted(spec);
         if (next == null) {
             return false;
         }
         Snapshot after = kernel.snapshot(snapshot);
-        if (next != spec && !judge.isConsistent(spec)) {
+        if (next != spec && !quick.isConsistent(spec)) {
             return false;
         }
         moved = after != snapshot;
-        if (!moved && (next == machine || next.equals(machine)) && judge.isCounted()) {
+        if (!moved && (next == machine || next.equals(machine)) && quick.isCounted()) {
             sink.stays(action);
             return true;
         }
@@ -349,10 +359,10 @@ final class PairExpander extends MachineExpander {
         Op op = currentStep(action);
         Divergence divergence;
         if (refines) {
-            StepChecker.Refined refined = judge.refineQuickStep(op, machine, depth + 1);
+            JudgedStep refined = quick.judgeLastStep(checker, op, machine, depth + 1);
             divergence = refined.divergence();
             if (divergence == null) {
-                countMonitors(judge.oracle().monitorsMet(), sink);
+                countMonitors(oracleOfChecker.monitorsMet(), sink);
                 if (raced == null) {
                     descent.see(machine, action, refined.outcome().machine());
                 }
@@ -366,9 +376,7 @@ final class PairExpander extends MachineExpander {
             }
         } else {
             kernel.restore(snapshot);
-            divergence = op instanceof Raced withRace
-                    ? judge.race(withRace, machine, depth + 1, Compare.STATE).divergence()
-                    : judge.step(op, machine, op.apply(machine), depth + 1, Compare.STATE);
+            divergence = checker.step(op, machine, depth + 1).divergence();
         }
         if (divergence == null) {
             throw design.notRepeated();
@@ -389,7 +397,7 @@ final class PairExpander extends MachineExpander {
         print.of(words, head, length - head);
         boolean known = judged.has(print);
         // A mismatch at boot is reported by the first step.
-        if (depth >= 0 && !(known ? judge.isCounted() : isCorrect(after))) {
+        if (depth >= 0 && !(known ? quick.isCounted() : isCorrect(after))) {
             doubted = known ? null : after;
             return false;
         }
@@ -402,11 +410,11 @@ final class PairExpander extends MachineExpander {
     }
 
     private boolean isCorrect(Machine after) {
-        return refines ? judge.needsNoRefinement(after) : judge.isConsistent(after);
+        return refines ? quick.needsNoRefinement(after) : quick.isConsistent(after);
     }
 
     /** Emits the state after a step that only refinement accepts. It is not cached, as the cache stands for the fast checks. */
-    private void emitRefined(int action, StepChecker.Refined refined, Sink sink) {
+    private void emitRefined(int action, JudgedStep refined, Sink sink) {
         if (refined.differs()) {
             sink.count(CoverageCounters.DIFFERING);
         }
@@ -445,7 +453,7 @@ final class PairExpander extends MachineExpander {
      * covers.
      */
     private HiddenState hiddenState() {
-        HiddenState hiddenState = judge.hiddenState();
+        HiddenState hiddenState = impl.hiddenState();
         int designWords = kernel.designState().save().length - bootDesignWords;
         if (designWords != recordWords * hiddenState.savedTagsCount()) {
             throw new IllegalStateException(

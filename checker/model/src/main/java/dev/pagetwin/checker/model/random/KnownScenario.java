@@ -22,8 +22,7 @@ public record KnownScenario(Preset preset, List<Op> ops) {
         Preset preset = named == null
                 ? new Preset(cex.preset(), cex.title(), cex.bounds(), Preset.MORE, Set.of())
                 : named.withBounds(cex.bounds());
-        return new KnownScenario(
-                preset, cex.allSteps().stream().map(Counterexample.Step::op).toList());
+        return new KnownScenario(preset, cex.allOps());
     }
 
     /** The scenario of each seeded bug, in the order of {@link SeededBugs#ALL}. */

@@ -2,16 +2,13 @@ package dev.pagetwin.checker.model.random;
 
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.stop.Unsupported;
-import dev.pagetwin.checker.model.random.generate.LiveRun;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
-import dev.pagetwin.checker.model.twin.Divergence;
+import dev.pagetwin.checker.model.twin.LiveRun;
 import dev.pagetwin.checker.model.twin.Observer;
 import dev.pagetwin.checker.model.twin.Run;
 import dev.pagetwin.checker.model.twin.Twin;
-import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.preset.Preset;
-import java.util.List;
 import java.util.function.Consumer;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
@@ -47,18 +44,11 @@ public record PlannedRun(
      * @throws Unsupported if the run fails and its replay does not
      */
     public RandomSearch.@Nullable Found execute(LiveRun run) {
-        script.accept(run);
-        run.catchUp();
-        if (!run.isSuspect()) {
+        script.accept(run.withShortcuts());
+        if (!run.hasFailed()) {
             return null;
         }
-        for (List<Op> ops : List.of(run.ops(), run.opsAndProbes())) {
-            Run replay = Twin.run(preset.bounds(), design, compare, ops);
-            Divergence divergence = replay.divergence();
-            if (divergence != null) {
-                return new RandomSearch.Found(preset, replay.ops(), divergence);
-            }
-        }
-        throw design.notRepeated();
+        Run replay = run.replayFailure(design);
+        return new RandomSearch.Found(preset, replay.ops(), replay.failure());
     }
 }

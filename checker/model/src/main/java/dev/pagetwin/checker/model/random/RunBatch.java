@@ -1,6 +1,6 @@
 package dev.pagetwin.checker.model.random;
 
-import dev.pagetwin.checker.model.random.generate.LiveRun;
+import dev.pagetwin.checker.model.twin.LiveRun;
 import dev.pagetwin.checker.model.twin.Twin;
 import dev.pagetwin.checker.model.twin.coverage.Coverage;
 import java.io.Serializable;
@@ -36,8 +36,7 @@ public record RunBatch(long seed, long first, int runs, long maxSteps) implement
             long startNanos = System.nanoTime();
             PlannedRun planned = run(schedule, rows.size());
             Twin twin = planned.boot(coverage);
-            LiveRun run = new LiveRun(
-                    twin, op -> true, Math.min(planned.maxSteps(), maxSteps - coverage.steps()), live -> {});
+            LiveRun run = new LiveRun(twin).limitedTo(Math.min(planned.maxSteps(), maxSteps - coverage.steps()));
             RandomSearch.Found failure = planned.execute(run);
             twin.report();
             rows.add(new PresetRow(planned.preset().name(), 1, run.ops().size(), System.nanoTime() - startNanos));

@@ -13,6 +13,7 @@ import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.ModelSize;
 import dev.pagetwin.checker.model.twin.RaceSweep;
+import dev.pagetwin.checker.model.twin.ending.RunEnding;
 import dev.pagetwin.spec.id.Cpu;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.preset.Preset;
@@ -133,6 +134,15 @@ public final class RunSchedule {
         }
     }
 
+    /** A schedule for the same design, without scenarios and waves. */
+    public RunSchedule onlyFromBootIn(List<Preset> presets) {
+        return new RunSchedule(design, compare, presets, List.of());
+    }
+
+    public Design design() {
+        return design;
+    }
+
     /** The presets of the runs from boot. */
     public List<Preset> presets() {
         return fresh.stream().map(start -> start.preset).toList();
@@ -166,7 +176,7 @@ public final class RunSchedule {
     /** The run with this number, from 0. */
     public PlannedRun run(long number, long seed) {
         if (number < replays()) {
-            return replay(replayed.get((int) number), seed);
+            return replay(replayed.get((int) number));
         }
         long turn = number - replays();
         long waves = wavesBefore(turn);
@@ -206,14 +216,12 @@ public final class RunSchedule {
         return waveSizes + (turn - lapEnd) / RUNS_PER_LATER_WAVE;
     }
 
-    private PlannedRun replay(Start start, long seed) {
+    private PlannedRun replay(Start start) {
         return new PlannedRun(
-                PlannedRun.Origin.REPLAY,
-                design,
-                compare,
-                start.preset,
-                start.ops.size() + MAX_SHORT_STEPS,
-                run -> ShortRun.replay(start.ops, start.preset, run, seed));
+                PlannedRun.Origin.REPLAY, design, compare, start.preset, start.ops.size() + MAX_SHORT_STEPS, run -> {
+                    start.ops.forEach(run::take);
+                    RunEnding.end(run);
+                });
     }
 
     private PlannedRun shortRun(PlannedRun.Origin origin, List<Start> starts, long turn, long seed) {

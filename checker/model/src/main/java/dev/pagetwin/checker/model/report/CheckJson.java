@@ -36,7 +36,7 @@ public record CheckJson(
     public static CheckJson of(CheckReport report) {
         Map<String, Long> blocks = new LinkedHashMap<>();
         report.coverage().blocks().forEach((change, times) -> blocks.put(change.text(), times));
-        CheckReport.Diverged diverged = report.divergence();
+        CheckReport.Failure diverged = report.divergence();
         return new CheckJson(
                 "check",
                 report.verdict().name().toLowerCase(Locale.ROOT),

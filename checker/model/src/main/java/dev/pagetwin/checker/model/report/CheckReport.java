@@ -8,6 +8,11 @@ import dev.pagetwin.checker.model.random.PresetRow;
 import dev.pagetwin.checker.model.random.bulk.BulkCheck;
 import dev.pagetwin.checker.model.random.bulk.BulkFailure;
 import dev.pagetwin.checker.model.twin.coverage.Coverage;
+import dev.pagetwin.checker.model.verdict.ModelEvidence;
+import dev.pagetwin.checker.model.verdict.ModelVerdicts;
+import dev.pagetwin.checker.model.verdict.RunEvidence.Diverged;
+import dev.pagetwin.checker.model.verdict.SearchEvidence.Gaps;
+import dev.pagetwin.checker.model.verdict.SearchEvidence.RandomRuns;
 import dev.pagetwin.spec.invariant.Invariant;
 import dev.pagetwin.spec.invariant.Invariants;
 import dev.pagetwin.spec.monitor.Monitor;
@@ -44,7 +49,7 @@ public record CheckReport(
         List<PresetRow> presets,
         Coverage coverage,
 
-        @Nullable Diverged divergence,
+        @Nullable Failure divergence,
         long nanos,
         boolean interrupted,
         List<String> untested) {
@@ -55,16 +60,22 @@ public record CheckReport(
     private static final Map<String, List<String>> ENABLED = new ConcurrentHashMap<>();
 
     /** A shrunk failure and its file name. */
-    public record Diverged(String preset, String file, Counterexample counterexample) {}
+    public record Failure(String preset, String file, Counterexample counterexample) {}
 
     /** The verdict before any baseline is applied. */
     public Verdict verdict() {
-        if (divergence != null || bulkFailure() != null || !replayed.findings().isEmpty()) {
-            return Verdict.FAIL;
-        }
-        boolean complete =
-                !interrupted && neverReached().isEmpty() && replayed.uncaught().isEmpty();
-        return complete && untested.isEmpty() ? Verdict.PASS : Verdict.INCONCLUSIVE;
+        return ModelVerdicts.judge(overall()).verdict();
+    }
+
+    /** The check as one observation. */
+    private ModelEvidence overall() {
+        return hasFailed() ? new Diverged(design, diverges()) : gaps();
+    }
+
+    private boolean hasFailed() {
+        return divergence != null
+                || bulkFailure() != null
+                || !replayed.findings().isEmpty();
     }
 
     private @Nullable BulkFailure bulkFailure() {
@@ -83,11 +94,7 @@ public record CheckReport(
 
     /** The reason for the verdict. */
     public String conclusion() {
-        return switch (verdict()) {
-            case PASS, REPRODUCED -> passMessage();
-            case FAIL -> diverges();
-            case INCONCLUSIVE, SKIP -> incomplete();
-        };
+        return verdict() == Verdict.PASS ? passMessage() : overall().message();
     }
 
     private String passMessage() {
@@ -127,10 +134,12 @@ public record CheckReport(
         return String.join("; ", reasons);
     }
 
-    private String incomplete() {
+    private Gaps gaps() {
         if (interrupted) {
-            return "interrupted after " + Phrases.count(replayed.files(), "counterexample") + " and "
-                    + Phrases.count(coverage.steps(), "random step") + ", no divergence so far";
+            return new Gaps(
+                    "coverage",
+                    "interrupted after " + Phrases.count(replayed.files(), "counterexample") + " and "
+                            + Phrases.count(coverage.steps(), "random step") + ", no divergence so far");
         }
         List<String> reasons = new ArrayList<>(untested);
         List<String> never = neverReached();
@@ -140,7 +149,7 @@ public record CheckReport(
         if (!replayed.uncaught().isEmpty()) {
             reasons.add("bugs without a counterexample: " + Phrases.first(NAMED, replayed.uncaught()));
         }
-        return String.join("; ", reasons);
+        return new Gaps("coverage", reasons);
     }
 
     /**
@@ -242,21 +251,17 @@ public record CheckReport(
         List<TestResult> tests = new ArrayList<>();
         for (PresetRow row : presets) {
             if (divergence == null || !divergence.preset().equals(row.preset())) {
-                tests.add(
-                        row.steps() > 0
-                                ? TestResult.of(row.preset(), Verdict.PASS, Phrases.count(row.steps(), "random step"))
-                                : TestResult.of(row.preset(), Verdict.SKIP, "the run ended before this preset"));
+                tests.add(ModelVerdicts.judge(new RandomRuns(row.preset(), row.steps())));
             }
         }
         BulkFailure failure = bulkFailure();
         if (failure != null) {
-            tests.add(TestResult.of(
-                            "bulk calls", Verdict.FAIL, failure.divergence().summary())
+            tests.add(ModelVerdicts.judge(
+                            new Diverged("bulk calls", failure.divergence().summary()))
                     .withDetail(String.join("\n", failure.lines()).indent(4)));
         }
         if (divergence == null) {
-            String gaps = incomplete();
-            tests.add(TestResult.of("coverage", gaps.isEmpty() ? Verdict.PASS : Verdict.INCONCLUSIVE, gaps));
+            tests.add(ModelVerdicts.judge(gaps()));
         }
         return tests;
     }

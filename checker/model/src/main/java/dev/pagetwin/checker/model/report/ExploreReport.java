@@ -1,11 +1,16 @@
 package dev.pagetwin.checker.model.report;
 
+import dev.pagetwin.checker.common.result.RunResult;
 import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.common.result.Verdict;
 import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.common.text.Wrap;
 import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.explore.ExplorationResult;
+import dev.pagetwin.checker.model.verdict.ModelVerdicts;
+import dev.pagetwin.checker.model.verdict.RunEvidence.Diverged;
+import dev.pagetwin.checker.model.verdict.SearchEvidence.Explored;
+import dev.pagetwin.checker.model.verdict.SearchEvidence.Gaps;
 import dev.pagetwin.spec.invariant.Liveness;
 import dev.pagetwin.spec.monitor.HardwareRules;
 import java.util.ArrayList;
@@ -31,21 +36,19 @@ public record ExploreReport(
         List<String> left,
         List<String> untested) {
 
+    /** The name of the result for the design's conditions that no state meets. */
+    public static final String SOMETIMES = "sometimes";
+
     /** The last line names at most this many limits; the results of the tests have all. */
     private static final int NAMED_LIMITS = 3;
 
     /** The verdict before any baseline is applied. */
     public Verdict verdict() {
-        if (rows.stream().anyMatch(row -> row.failing() != null)) {
-            return Verdict.FAIL;
-        }
-        boolean complete = rows.stream().allMatch(row -> gaps(row).isEmpty());
-        return complete
-                        && left.isEmpty()
-                        && untested.isEmpty()
-                        && unreachableConditions().isEmpty()
-                ? Verdict.PASS
-                : Verdict.INCONCLUSIVE;
+        return RunResult.verdictOf(tests(rows));
+    }
+
+    boolean hasFailed() {
+        return rows.stream().anyMatch(row -> row.failing() != null);
     }
 
     /** Operations that the preset enables but that are unreachable. */
@@ -86,7 +89,7 @@ public record ExploreReport(
 
     /** Whether and how progress was checked; empty after a failure. */
     List<String> progress() {
-        if (verdict() == Verdict.FAIL) {
+        if (hasFailed()) {
             return List.of();
         }
         List<ExplorationResult> proven =
@@ -118,13 +121,11 @@ public record ExploreReport(
     /** The reason for the verdict. */
     public String conclusion() {
         long states = rows.stream().mapToLong(row -> row.outcome().distinct()).sum();
-        return switch (verdict()) {
-            case PASS, REPRODUCED ->
-                "all of " + Phrases.count(states, "state") + " in " + Phrases.count(rows.size(), "preset")
-                        + ", no divergence, deadlock or leak";
-            case FAIL -> diverges();
-            case INCONCLUSIVE, SKIP -> firstLimits();
-        };
+        if (verdict() == Verdict.PASS) {
+            return "all of " + Phrases.count(states, "state") + " in " + Phrases.count(rows.size(), "preset")
+                    + ", no divergence, deadlock or leak";
+        }
+        return hasFailed() ? diverges() : firstLimits();
     }
 
     private String diverges() {
@@ -217,36 +218,39 @@ public record ExploreReport(
 
     private List<String> limits() {
         return tests().stream()
-                .filter(test -> test.verdict() == Verdict.INCONCLUSIVE)
+                .filter(TestResult::isInconclusive)
                 .map(TestResult::message)
                 .toList();
     }
 
     /** One result per preset and per gap in the search, except for the failure that has a counterexample. */
     public List<TestResult> tests() {
+        return tests(rows.stream()
+                .filter(row -> row.failing() == null || found == null)
+                .toList());
+    }
+
+    private List<TestResult> tests(List<ExplorationResult> chosenRows) {
         List<TestResult> tests = new ArrayList<>();
-        untested.forEach(reason -> tests.add(TestResult.of("coverage", Verdict.INCONCLUSIVE, reason)));
-        rows.stream().filter(row -> row.failing() == null || found == null).forEach(row -> tests.add(test(row)));
+        untested.forEach(reason -> tests.add(ModelVerdicts.judge(new Gaps("coverage", reason))));
+        chosenRows.forEach(row -> tests.add(test(row)));
         if (!unreachableConditions().isEmpty()) {
             // The condition may need a feature that these presets lack, so it shows no bug.
-            tests.add(TestResult.of("sometimes", Verdict.INCONCLUSIVE, unreachable()));
+            tests.add(ModelVerdicts.judge(new Gaps(SOMETIMES, unreachable())));
         }
         if (!left.isEmpty()) {
-            tests.add(TestResult.of(
-                    "search", Verdict.INCONCLUSIVE, "interrupted before " + Phrases.count(left.size(), "preset")));
+            tests.add(ModelVerdicts.judge(
+                    new Gaps("search", "interrupted before " + Phrases.count(left.size(), "preset"))));
         }
         return tests;
     }
 
-    private TestResult test(ExplorationResult row) {
+    TestResult test(ExplorationResult row) {
         String name = row.question().preset().name();
-        if (row.failing() != null) {
-            return TestResult.of(name, Verdict.FAIL, diverges());
-        }
-        List<String> gaps = gaps(row);
-        return gaps.isEmpty()
-                ? TestResult.of(name, Verdict.PASS, Phrases.count(row.outcome().distinct(), "state"))
-                : TestResult.of(name, Verdict.INCONCLUSIVE, name + ", " + String.join("; ", gaps));
+        return ModelVerdicts.judge(
+                row.failing() != null
+                        ? new Diverged(name, diverges())
+                        : new Explored(name, row.outcome().distinct(), gaps(row)));
     }
 
     /** The reasons why a preset without a failure is no pass. */
@@ -268,5 +272,13 @@ public record ExploreReport(
             gaps.add("enabled but never run: " + String.join(", ", claimed(row)));
         }
         return gaps;
+    }
+
+    /** Why the search of a preset ended, as tables show it. */
+    public String ending(ExplorationResult row) {
+        if (row.failing() != null) {
+            return test(row).verdict().name();
+        }
+        return row.isExhausted() ? "exhausted" : "limit";
     }
 }

@@ -2,6 +2,8 @@ package dev.pagetwin.checker.model.report;
 
 import dev.pagetwin.checker.model.cex.Printer;
 import dev.pagetwin.checker.model.explore.ExplorationResult;
+import dev.pagetwin.checker.model.verdict.ModelVerdicts;
+import dev.pagetwin.checker.model.verdict.SearchEvidence.Gaps;
 import dev.pagetwin.spec.preset.Features;
 import dev.pagetwin.spec.preset.Preset;
 import dev.pagetwin.spec.preset.Presets;
@@ -31,7 +33,9 @@ final class ExploreTable {
                     preset.features().isEmpty() ? "-" : row.met(),
                     result(report, row)));
         }
-        report.left().forEach(name -> text.append(notExplored(name, "INCONCLUSIVE: interrupted")));
+        report.left()
+                .forEach(name -> text.append(notExplored(
+                        name, ModelVerdicts.judge(new Gaps(name, "interrupted")).text())));
         if (Presets.family("pairs").stream().allMatch(pair -> explored.contains(pair.name()))) {
             for (List<String> pair : Features.incompatiblePairs()) {
                 text.append(notExplored(String.join("+", pair), "SKIP: " + Features.conflict(pair)));
@@ -41,11 +45,10 @@ final class ExploreTable {
     }
 
     private static String result(ExploreReport report, ExplorationResult row) {
-        if (row.failing() != null) {
-            return "FAIL";
-        }
         List<String> gaps = report.gaps(row);
-        return gaps.isEmpty() ? "exhausted" : "INCONCLUSIVE: " + String.join("; ", gaps);
+        return row.failing() != null || gaps.isEmpty()
+                ? report.ending(row)
+                : report.test(row).verdict() + ": " + String.join("; ", gaps);
     }
 
     private static String notExplored(String name, String result) {

@@ -2,7 +2,6 @@ package dev.pagetwin.checker.model.report;
 
 import dev.pagetwin.checker.common.report.Colours;
 import dev.pagetwin.checker.common.report.Table;
-import dev.pagetwin.checker.common.result.Verdict;
 import dev.pagetwin.checker.common.text.Wrap;
 import dev.pagetwin.checker.model.cex.OpText;
 import dev.pagetwin.checker.model.explore.ExplorationResult;
@@ -28,7 +27,7 @@ final class ExploreText {
         lines.addAll(explored());
         lines.add("");
         report.rows().forEach(row -> lines.addAll(steps(row)));
-        if (report.verdict() != Verdict.FAIL) {
+        if (!report.hasFailed()) {
             report.progress().forEach(line -> lines.addAll(Wrap.words("", line)));
             lines.add("");
             lines.addAll(coverageGaps());
@@ -64,7 +63,7 @@ final class ExploreText {
             SearchResult outcome = row.outcome();
             table.row(
                     row.question().preset().name(),
-                    row.ending(),
+                    report.ending(row),
                     outcome.distinct(),
                     outcome.transitions(),
                     row.depth(),

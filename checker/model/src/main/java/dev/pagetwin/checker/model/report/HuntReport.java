@@ -3,12 +3,15 @@ package dev.pagetwin.checker.model.report;
 import dev.pagetwin.checker.common.report.Colours;
 import dev.pagetwin.checker.common.report.Json;
 import dev.pagetwin.checker.common.report.Table;
+import dev.pagetwin.checker.common.result.RunResult;
 import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.common.text.Wrap;
 import dev.pagetwin.checker.model.bug.SeededBug;
 import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.explain.Hunt;
 import dev.pagetwin.checker.model.twin.Divergence;
+import dev.pagetwin.checker.model.verdict.ModelVerdicts;
+import dev.pagetwin.checker.model.verdict.SearchEvidence.Hunted;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -71,13 +74,19 @@ public record HuntReport(long seed, List<Row> rows, List<String> left) {
 
     /** The summary line. */
     public String sentence() {
+        return RunResult.verdictOf(List.of(ModelVerdicts.judge(new Hunted("all bugs", all(), conclusion())))) + ": "
+                + conclusion();
+    }
+
+    /** The reason for the verdict. */
+    public String conclusion() {
         long found = rows.stream()
                 .filter(row -> row.caught().counterexample() != null)
                 .count();
-        String verdict = all() ? "PASS: " : "INCONCLUSIVE: ";
+
         String bugCount = Phrases.count(rows.size() + left.size(), "bug");
         String hunted = left.isEmpty() ? "" : ", interrupted before " + Phrases.count(left.size(), "bug");
-        return verdict + found + " of " + bugCount + " found" + hunted;
+        return found + " of " + bugCount + " found" + hunted;
     }
 
     private static int before(Counterexample cex) {

@@ -132,14 +132,15 @@ public record RecordedRun(
         Machine spec = twin.machine();
         List<Long> monitored = new ArrayList<>();
         for (int i = 0; i < Monitors.ALL.size(); i++) {
-            monitored.add(twin.checker().oracle().monitored(i));
+            monitored.add(twin.oracle().monitored(i));
         }
         Side specSide = new Side(spec, Accounting.of(spec));
         Side impl = traced.unlessItThrows(
-                () -> new Side(twin.implMachine(), twin.checker().implAccounting(spec)));
+                () -> new Side(twin.implMachine(), twin.implementation().accounting(spec)));
         List<String> savedTags =
-                traced.unlessItThrows(() -> savedTags(twin.checker().hiddenState(), spec.bounds()));
-        Map<String, Long> words = traced.unlessItThrows(() -> twin.checker().words(spec));
+                traced.unlessItThrows(() -> savedTags(twin.implementation().hiddenState(), spec.bounds()));
+        Map<String, Long> words =
+                traced.unlessItThrows(() -> twin.implementation().words(spec));
         ImplOnlyState implOnly =
                 new ImplOnlyState(savedTags == null ? List.of() : savedTags, words == null ? Map.of() : words);
         // The specification's states share what has not changed, and so need far less memory.
@@ -149,7 +150,7 @@ public record RecordedRun(
                 Objects.equals(specSide, impl) ? specSide : impl,
                 implOnly,
                 monitored,
-                twin.checker().events());
+                twin.implementation().events());
     }
 
     private static List<String> savedTags(HiddenState hiddenState, Bounds bounds) {

@@ -8,6 +8,7 @@ import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.Divergence;
 import dev.pagetwin.checker.model.twin.FailureClass;
 import dev.pagetwin.checker.model.twin.HangDetector;
+import dev.pagetwin.checker.model.twin.LiveRun;
 import dev.pagetwin.checker.model.twin.Observer;
 import dev.pagetwin.checker.model.twin.Stall;
 import dev.pagetwin.checker.model.twin.Thrown;
@@ -26,7 +27,7 @@ final class TracedTwin {
     private final Twin twin;
     private final Geometry geometry;
     private final boolean recordsCalls;
-    private @Nullable Divergence divergence;
+    private final LiveRun run;
 
     TracedTwin(Bounds bounds, Design design, Compare compare) {
         recorder = new HookRecorder(bounds);
@@ -34,7 +35,8 @@ final class TracedTwin {
         Kernel kernel = design instanceof UserDesign users ? users.boot(bounds, recorder) : design.boot(bounds);
         geometry = kernel.geometry();
         twin = new Twin(bounds, kernel, compare, Observer.NONE);
-        twin.checker().setStepListener(recorder);
+        run = new LiveRun(twin);
+        twin.implementation().setStepListener(recorder);
     }
 
     Twin twin() {
@@ -44,25 +46,26 @@ final class TracedTwin {
     /** The failure of the last checked step, or null. */
     @Nullable
     Divergence divergence() {
-        return divergence;
+        return run.divergence();
     }
 
     /** Runs and checks one of {@code length} steps. */
     TracedStep step(Op op, int length, HookRecorder.Level level) {
         recorder.start(level);
-        divergence = twin.replayStep(op, length);
+        run.replaying(length).take(op);
         TracedStep calls = recorder.stop();
         // The progress check has asked about other states too.
         return stalled() ? new TracedStep(calls.hooks(), List.of()) : calls;
     }
 
     private boolean stalled() {
+        Divergence divergence = run.divergence();
         return divergence != null && divergence.failure() == FailureClass.PROGRESS;
     }
 
     /** If a user's design has failed the progress check, takes the steps that lead to the problem. */
     List<RecordedRun.LaterStep> repeatProgressCheck() {
-        Stall stall = recordsCalls && stalled() ? twin.checker().stall() : null;
+        Stall stall = recordsCalls && stalled() ? twin.implementation().stall() : null;
         if (stall == null) {
             return List.of();
         }
@@ -74,7 +77,7 @@ final class TracedTwin {
     /** Runs a step on the implementation alone. The step is part of a failure that is already known, and may throw. */
     TracedStep stepUnchecked(Op op, HookRecorder.Level level) {
         recorder.start(level);
-        unlessItThrows(() -> twin.checker().alone(op));
+        unlessItThrows(() -> twin.implementation().run(op));
         return recorder.stop();
     }
 

@@ -44,7 +44,7 @@ public abstract class Binding {
      * Evaluates the guards of the operations {@code from} (inclusive) to {@code to} (exclusive), and calls the kernel with those
      * that are rejected.
      *
-     * @param reasons receives the ordinal of each operation's rejection, or {@link StepChecker#ENABLED}
+     * @param reasons receives the ordinal of each operation's rejection, or {@link QuickChecks#ENABLED}
      * @return whether the kernel gave the same rejections; if not, {@code reasons} is incomplete
      */
     abstract boolean rejectsAlike(Kernel kernel, Op[] ops, int from, int to, Machine spec, int[] reasons);
@@ -52,7 +52,7 @@ public abstract class Binding {
     // ---- for the subclasses
 
     static int ordinal(@Nullable Rejection reason) {
-        return reason == null ? StepChecker.ENABLED : reason.ordinal();
+        return reason == null ? QuickChecks.ENABLED : reason.ordinal();
     }
 
     static boolean fails(Op.Alloc alloc) {

@@ -1,13 +1,11 @@
 package dev.pagetwin.checker.model.twin;
 
 import dev.pagetwin.impl.Kernel;
-import dev.pagetwin.impl.RepError;
 import dev.pagetwin.impl.bulk.Bulk;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.Result;
 import dev.pagetwin.spec.op.Op;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.function.ToLongFunction;
 import org.checkerframework.checker.nullness.qual.Nullable;
@@ -18,12 +16,15 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  */
 public final class CallChecker {
     private final Kernel kernel;
-    private final StepChecker checker;
+    private final Implementation impl;
+    private final QuickChecks quick;
+    private final Oracle oracle = new Oracle();
 
     /** Leaves the kernel without a hardware event listener. */
     public CallChecker(Kernel kernel, Bounds bounds) {
         this.kernel = kernel;
-        checker = new StepChecker(kernel, bounds);
+        impl = new Implementation(kernel, bounds);
+        quick = new QuickChecks(impl);
         kernel.setListener(null);
     }
 
@@ -45,49 +46,29 @@ public final class CallChecker {
             if (result.equals(expected)) {
                 return null;
             }
-            return failure(FailureClass.DIVERGENCE, number, new Difference("result", expected.text(), result.text()));
+            return Divergence.of(number, List.of(new Difference("result", expected.text(), result.text())), List.of());
         } catch (RuntimeException | AssertionError e) {
-            return crash(e, number);
+            return Divergence.thrown(number, e, List.of());
         }
     }
 
     /** Compares the states after call {@code number}. Returns the divergence, or null. */
     public @Nullable Divergence checkState(Machine spec, int number) {
-        if (checker.isConsistent(spec)) {
+        if (quick.isConsistent(spec)) {
             return null;
         }
         try {
             kernel.checkRep();
-            return new Divergence(FailureClass.DIVERGENCE, number, differences(spec), List.of());
-        } catch (RepError e) {
-            return failure(
-                    FailureClass.REPRESENTATION,
-                    number,
-                    new Difference("representation", "consistent", String.valueOf(e.getMessage())));
+            return new Divergence(
+                    FailureClass.DIVERGENCE, number, impl.differences(spec, impl.observe(spec)), List.of());
         } catch (RuntimeException | AssertionError e) {
-            return crash(e, number);
+            return Divergence.thrown(number, e, List.of());
         }
     }
 
     /** The invariants that the state after call {@code number} violates, or null if all hold. */
     public @Nullable Divergence checkInvariants(Machine spec, int number) {
-        List<String> broken = checker.oracle().judge(spec);
+        List<String> broken = oracle.judge(spec);
         return broken.isEmpty() ? null : new Divergence(FailureClass.INVARIANT, number, List.of(), broken);
-    }
-
-    private List<Difference> differences(Machine spec) {
-        ReferenceCounts counts = new ReferenceCounts(spec.bounds());
-        counts.count(spec);
-        List<Difference> differences = new ArrayList<>(TreeDiff.between(spec, checker.implMachine(spec)));
-        differences.addAll(TreeDiff.between(counts.accounting(), checker.implAccounting(spec)));
-        return differences;
-    }
-
-    private static Divergence crash(Throwable thrown, int number) {
-        return failure(FailureClass.CRASH, number, new Difference("exception", "none", Thrown.text(thrown)));
-    }
-
-    private static Divergence failure(FailureClass kind, int number, Difference difference) {
-        return new Divergence(kind, number, List.of(difference), List.of());
     }
 }

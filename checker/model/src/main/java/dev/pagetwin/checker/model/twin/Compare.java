@@ -11,5 +11,10 @@ public enum Compare {
     /** Only the results of steps, the kernel's own included. For seeded bugs. */
     RESULTS,
     /** {@link #REFINEMENT}, and the {@link LivenessCheck} of the state after each step. For counterexamples of progress. */
-    PROGRESS
+    PROGRESS;
+
+    /** Whether the specification adopts a design's choices. */
+    public boolean refines() {
+        return this == REFINEMENT || this == PROGRESS;
+    }
 }

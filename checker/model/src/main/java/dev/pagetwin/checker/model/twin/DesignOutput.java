@@ -42,7 +42,7 @@ public final class DesignOutput {
         RECORDING.set(printed);
         try {
             // The progress check would take steps of its own.
-            Twin.run(bounds, design, compare == Compare.PROGRESS ? Compare.REFINEMENT : compare, ops);
+            Run.of(bounds, design, compare == Compare.PROGRESS ? Compare.REFINEMENT : compare, ops);
         } finally {
             RECORDING.remove();
         }

@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.model.twin;
 
+import dev.pagetwin.impl.RepError;
 import java.util.List;
 
 /**
@@ -15,6 +16,22 @@ public record Divergence(FailureClass failure, int step, List<Difference> differ
     public static final String DISCLOSURE_NOTICE =
             "User space reads a value that it did not store. If a released kernel does this, "
                     + "report it to security@kernel.org first.";
+
+    /** A difference of the two sides or, without one, a broken property. */
+    static Divergence of(int step, List<Difference> differences, List<String> broken) {
+        FailureClass failure = differences.isEmpty() ? FailureClass.INVARIANT : FailureClass.DIVERGENCE;
+        return new Divergence(failure, step, List.copyOf(differences), List.copyOf(broken));
+    }
+
+    /** An exception of the implementation, or its failed consistency check. */
+    static Divergence thrown(int step, Throwable e, List<String> broken) {
+        if (e instanceof RepError) {
+            Difference inconsistency = new Difference("representation", "consistent", String.valueOf(e.getMessage()));
+            return new Divergence(FailureClass.REPRESENTATION, step, List.of(inconsistency), broken);
+        }
+        return new Divergence(
+                FailureClass.CRASH, step, List.of(new Difference("exception", "none", Thrown.text(e))), broken);
+    }
 
     /** Whether user space reads a non-zero tag or value that is stale or belongs to another owner. */
     public boolean leaksInformation() {

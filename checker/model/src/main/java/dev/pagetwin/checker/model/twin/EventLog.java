@@ -1,25 +1,18 @@
 package dev.pagetwin.checker.model.twin;
 
 import dev.pagetwin.impl.HardwareListener;
-import dev.pagetwin.impl.mm.OtherCpu;
 import dev.pagetwin.impl.mm.PteCodec;
 import dev.pagetwin.spec.Bounds;
-import dev.pagetwin.spec.id.RacingAccess;
 import dev.pagetwin.spec.monitor.Agent;
 import dev.pagetwin.spec.monitor.HardwareEvent;
-import dev.pagetwin.spec.op.PteRace;
 import dev.pagetwin.spec.state.MmId;
 import dev.pagetwin.spec.state.Pfn;
 import dev.pagetwin.spec.state.Va;
 import java.util.ArrayList;
 import java.util.HashSet;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
-import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
-import org.eclipse.collections.api.bag.MutableBag;
-import org.eclipse.collections.api.factory.Bags;
 import org.eclipse.collections.impl.list.mutable.primitive.LongArrayList;
 
 /** The hardware events of one step, as numbers. Many steps have the same log, so an exhaustive search decodes and judges it once. */
@@ -101,60 +94,17 @@ final class EventLog implements HardwareListener {
         return !raceEvents.isEmpty() && raceEvents.get(0) instanceof HardwareEvent.Marked mark ? mark : null;
     }
 
-    /** The races that could matter to the step, each at its first moment: those in the blocks that it has written. */
-    Set<PteRace> races() {
-        Set<PteRace> races = new LinkedHashSet<>();
-        int lastBlock = -1;
+    /** A write to a PTE, with the PTE's earlier value. */
+    record PteWrite(MmId mm, Va va, long was) {}
+
+    List<PteWrite> pteWrites() {
+        List<PteWrite> writes = new ArrayList<>();
         for (int at = 0; at < log.size(); at += EVENT_WORDS) {
             if (log.get(at) == EventType.PTE_WRITTEN.ordinal()) {
-                MmId mm = MmId.of((int) log.get(at + 1));
-                Va written = Va.of((int) log.get(at + 2));
-                addRaces(mm, written, log.get(at + 3), races);
-                int block = mm.index() * bounds.vas() + (written.index() & -bounds.contPtes());
-                if (block != lastBlock) {
-                    lastBlock = block;
-                    PteRace.blockAround(bounds, written)
-                            .forEach(va -> addRaces(mm, va, abstraction.rawPte(mm, va), races));
-                }
+                writes.add(new PteWrite(MmId.of((int) log.get(at + 1)), Va.of((int) log.get(at + 2)), log.get(at + 3)));
             }
         }
-        return races;
-    }
-
-    /** An access just before each write to a PTE that hardware could mark, and readers at both ends of each contpte block that was written. */
-    List<PteRace> windows() {
-        List<PteRace> windows = new ArrayList<>();
-        MutableBag<List<Object>> writes = Bags.mutable.empty();
-        Set<PteRace> readers = new LinkedHashSet<>();
-        for (int at = 0; at < log.size(); at += EVENT_WORDS) {
-            if (log.get(at) != EventType.PTE_WRITTEN.ordinal()) {
-                continue;
-            }
-            MmId mm = MmId.of((int) log.get(at + 1));
-            Va va = Va.of((int) log.get(at + 2));
-            long was = log.get(at + 3);
-            int number = writes.addOccurrences(List.of(mm, va), 1);
-            Stream.of(RacingAccess.STORE, RacingAccess.LOAD)
-                    .filter(access -> OtherCpu.updated(was, access) != was)
-                    .limit(1)
-                    .forEach(access -> windows.add(new PteRace(access, mm, va, /* beforeWrite= */ true, number)));
-            if (PteCodec.isCont(was)) {
-                List<Va> block = PteRace.blockAround(bounds, va);
-                readers.add(new PteRace(RacingAccess.GUP, mm, block.get(0), /* beforeWrite= */ false, 1));
-                readers.add(
-                        new PteRace(RacingAccess.GUP, mm, block.get(block.size() - 1), /* beforeWrite= */ false, 1));
-            }
-        }
-        windows.addAll(readers);
-        return windows;
-    }
-
-    private static void addRaces(MmId mm, Va va, long pte, Set<PteRace> races) {
-        for (RacingAccess access : RacingAccess.values()) {
-            if (access == RacingAccess.GUP ? PteCodec.isValid(pte) : OtherCpu.updated(pte, access) != pte) {
-                races.add(new PteRace(access, mm, va, /* beforeWrite= */ true, 1));
-            }
-        }
+        return writes;
     }
 
     /** Appends all that {@link #decode()} depends on. */

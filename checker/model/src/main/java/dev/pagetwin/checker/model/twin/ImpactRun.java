@@ -27,19 +27,20 @@ public final class ImpactRun {
 
     private static final String AGAIN = "failed EAGAIN";
 
-    private final StepChecker other;
+    private final Implementation impl;
     private Machine machine;
     private @Nullable Harm harm;
 
-    private ImpactRun(StepChecker other, Machine machine, @Nullable Harm harm) {
-        this.other = other;
+    private ImpactRun(Implementation impl, Machine machine, @Nullable Harm harm) {
+        this.impl = impl;
         this.machine = machine;
         this.harm = harm;
     }
 
     /** Runs a diverging sequence to its end or its first user-visible effect; null if inconclusive. */
     public static @Nullable ImpactRun of(Bounds bounds, Design design, Compare compare, List<Op> ops) {
-        Twin twin = new Twin(bounds, design, compare == Compare.RESULTS ? Compare.STATE : compare, Observer.NONE);
+        LiveRun run = boot(bounds, design, compare).replaying(ops.size());
+        Twin twin = run.twin();
         ImpactRun after = null;
         for (Op op : ops) {
             if (after != null) {
@@ -52,7 +53,8 @@ public final class ImpactRun {
                 continue;
             }
             Machine before = twin.machine();
-            Divergence divergence = twin.replayStep(op, ops.size());
+            run.take(op);
+            Divergence divergence = run.divergence();
             if (divergence != null) {
                 after = divergence.failure() == FailureClass.CRASH ? null : of(twin, op, before, divergence);
                 if (after == null) {
@@ -63,42 +65,46 @@ public final class ImpactRun {
         return after;
     }
 
+    private static LiveRun boot(Bounds bounds, Design design, Compare compare) {
+        return new LiveRun(
+                new Twin(bounds, design, compare == Compare.RESULTS ? Compare.STATE : compare, Observer.NONE));
+    }
+
     private static @Nullable ImpactRun of(Twin twin, Op op, Machine before, Divergence divergence) {
         if (divergence.failure() == FailureClass.PROGRESS) {
             return new ImpactRun(
-                    twin.checker(),
+                    twin.implementation(),
                     twin.machine(),
                     Harm.stalled(divergence.broken().get(0)));
         }
         return entered(
-                twin.checker(),
+                twin.implementation(),
                 op,
                 before,
                 new Outcome(twin.result(), twin.machine()),
                 divergence.implResult(twin.result().text()));
     }
 
-    private static @Nullable ImpactRun entered(StepChecker other, Op op, Machine before, Outcome spec, String answer) {
+    private static @Nullable ImpactRun entered(
+            Implementation impl, Op op, Machine before, Outcome spec, String answer) {
         boolean asked = Ops.kindOf(op).actor() != Actor.KERNEL;
         if (asked
                 && spec.result() instanceof Result.Value
                 && !answer.equals(spec.result().text())) {
             return new ImpactRun(
-                    other,
-                    before,
-                    Harm.read(Ops.kindOf(op).name(), spec.result().text(), answer));
+                    impl, before, Harm.read(Ops.kindOf(op).name(), spec.result().text(), answer));
         }
         boolean held = isBusy(op) && spec.result() instanceof Result.Failed && answer.equals(Result.OK.text());
         if (held) {
-            return new ImpactRun(other, before, Harm.stolenPage(Ops.kindOf(op).name()));
+            return new ImpactRun(impl, before, Harm.stolenPage(Ops.kindOf(op).name()));
         }
         Machine stored = stored(op, before, spec, answer);
         if (stored == null) {
             return null;
         }
         try {
-            Machine now = other.implMachine(stored);
-            return new ImpactRun(other, now, Harm.of(before, other.events(), now, other.implAccounting(stored)));
+            Machine now = impl.machine(stored);
+            return new ImpactRun(impl, now, Harm.of(before, impl.events(), now, impl.accounting(stored)));
         } catch (Throwable e) {
             // The state is too corrupt to evaluate.
             Thrown.caught(e);
@@ -108,33 +114,31 @@ public final class ImpactRun {
 
     /** The potential user-visible effect of a run that diverges at its last step with no loss yet; null if none. */
     public static @Nullable Harm risk(Bounds bounds, Design design, Compare compare, List<Op> ops) {
-        Twin twin = new Twin(bounds, design, compare == Compare.RESULTS ? Compare.STATE : compare, Observer.NONE);
+        LiveRun run = boot(bounds, design, compare).replaying(ops.size());
+        Twin twin = run.twin();
         List<Machine> seen = new ArrayList<>();
-        Divergence divergence = null;
         for (Op op : ops) {
             seen.add(twin.machine());
-            if (divergence == null) {
-                divergence = twin.replayStep(op, ops.size());
-            }
+            run.take(op);
         }
+        Divergence divergence = run.divergence();
         if (divergence == null || divergence.step() != ops.size() || divergence.failure() == FailureClass.CRASH) {
             return null;
         }
         String expected = twin.result().text();
         String answer = divergence.implResult(expected);
-        StepChecker other = twin.checker();
+        Implementation impl = twin.implementation();
         try {
-            Machine now = other.implMachine(twin.machine());
+            Machine now = impl.machine(twin.machine());
             // Retrying from an earlier state is a livelock.
             if (answer.equals(AGAIN)
                     && !expected.equals(AGAIN)
-                    && seen.stream()
-                            .anyMatch(earlier -> other.implMachine(earlier).equals(earlier))) {
+                    && seen.stream().anyMatch(earlier -> impl.machine(earlier).equals(earlier))) {
                 return Harm.endless(Ops.kindOf(ops.get(ops.size() - 1)).name());
             }
             boolean sameResult =
                     answer.equals(expected) || (answer.startsWith("failed") && expected.startsWith("failed"));
-            return Harm.risk(seen.get(seen.size() - 1), twin.machine(), now, other.implAccounting(now), sameResult);
+            return Harm.risk(seen.get(seen.size() - 1), twin.machine(), now, impl.accounting(now), sameResult);
         } catch (Throwable e) {
             // The state is too corrupt to evaluate.
             Thrown.caught(e);
@@ -189,8 +193,8 @@ public final class ImpactRun {
     public @Nullable Result step(Op op) {
         try {
             Outcome spec = op.apply(machine);
-            Result answer = other.alone(op);
-            ImpactRun next = entered(other, op, machine, spec, answer.text());
+            Result answer = impl.run(op);
+            ImpactRun next = entered(impl, op, machine, spec, answer.text());
             if (next != null) {
                 machine = next.machine;
                 harm = next.harm;

@@ -16,7 +16,7 @@ final class MonitorCache {
     private final Map<LongArrayList, Integer> verdicts = new HashMap<>();
     private final LongArrayList key = new LongArrayList();
 
-    /** The bits of {@link Oracle#monitorsMet}, or {@link StepChecker#WRONG} if one of {@link Monitors#ALL} is violated. */
+    /** The bits of {@link Oracle#monitorsMet}, or {@link QuickChecks#WRONG} if one of {@link Monitors#ALL} is violated. */
     int judge(Machine before, EventLog log) {
         key.clear();
         log.appendTo(key);
@@ -29,7 +29,7 @@ final class MonitorCache {
 
     private int judgeAndRemember(Machine before, EventLog log) {
         if (!oracle.judge(before, log.decode()).isEmpty()) {
-            return StepChecker.WRONG;
+            return QuickChecks.WRONG;
         }
         if (verdicts.size() == MAX_ENTRIES) {
             verdicts.clear();

@@ -35,11 +35,13 @@ public final class RaceSweep {
      * @param before the state after those
      */
     public Op worst(List<Op> earlier, Machine before, Op op) {
-        StepChecker alone = after(earlier);
-        if (alone.quickStep(Binding.of(op), op, before, op.apply(before).result()) == StepChecker.WRONG) {
+        Implementation alone = after(earlier);
+        if (new QuickChecks(alone, monitors)
+                        .step(Binding.of(op), op, before, op.apply(before).result())
+                == QuickChecks.WRONG) {
             return op;
         }
-        for (PteRace first : alone.windowsOfLastStep()) {
+        for (PteRace first : alone.raceWindows().atEachWrite()) {
             Raced failing = first.isPossible(before) ? firstFailure(earlier, before, op, first) : null;
             if (failing != null) {
                 return failing;
@@ -52,10 +54,13 @@ public final class RaceSweep {
     private @Nullable Raced firstFailure(List<Op> earlier, Machine before, Op op, PteRace first) {
         for (PteRace race = first; ; race = race.at(/* countsWrites= */ false, race.number() + 1)) {
             Raced raced = new Raced(op, race);
-            StepChecker checker = after(earlier);
-            StepChecker.QuickRace run = checker.quickRace(raced, before);
-            if (!isPlainlyRight(raced, before, run, checker)
-                    && after(earlier).race(raced, before, 1, compare).divergence() != null) {
+            QuickChecks quick = new QuickChecks(after(earlier), monitors);
+            QuickChecks.Race run = quick.race(raced, before);
+            if (!isPlainlyRight(raced, before, run, quick)
+                    && new StepChecker(after(earlier), compare, new Oracle())
+                                    .step(raced, before, 1)
+                                    .divergence()
+                            != null) {
                 return raced;
             }
             if (race.access() != RacingAccess.GUP || !run.overlapped()) {
@@ -64,16 +69,16 @@ public final class RaceSweep {
         }
     }
 
-    private static boolean isPlainlyRight(Raced op, Machine before, StepChecker.QuickRace run, StepChecker checker) {
+    private static boolean isPlainlyRight(Raced op, Machine before, QuickChecks.Race run, QuickChecks quick) {
         HardwareEvent.Marked mark = run.mark();
-        return run.monitorsMet() != StepChecker.WRONG
+        return run.monitorsMet() != QuickChecks.WRONG
                 && (mark == null
                         || op.outcomes(before, mark.contiguous(), op::apply).stream()
                                 .anyMatch(allowed -> allowed.result().equals(run.result())
-                                        && checker.isConsistent(allowed.machine())));
+                                        && quick.isConsistent(allowed.machine())));
     }
 
-    private StepChecker after(List<Op> steps) {
+    private Implementation after(List<Op> steps) {
         Kernel kernel = design.boot(bounds);
         try {
             steps.forEach(op -> Binding.of(op).ask(kernel, op));
@@ -81,6 +86,6 @@ public final class RaceSweep {
             Thrown.caught(e);
             throw design.notRepeated();
         }
-        return new StepChecker(kernel, bounds, monitors);
+        return new Implementation(kernel, bounds);
     }
 }

@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.model.twin;
 
+import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Result;
 import dev.pagetwin.spec.op.Op;
 import java.util.List;
@@ -13,4 +14,41 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param divergence the failure at the last operation, or null
  */
 public record Run(
-        List<Op> ops, List<Result> results, @Nullable Divergence divergence) {}
+        List<Op> ops, List<Result> results, @Nullable Divergence divergence) {
+    /** Takes exactly these steps from boot, up to the first divergence. Without the ending this can confirm a failure, but is no PASS. */
+    public static Run of(Bounds bounds, Design design, Compare compare, List<Op> ops) {
+        Run run = take(ops, boot(bounds, design, compare).replaying(ops.size()));
+        int end = run.ops().size();
+        if (run.divergence() == null || ModelSize.comparesInReplay(bounds, end - 1, ops.size())) {
+            return run;
+        }
+        // The states may have differed ever since the last comparison.
+        return of(bounds, design, compare, run.ops(), end - ModelSize.stepsPerComparison(bounds));
+    }
+
+    /** Like {@link #of(Bounds, Design, Compare, List)}, but the first {@code briefSteps} steps do not compare the whole states. */
+    public static Run of(Bounds bounds, Design design, Compare compare, List<Op> ops, int briefSteps) {
+        return take(ops, boot(bounds, design, compare).comparingAt(number -> number > briefSteps));
+    }
+
+    private static LiveRun boot(Bounds bounds, Design design, Compare compare) {
+        return new LiveRun(new Twin(bounds, design, compare, Observer.NONE));
+    }
+
+    private static Run take(List<Op> ops, LiveRun run) {
+        ops.forEach(run::take);
+        return run.recorded();
+    }
+
+    /**
+     * The divergence of a run that is known to have failed.
+     *
+     * @throws IllegalStateException if it has passed
+     */
+    public Divergence failure() {
+        if (divergence == null) {
+            throw new IllegalStateException("the run has not failed");
+        }
+        return divergence;
+    }
+}

@@ -13,7 +13,7 @@ import dev.pagetwin.checker.model.random.RandomSearch;
 import dev.pagetwin.checker.model.random.RunSchedule;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Divergence;
-import dev.pagetwin.checker.model.twin.Twin;
+import dev.pagetwin.checker.model.twin.Run;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.preset.Presets;
 import java.io.IOException;
@@ -35,7 +35,7 @@ class BugsByRefinementTest {
         Counterexample cex = Counterexamples.load(bug.file());
         List<Op> ops = cex.allSteps().stream().map(Counterexample.Step::op).toList();
         Divergence recorded =
-                Twin.run(cex.bounds(), bug.design(), Compare.REFINEMENT, ops).divergence();
+                Run.of(cex.bounds(), bug.design(), Compare.REFINEMENT, ops).divergence();
         // A file may end at the first difference, before any harm is done.
         assertThat((recorded != null ? recorded : search(bug)).broken()).isNotEmpty();
     }

@@ -8,7 +8,7 @@ import dev.pagetwin.checker.model.cex.Counterexamples;
 import dev.pagetwin.checker.model.cex.Replay;
 import dev.pagetwin.checker.model.cex.shrink.FailureIdentity;
 import dev.pagetwin.checker.model.design.Designs;
-import dev.pagetwin.checker.model.twin.Twin;
+import dev.pagetwin.checker.model.twin.Run;
 import dev.pagetwin.spec.preset.Presets;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -42,7 +42,7 @@ class CommittedCounterexamplesTest {
                     FailureIdentity keep = new FailureIdentity(cex.divergence().failure(), bug.mustBreak());
                     assertThat(bug.file()).hasFileName(cex.id() + Counterexamples.ENDING);
                     assertThat(file.text()).isEqualTo(Counterexamples.print(cex));
-                    assertThat(new Replay(Twin::run).findings(file, bug.design(), Designs.reference(), keep))
+                    assertThat(new Replay(Run::of).findings(file, bug.design(), Designs.reference(), keep))
                             .isEmpty();
                 }));
     }

@@ -13,7 +13,7 @@ import dev.pagetwin.checker.model.random.RandomSearch;
 import dev.pagetwin.checker.model.random.RunSchedule;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
-import dev.pagetwin.checker.model.twin.Twin;
+import dev.pagetwin.checker.model.twin.Run;
 import dev.pagetwin.spec.preset.Preset;
 import dev.pagetwin.spec.preset.Presets;
 import java.io.IOException;
@@ -63,7 +63,7 @@ class CacheMaintenanceTest {
     void cleaningAPartOrTooEarlyOrTooLateFails(String name) throws Exception {
         Design design = design(name);
         assertThat(search(design, 100_000).divergence().broken()).containsExactly(PROMISE);
-        assertThat(Twin.run(
+        assertThat(Run.of(
                                 PRESET.bounds(),
                                 design,
                                 Compare.REFINEMENT,

@@ -8,6 +8,7 @@ import dev.pagetwin.checker.model.cex.Minimal;
 import dev.pagetwin.checker.model.script.steps.StepFile;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
+import dev.pagetwin.checker.model.twin.LiveRun;
 import dev.pagetwin.checker.model.twin.Observer;
 import dev.pagetwin.checker.model.twin.Run;
 import dev.pagetwin.checker.model.twin.Twin;
@@ -52,12 +53,20 @@ public final class CompiledDesigns {
 
     /** Runs steps that semicolons separate. Returns their failure, not shrunk, or null. */
     public static Counterexample run(Design design, Compare compare, String steps) throws CexException {
-        StepFile file = StepFile.parse("test.steps", steps.replace("; ", "\n").getBytes(StandardCharsets.UTF_8));
-        Bounds bounds = file.bounds(design);
-        Run run = file.runOn(new Twin(bounds, design, compare, Observer.NONE)).run();
+        LiveRun taken = take(design, compare, steps);
+        Bounds bounds = taken.machine().bounds();
+        Run run = taken.recorded();
         Minimal unshrunk = new Minimal(run.ops().size(), null, Minimal.Claim.UNFINISHED);
         return run.divergence() == null
                 ? null
                 : Counterexample.found("test", "test", "test", bounds, compare, run, unshrunk, "a test");
+    }
+
+    /** Takes steps that semicolons or line breaks separate, without the ending. */
+    public static LiveRun take(Design design, Compare compare, String steps) throws CexException {
+        StepFile file = StepFile.parse("test.steps", steps.replace("; ", "\n").getBytes(StandardCharsets.UTF_8));
+        LiveRun run = new LiveRun(new Twin(file.bounds(design), design, compare, Observer.NONE));
+        file.runIn(run);
+        return run;
     }
 }

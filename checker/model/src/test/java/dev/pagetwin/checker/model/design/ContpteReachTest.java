@@ -3,6 +3,7 @@ package dev.pagetwin.checker.model.design;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.pagetwin.checker.model.twin.Compare;
+import dev.pagetwin.checker.model.twin.Run;
 import dev.pagetwin.checker.model.twin.Twin;
 import dev.pagetwin.checker.model.twin.coverage.Coverage;
 import dev.pagetwin.impl.arch.contpte.ContpteTables;
@@ -85,7 +86,7 @@ class ContpteReachTest {
             m = op.step(m).machine();
         }
         conversions.clear();
-        assertThat(Twin.run(found.bounds(), watched(), Compare.STATE, ops).divergence())
+        assertThat(Run.of(found.bounds(), watched(), Compare.STATE, ops).divergence())
                 .isNull();
         return List.copyOf(conversions);
     }

@@ -25,7 +25,9 @@ import dev.pagetwin.checker.model.script.steps.StepFile;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.Divergence;
+import dev.pagetwin.checker.model.twin.LiveRun;
 import dev.pagetwin.checker.model.twin.Observer;
+import dev.pagetwin.checker.model.twin.Run;
 import dev.pagetwin.checker.model.twin.Twin;
 import dev.pagetwin.spec.id.RacingAccess;
 import dev.pagetwin.spec.op.Op;
@@ -121,9 +123,9 @@ class HardwareTest {
     private static Divergence run(String steps) throws Exception {
         Design design = design("ReadsThenClears");
         StepFile file = StepFile.parse("steps", steps.getBytes(StandardCharsets.UTF_8));
-        return file.runOn(new Twin(file.bounds(design), design, Compare.REFINEMENT, Observer.NONE))
-                .run()
-                .divergence();
+        LiveRun run = new LiveRun(new Twin(file.bounds(design), design, Compare.REFINEMENT, Observer.NONE));
+        file.runIn(run);
+        return run.recorded().divergence();
     }
 
     @Test
@@ -153,7 +155,7 @@ class HardwareTest {
                 ops.remove(ops.size() - 1),
                 new PteRace(RacingAccess.GUP, MmId.of(0), Va.of(1), /* beforeWrite= */ false, 1)));
 
-        assertThat(Twin.run(cex.bounds(), bug.design(), Compare.STATE, ops)
+        assertThat(Run.of(cex.bounds(), bug.design(), Compare.STATE, ops)
                         .divergence()
                         .broken())
                 .contains("ContpteBlockIsWhole");

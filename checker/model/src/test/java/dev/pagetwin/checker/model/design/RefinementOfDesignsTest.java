@@ -23,7 +23,7 @@ import dev.pagetwin.checker.model.report.ExploreReport;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.Divergence;
-import dev.pagetwin.checker.model.twin.Twin;
+import dev.pagetwin.checker.model.twin.Run;
 import dev.pagetwin.spec.Profile;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.Ops;
@@ -211,7 +211,7 @@ class RefinementOfDesignsTest {
     private static Divergence raceToInitialiseTags(String name) throws Exception {
         Counterexample race =
                 Counterexamples.load(SeededBugs.named("tag-init-without-lock").file());
-        return Twin.run(race.bounds(), design(name), Compare.REFINEMENT, race.ops())
+        return Run.of(race.bounds(), design(name), Compare.REFINEMENT, race.ops())
                 .divergence();
     }
 

@@ -10,7 +10,6 @@ import dev.pagetwin.checker.model.explain.Proof;
 import dev.pagetwin.checker.model.explore.engine.Options;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Run;
-import dev.pagetwin.checker.model.twin.Twin;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.preset.Preset;
 import dev.pagetwin.spec.preset.Presets;
@@ -40,7 +39,7 @@ class BugsExploredTest {
     @ParameterizedTest
     @MethodSource("tiny")
     void aBugIsFoundInAsManyStepsAsTheCatalogueSays(SeededBug bug) throws IOException {
-        Run again = Twin.run(preset(bug).bounds(), bug.design(), Compare.STATE, found(bug));
+        Run again = Run.of(preset(bug).bounds(), bug.design(), Compare.STATE, found(bug));
         assertThat(again.ops()).hasSize(bug.shortest());
         assertThat(bug.shownBy(again.divergence())).isTrue();
     }

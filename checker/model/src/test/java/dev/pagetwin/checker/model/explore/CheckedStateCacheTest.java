@@ -9,7 +9,7 @@ import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.Divergence;
 import dev.pagetwin.checker.model.twin.FailureClass;
-import dev.pagetwin.checker.model.twin.Twin;
+import dev.pagetwin.checker.model.twin.Run;
 import dev.pagetwin.impl.Ids;
 import dev.pagetwin.impl.ResultCode;
 import dev.pagetwin.impl.mm.CallKind;
@@ -61,7 +61,7 @@ class CheckedStateCacheTest {
                 Exploration.of(Question.all(PRESET, design, /* symmetry= */ true), Options.defaults())
                         .failing());
         Divergence found = Objects.requireNonNull(
-                Twin.run(PRESET.bounds(), design, Compare.STATE, failing).divergence());
+                Run.of(PRESET.bounds(), design, Compare.STATE, failing).divergence());
         assertThat(failing).hasSize(2);
         assertThat(found.failure()).isEqualTo(FailureClass.REPRESENTATION);
     }

@@ -17,7 +17,7 @@ import dev.pagetwin.checker.model.report.ExploreReport;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.Divergence;
-import dev.pagetwin.checker.model.twin.Twin;
+import dev.pagetwin.checker.model.twin.Run;
 import dev.pagetwin.impl.ResultCode;
 import dev.pagetwin.impl.arch.ArchHooks;
 import dev.pagetwin.impl.arch.mte.MteSwapTags;
@@ -73,7 +73,7 @@ class LivenessTest {
         assertThat(result.compare()).isEqualTo(Compare.PROGRESS);
         String text = Counterexamples.print(Hunt.shortest(design, result.compare(), null, preset, result.failing()));
         CexFile file = new CexFile("found", text, Counterexamples.parse("found", text));
-        assertThat(new Replay(Twin::run).findings(file, design, Designs.reference()))
+        assertThat(new Replay(Run::of).findings(file, design, Designs.reference()))
                 .isEmpty();
         assertThat(TargetReplay.of(file.counterexample(), design, Compare.REFINEMENT)
                         .divergence())
@@ -179,7 +179,7 @@ class LivenessTest {
                 .onlyMatching(bug::shownBy)
                 .within(bug.shortest() + 4);
         List<Op> trace = explore(reduced).failing();
-        assertThat(bug.shownBy(Twin.run(preset.bounds(), bug.design(), Compare.PROGRESS, trace)
+        assertThat(bug.shownBy(Run.of(preset.bounds(), bug.design(), Compare.PROGRESS, trace)
                         .divergence()))
                 .isTrue();
         assertThat(Exploration.of(reduced, Options.defaults().withWorkers(5)).failing())

@@ -8,7 +8,7 @@ import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.Divergence;
 import dev.pagetwin.checker.model.twin.FailureClass;
-import dev.pagetwin.checker.model.twin.Twin;
+import dev.pagetwin.checker.model.twin.Run;
 import dev.pagetwin.impl.ResultCode;
 import dev.pagetwin.impl.path.Core;
 import dev.pagetwin.impl.path.Exit;
@@ -58,7 +58,7 @@ class RejectionTest {
                         .failing());
         assertThat(failing).hasSize(1);
         return Objects.requireNonNull(
-                Twin.run(PRESET.bounds(), design, Compare.STATE, failing).divergence());
+                Run.of(PRESET.bounds(), design, Compare.STATE, failing).divergence());
     }
 
     @Test

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.pagetwin.checker.model.design.Designs;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.HiddenState;
-import dev.pagetwin.checker.model.twin.StepChecker;
+import dev.pagetwin.checker.model.twin.Implementation;
 import dev.pagetwin.impl.Kernel;
 import dev.pagetwin.impl.Snapshot;
 import dev.pagetwin.spec.Bounds;
@@ -153,7 +153,7 @@ class SymmetryTest {
         MachineDecoder decoder = new MachineDecoder(bounds);
         Design design = question.design();
         Kernel kernel = design == null ? null : design.boot(bounds);
-        StepChecker judge = kernel == null ? null : new StepChecker(kernel, bounds);
+        Implementation impl = kernel == null ? null : new Implementation(kernel, bounds);
 
         List<State> states = new ArrayList<>();
         for (long[] words : encoded) {
@@ -162,7 +162,7 @@ class SymmetryTest {
             if (kernel != null) {
                 kernel.restore(Snapshot.unpacked(words, own, words.length - own));
             }
-            states.add(state(machine, judge == null ? null : judge.hiddenState()));
+            states.add(state(machine, impl == null ? null : impl.hiddenState()));
         }
         return states;
     }

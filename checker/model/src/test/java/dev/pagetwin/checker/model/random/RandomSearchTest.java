@@ -11,7 +11,6 @@ import dev.pagetwin.checker.model.random.generate.RandomNumbers;
 import dev.pagetwin.checker.model.random.generate.WaveSize;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Run;
-import dev.pagetwin.checker.model.twin.Twin;
 import dev.pagetwin.checker.model.twin.coverage.Coverage;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.Outcome;
@@ -66,7 +65,7 @@ class RandomSearchTest {
         for (int i = 0; i < 200; i++) {
             RandomSearch.Found found = search.run(1, Limit.ofSteps(100), Progress.NONE);
             if (found != null) {
-                Run again = Twin.run(preset.bounds(), bug.design(), Compare.RESULTS, found.ops());
+                Run again = Run.of(preset.bounds(), bug.design(), Compare.RESULTS, found.ops());
                 assertThat(again.divergence()).isEqualTo(found.divergence());
             }
         }

@@ -13,10 +13,11 @@ import dev.pagetwin.checker.model.design.Designs;
 import dev.pagetwin.checker.model.design.StoreDesign;
 import dev.pagetwin.checker.model.design.UserDesign;
 import dev.pagetwin.checker.model.explain.Hunt;
-import dev.pagetwin.checker.model.random.generate.LiveRun;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
+import dev.pagetwin.checker.model.twin.LiveRun;
 import dev.pagetwin.checker.model.twin.Observer;
+import dev.pagetwin.checker.model.twin.Run;
 import dev.pagetwin.checker.model.twin.Twin;
 import dev.pagetwin.spec.op.Load;
 import dev.pagetwin.spec.op.Op;
@@ -53,7 +54,7 @@ class RunScheduleTest {
     }
 
     private static LiveRun start(PlannedRun planned, Twin twin) {
-        return new LiveRun(twin, op -> true, planned.maxSteps(), run -> {});
+        return new LiveRun(twin).withShortcuts().limitedTo(planned.maxSteps());
     }
 
     private static RandomSearch.Found execute(PlannedRun planned) {
@@ -83,7 +84,7 @@ class RunScheduleTest {
     void theEndingShowsTagsThatWereLostInTransit() throws Exception {
         SeededBug bug = SeededBugs.named("split-gives-tails-the-first-flag");
         KnownScenario scenario = KnownScenario.of(Counterexamples.load(bug.file()));
-        assertThat(Twin.run(scenario.preset().bounds(), bug.design(), Compare.REFINEMENT, scenario.ops())
+        assertThat(Run.of(scenario.preset().bounds(), bug.design(), Compare.REFINEMENT, scenario.ops())
                         .divergence())
                 .isNull();
         assertThat(execute(new RunSchedule(bug.design(), Compare.REFINEMENT, Presets.DEFAULT, List.of(scenario))
@@ -123,7 +124,7 @@ class RunScheduleTest {
         PlannedRun planned = wave(design(name), wave);
         LiveRun run = start(planned, planned.boot(Observer.NONE));
         planned.script().accept(run);
-        assertThat(run.isSuspect()).isTrue();
+        assertThat(run.hasFailed()).isTrue();
     }
 
     @Test
@@ -138,7 +139,7 @@ class RunScheduleTest {
             PlannedRun planned = schedule.run(number, seed);
             LiveRun run = start(planned, planned.boot(Observer.NONE));
             planned.script().accept(run);
-            assertThat(run.isSuspect()).as("seed %d", seed).isTrue();
+            assertThat(run.hasFailed()).as("seed %d", seed).isTrue();
         }
     }
 
@@ -174,7 +175,7 @@ class RunScheduleTest {
             ops.addAll(found.ops());
             ops.addAll(Collections.nCopies(padding, harmless));
 
-            assertThat(Twin.run(found.preset().bounds(), design, Compare.REFINEMENT, ops)
+            assertThat(Run.of(found.preset().bounds(), design, Compare.REFINEMENT, ops)
                             .ops())
                     .hasSize(padding + found.ops().size());
         }

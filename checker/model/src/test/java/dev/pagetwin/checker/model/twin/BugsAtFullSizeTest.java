@@ -32,7 +32,7 @@ class BugsAtFullSizeTest {
                     Counterexample cex = read(bug);
                     for (int granules : GRANULES) {
                         Bounds bounds = cex.bounds().withGranules(granules);
-                        Divergence found = Twin.run(bounds, bug.design(), cex.compare(), cex.ops())
+                        Divergence found = Run.of(bounds, bug.design(), cex.compare(), cex.ops())
                                 .divergence();
                         assertThat(found).as("%d granules", granules).isNotNull();
                         assertThat(found.failure()).isEqualTo(cex.divergence().failure());

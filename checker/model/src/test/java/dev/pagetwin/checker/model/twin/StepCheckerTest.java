@@ -46,17 +46,16 @@ class StepCheckerTest {
     /** A kernel that stores a tag between steps. */
     private static @Nullable Divergence restless() {
         Kernel kernel = Designs.reference().boot(BOUNDS);
-        StepChecker judge = new StepChecker(kernel, BOUNDS);
+        StepChecker judge = new StepChecker(new Implementation(kernel, BOUNDS), Compare.STATE, new Oracle());
         Machine machine = Machine.boot(BOUNDS);
         int step = 0;
         for (Op op : MAPPED) {
-            assertThat(judge.step(op, machine, op.apply(machine), ++step, Compare.STATE))
-                    .isNull();
+            assertThat(judge.step(op, machine, ++step).divergence()).isNull();
             machine = op.apply(machine).machine();
         }
         kernel.stg.stg(0, 0, 0, 1);
         Op next = new Store(A, V0, 1);
-        return judge.step(next, machine, next.apply(machine), ++step, Compare.STATE);
+        return judge.step(next, machine, ++step).divergence();
     }
 
     /** A design that throws on a new page. */
@@ -95,6 +94,6 @@ class StepCheckerTest {
     }
 
     private static @Nullable Divergence run(Design design) {
-        return Twin.run(BOUNDS, design, Compare.STATE, MAPPED).divergence();
+        return Run.of(BOUNDS, design, Compare.STATE, MAPPED).divergence();
     }
 }

@@ -7,6 +7,8 @@ import dev.pagetwin.checker.common.result.Verdict;
 import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.common.text.Wrap;
 import dev.pagetwin.checker.model.twin.Divergence;
+import dev.pagetwin.checker.model.verdict.ModelVerdicts;
+import dev.pagetwin.checker.model.verdict.SearchEvidence.Reviewed;
 import dev.pagetwin.checker.reviews.BlockReservation;
 import dev.pagetwin.checker.reviews.policy.PolicyComparison;
 import dev.pagetwin.checker.reviews.policy.PolicyMeasurement;
@@ -22,10 +24,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 public record PoliciesReport(PolicyComparison comparison) {
     /** The overall result, ignoring policies that are expected to violate the specification. */
     public Verdict verdict() {
-        if (!comparison.holds()) {
-            return Verdict.FAIL;
-        }
-        return comparison.complete() ? Verdict.PASS : Verdict.INCONCLUSIVE;
+        return ModelVerdicts.judge(new Reviewed(!comparison.holds(), comparison.complete()))
+                .verdict();
     }
 
     /** Formats the model, one table per workload and a legend. */
@@ -175,7 +175,9 @@ public record PoliciesReport(PolicyComparison comparison) {
                     row.policy(),
                     row.description(),
                     row.steps(),
-                    row.holds() ? "PASS" : "FAIL",
+                    ModelVerdicts.judge(new Reviewed(!row.holds(), /* complete= */ true))
+                            .verdict()
+                            .name(),
                     row.holds() ? null : verdictText(row),
                     row.holds() ? MetricsJson.of(row) : null);
         }

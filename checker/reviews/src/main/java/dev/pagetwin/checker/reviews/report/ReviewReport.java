@@ -8,12 +8,15 @@ import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.common.text.Wrap;
 import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.report.CexJson;
+import dev.pagetwin.checker.model.verdict.ModelVerdicts;
+import dev.pagetwin.checker.model.verdict.SearchEvidence.Reviewed;
 import dev.pagetwin.checker.reviews.Answers.Answer;
 import dev.pagetwin.checker.reviews.Concern;
 import dev.pagetwin.checker.reviews.Review;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
@@ -34,14 +37,11 @@ public record ReviewReport(
      * FAIL if any counterexample was found for the series or an alternative; INCONCLUSIVE if a search was cut short.
      */
     public Verdict verdict() {
-        if (series.stream().anyMatch(answer -> answer.counterexample() != null)
-                || others.stream().flatMap(List::stream).anyMatch(answer -> answer.counterexample() != null)) {
-            return Verdict.FAIL;
-        }
-        boolean complete = !interrupted
-                && series.stream().allMatch(Answer::complete)
-                && others.stream().flatMap(List::stream).allMatch(Answer::complete);
-        return complete ? Verdict.PASS : Verdict.INCONCLUSIVE;
+        List<Answer> answers = Stream.concat(series.stream(), others.stream().flatMap(List::stream))
+                .toList();
+        boolean foundBug = answers.stream().anyMatch(answer -> answer.counterexample() != null);
+        boolean complete = !interrupted && answers.stream().allMatch(Answer::complete);
+        return ModelVerdicts.judge(new Reviewed(foundBug, complete)).verdict();
     }
 
     /** A row for each question, then one for each other design and preset. */
@@ -127,10 +127,9 @@ public record ReviewReport(
 
     /** PASS, FAIL or INCONCLUSIVE. */
     public static String word(Answer answer) {
-        if (answer.counterexample() != null) {
-            return "FAIL";
-        }
-        return answer.complete() ? "PASS" : "INCONCLUSIVE";
+        return ModelVerdicts.judge(new Reviewed(answer.counterexample() != null, answer.complete()))
+                .verdict()
+                .name();
     }
 
     /** The summary line. */

@@ -7,6 +7,8 @@ import dev.pagetwin.checker.common.result.Verdict;
 import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.common.text.Wrap;
 import dev.pagetwin.checker.model.cex.Counterexample;
+import dev.pagetwin.checker.model.verdict.ModelVerdicts;
+import dev.pagetwin.checker.model.verdict.SearchEvidence.Reviewed;
 import dev.pagetwin.checker.reviews.BlockReservation;
 import dev.pagetwin.checker.reviews.BlockReservation.Formula;
 import dev.pagetwin.checker.reviews.BlockReservation.Question;
@@ -29,10 +31,9 @@ public record TagStorageReport(List<Question> questions, List<Row> grid, List<Co
                 && questions.stream()
                         .allMatch(question -> BlockReservation.FORMULAS.stream()
                                 .allMatch(way -> question.reserved(way).right()));
-        if (!right || race.stream().anyMatch(row -> row.answer().counterexample() != null)) {
-            return Verdict.FAIL;
-        }
-        return race.stream().allMatch(row -> row.answer().complete()) ? Verdict.PASS : Verdict.INCONCLUSIVE;
+        boolean foundBug = !right || race.stream().anyMatch(row -> row.answer().counterexample() != null);
+        boolean complete = race.stream().allMatch(row -> row.answer().complete());
+        return ModelVerdicts.judge(new Reviewed(foundBug, complete)).verdict();
     }
 
     /** Formats the review questions (in pages), then the parameter sweep (in blocks), then the race. */

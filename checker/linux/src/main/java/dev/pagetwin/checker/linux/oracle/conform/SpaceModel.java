@@ -4,7 +4,7 @@ import dev.pagetwin.checker.model.design.Designs;
 import dev.pagetwin.checker.model.report.diagram.Arrow;
 import dev.pagetwin.checker.model.report.diagram.Projection;
 import dev.pagetwin.checker.model.report.diagram.Sighting;
-import dev.pagetwin.checker.model.twin.StepChecker;
+import dev.pagetwin.checker.model.twin.Implementation;
 import dev.pagetwin.impl.Kernel;
 import dev.pagetwin.impl.Snapshot;
 import dev.pagetwin.spec.Bounds;
@@ -61,7 +61,7 @@ final class SpaceModel {
     private final CallPlans plans;
     private final Choosing choices;
     private final Kernel kernel;
-    private final StepChecker reference;
+    private final Implementation reference;
     private final State boot;
 
     SpaceModel(CallSpace space, Choosing usual) {
@@ -71,7 +71,7 @@ final class SpaceModel {
         this.plans = space.plans();
         this.choices = space.everyPolicy() ? Choosing.everyPolicy(usual::takes) : usual;
         this.kernel = Designs.reference().boot(bounds);
-        this.reference = new StepChecker(kernel, bounds);
+        this.reference = new Implementation(kernel, bounds);
         this.boot = new State(Machine.boot(bounds), bounds.cont() > 0 ? kernel.snapshot() : null);
     }
 
@@ -128,7 +128,7 @@ final class SpaceModel {
         if (!restoreImplementation(state)) {
             return new State(after, null);
         }
-        reference.alone(op);
+        reference.run(op);
         return new State(reference.adopted(after), kernel.snapshot());
     }
 

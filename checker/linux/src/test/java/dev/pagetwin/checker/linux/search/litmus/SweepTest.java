@@ -19,12 +19,15 @@ import dev.pagetwin.checker.linux.search.JobResult;
 import dev.pagetwin.checker.linux.search.Kernels;
 import dev.pagetwin.checker.linux.search.Patch;
 import dev.pagetwin.checker.linux.search.replay.KernelCex;
+import dev.pagetwin.checker.litmus.ClaimCheck;
 import dev.pagetwin.checker.litmus.JointTable;
 import dev.pagetwin.checker.litmus.Litmus;
 import dev.pagetwin.checker.litmus.OutcomeTable;
 import dev.pagetwin.checker.model.check.litmus.DesignColumn;
 import dev.pagetwin.checker.model.design.Designs;
 import dev.pagetwin.checker.model.twin.Compare;
+import dev.pagetwin.checker.model.verdict.LitmusEvidence.OpenClaim;
+import dev.pagetwin.checker.model.verdict.ModelVerdicts;
 import dev.pagetwin.spec.syscall.Call;
 import dev.pagetwin.spec.syscall.Program;
 import java.lang.reflect.InvocationHandler;
@@ -209,11 +212,10 @@ class SweepTest {
             exists r:data=3           | n=1
             """)
     void aClaimHoldsPageByPageAndCaseByCase(String claim, String broken) {
-        assertThat(table(
-                                "for n in 1,2; mmap len=2; store len=2 data=$n vary=by-page; r: read len=2; " + claim,
-                                "",
-                                null)
-                        .brokenClaims())
+        assertThat(openClaims(table(
+                        "for n in 1,2; mmap len=2; store len=2 data=$n vary=by-page; r: read len=2; " + claim,
+                        "",
+                        null)))
                 .extracting(TestResult::text)
                 .isEqualTo(broken == null ? List.of() : List.of("FAIL: " + claim + " does not hold for " + broken));
     }
@@ -222,14 +224,14 @@ class SweepTest {
     @ValueSource(strings = {"forbid", "require", "exists"})
     void aFailedRunDecidesNoClaimAndNoChange(String kind) {
         OutcomeTable<Sweep> table = table("mmap; load; " + kind + " 2:data=0", "warning bug on load", "");
-        assertThat(table.brokenClaims()).extracting(TestResult::verdict).containsExactly(Verdict.INCONCLUSIVE);
+        assertThat(openClaims(table)).extracting(TestResult::verdict).containsExactly(Verdict.INCONCLUSIVE);
         assertThat(table.change()).isEmpty();
     }
 
     @Test
     void aClaimIsAboutEachPageThatIsObserved() {
-        assertThat(table("for n in 0..7; mmap len=8; store va=$n data=1; o: observe len=8; forbid o:present", "", null)
-                        .brokenClaims())
+        assertThat(openClaims(table(
+                        "for n in 0..7; mmap len=8; store va=$n data=1; o: observe len=8; forbid o:present", "", null)))
                 .extracting(TestResult::text)
                 .containsExactly("FAIL: forbid o:present does not hold for n=0..7");
     }
@@ -238,7 +240,7 @@ class SweepTest {
     void aCaseThatMissesItsAssumedStateIsInconclusiveAndHidesNoOther() {
         OutcomeTable<Sweep> table =
                 table("for n in 1,2; mmap; store data=$n; r: load; assume r:data=1; require r:data=3", "", null);
-        assertThat(table.brokenClaims())
+        assertThat(openClaims(table))
                 .extracting(TestResult::text)
                 .containsExactly(
                         "INCONCLUSIVE: assume r:data=1 does not hold for n=2",
@@ -248,8 +250,7 @@ class SweepTest {
     @Test
     void aCaseThatBreaksAClaimOnTheBaseHidesNoOther() {
         String test = "for n in 1,2; mmap len=2; munmap len=$n; mmap; o: observe; forbid o:valid";
-        assertThat(table(test, "small-folios on munmap", "small-folios on munmap len=2")
-                        .brokenClaims())
+        assertThat(openClaims(table(test, "small-folios on munmap", "small-folios on munmap len=2")))
                 .extracting(TestResult::text)
                 .containsExactly("FAIL: forbid o:valid does not hold for n=1; it does on the base");
     }
@@ -284,7 +285,7 @@ class SweepTest {
     void aCounterThatTheKernelLacksIsNotZero(String kind) {
         OutcomeTable<Sweep> table = table("mmap; " + kind + " 1:vmstat.new=0", "", null);
         assertThat(table.lines()).contains("  1: mmap -> always vmstat.new=unknown");
-        assertThat(table.brokenClaims())
+        assertThat(openClaims(table))
                 .extracting(TestResult::text)
                 .containsExactly(
                         "INCONCLUSIVE: " + kind + " 1:vmstat.new=0 cannot be judged: the kernel reports no vmstat.new");
@@ -301,8 +302,7 @@ class SweepTest {
             """)
     void aSwappedPageHasTheFactsOfItsSlot(String start, String claim, Verdict verdict) {
         String test = start + "; store data=1; madvise.pageout; o: observe; " + claim;
-        assertThat(table(test, "frames 256 on mmap; unsaved-tags on mmap mte=yes", null)
-                        .brokenClaims())
+        assertThat(openClaims(table(test, "frames 256 on mmap; unsaved-tags on mmap mte=yes", null)))
                 .extracting(TestResult::verdict)
                 .isEqualTo(verdict == null ? List.of() : List.of(verdict));
     }
@@ -314,7 +314,7 @@ class SweepTest {
             mmap map=shared; reclaim         | saved-tags
             """)
     void aFactThatWasNotReadIsNotFalse(String calls, String fact) {
-        assertThat(table(calls + "; o: observe; forbid o:" + fact, "", null).brokenClaims())
+        assertThat(openClaims(table(calls + "; o: observe; forbid o:" + fact, "", null)))
                 .extracting(TestResult::verdict)
                 .containsExactly(Verdict.INCONCLUSIVE);
     }
@@ -358,11 +358,10 @@ class SweepTest {
 
     @Test
     void readingACounterDoesNotChangeTheLaterCalls() {
-        assertThat(table(
-                                "mmap; observe; show 1:vmstat.pgfault; forbid 2:valid",
-                                "small-folios on observe view=system",
-                                null)
-                        .brokenClaims())
+        assertThat(openClaims(table(
+                        "mmap; observe; show 1:vmstat.pgfault; forbid 2:valid",
+                        "small-folios on observe view=system",
+                        null)))
                 .isEmpty();
     }
 
@@ -374,7 +373,7 @@ class SweepTest {
         assertThat(table.lines())
                 .filteredOn(line -> line.contains("2:instructions="))
                 .hasSize(2);
-        assertThat(table.brokenClaims()).extracting(TestResult::verdict).containsExactly(Verdict.FAIL);
+        assertThat(openClaims(table)).extracting(TestResult::verdict).containsExactly(Verdict.FAIL);
     }
 
     @Test
@@ -399,7 +398,7 @@ class SweepTest {
         OutcomeTable<Sweep> table =
                 table("mmap; o: observe; assume o:valid; require o:cont", "small-folios on mmap", "");
 
-        assertThat(table.brokenClaims())
+        assertThat(openClaims(table))
                 .extracting(TestResult::text)
                 .containsExactly("FAIL: require o:cont does not hold");
     }
@@ -439,5 +438,12 @@ class SweepTest {
         assertThat(reference.brokenClaims(joint::hasGap))
                 .extracting(TestResult::verdict)
                 .containsExactly(Verdict.INCONCLUSIVE);
+    }
+
+    private static List<TestResult> openClaims(OutcomeTable<Sweep> table) {
+        return ClaimCheck.unmetIn(table, /* namesCases= */ true).stream()
+                .map(OpenClaim::new)
+                .map(ModelVerdicts::judge)
+                .toList();
     }
 }

@@ -7,7 +7,6 @@ import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.ModelSize;
 import dev.pagetwin.checker.model.twin.Run;
-import dev.pagetwin.checker.model.twin.Twin;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.op.Fork;
 import dev.pagetwin.spec.op.Mmap;
@@ -123,8 +122,7 @@ public final class SizeShrinker {
         workLeft = best.ops().size() > LONG_RUN ? 0 : WORK;
         Trial trial = ops -> {
             charge(bounds, ops.size(), 0);
-            return Twin.run(
-                    bounds, design, compare, ops.stream().filter(allowed).toList());
+            return Run.of(bounds, design, compare, ops.stream().filter(allowed).toList());
         };
         try {
             return Minimiser.minimise(
@@ -315,7 +313,7 @@ public final class SizeShrinker {
         int briefSteps = ModelSize.hasBriefSteps(candidate.bounds()) ? Math.max(0, ops.size() - THOROUGH_STEPS) : 0;
         charge(candidate.bounds(), ops.size(), briefSteps);
         try {
-            Run run = Twin.run(candidate.bounds(), design, compare, ops, briefSteps);
+            Run run = Run.of(candidate.bounds(), design, compare, ops, briefSteps);
             return keep.keeps(run.divergence()) ? run : null;
         } catch (BadInput e) {
             // The design does not boot at this size, so the failure cannot be shown there.

@@ -2,22 +2,30 @@ package dev.pagetwin.checker.model.check.litmus;
 
 import dev.pagetwin.checker.common.result.Progress;
 import dev.pagetwin.checker.common.result.TestResult;
-import dev.pagetwin.checker.common.result.Verdict;
 import dev.pagetwin.checker.common.stop.Stop;
 import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.common.text.Wrap;
 import dev.pagetwin.checker.litmus.Answer;
 import dev.pagetwin.checker.litmus.CaseRuns;
+import dev.pagetwin.checker.litmus.Claim;
+import dev.pagetwin.checker.litmus.ClaimCheck;
 import dev.pagetwin.checker.litmus.Column;
 import dev.pagetwin.checker.litmus.Fact;
 import dev.pagetwin.checker.litmus.Litmus;
 import dev.pagetwin.checker.litmus.OutcomeTable;
 import dev.pagetwin.checker.litmus.RunnableCases;
+import dev.pagetwin.checker.litmus.UnmetClaim;
 import dev.pagetwin.checker.litmus.Variant;
 import dev.pagetwin.checker.model.script.litmus.CaseResult;
 import dev.pagetwin.checker.model.script.litmus.CaseRunner;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
+import dev.pagetwin.checker.model.verdict.LitmusEvidence;
+import dev.pagetwin.checker.model.verdict.LitmusEvidence.OpenClaim;
+import dev.pagetwin.checker.model.verdict.LitmusEvidence.Outcomes;
+import dev.pagetwin.checker.model.verdict.ModelVerdicts;
+import dev.pagetwin.checker.model.verdict.RunEvidence.Diverged;
+import dev.pagetwin.checker.model.verdict.RunEvidence.Inapplicable;
 import dev.pagetwin.spec.op.Ops;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -28,7 +36,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.StringJoiner;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -181,43 +188,37 @@ public final class DesignColumn implements Column {
         if (cases.isEmpty()) {
             return List.of();
         }
-        List<TestResult> claims = new ArrayList<>(table().brokenClaims());
+        List<UnmetClaim> claims = ClaimCheck.unmetIn(table(), /* namesCases= */ true);
         if (cases.stream().anyMatch(hasGap)) {
-            Set<String> failing = table(hasGap.negate()).brokenClaims().stream()
-                    .filter(TestResult::isNewFailure)
-                    .map(TestResult::name)
-                    .collect(Collectors.toSet());
-            claims.replaceAll(claim -> claim.isNewFailure() && !failing.contains(claim.name())
-                    ? TestResult.of(
-                            claim.name(), Verdict.INCONCLUSIVE, claim.message() + ", where pagetwin's model has a gap")
-                    : claim);
+            List<Claim> brokenElsewhere = ClaimCheck.unmetIn(table(hasGap.negate()), /* namesCases= */ false).stream()
+                    .filter(DesignColumn::isRefuted)
+                    .map(UnmetClaim::claim)
+                    .toList();
+            claims.replaceAll(
+                    unmet -> isRefuted(unmet) && !brokenElsewhere.contains(unmet.claim()) ? unmet.inGap() : unmet);
         }
-        return claims;
+        return claims.stream().map(OpenClaim::new).map(ModelVerdicts::judge).toList();
+    }
+
+    private static boolean isRefuted(UnmetClaim unmet) {
+        return unmet.cause() == UnmetClaim.Cause.BROKEN && !unmet.isAssumption();
     }
 
     /** The result of the test, given its {@link #brokenClaims}. */
     public TestResult verdict(List<TestResult> brokenClaims) {
         Litmus test = runnable.test();
         if (test.cases().isEmpty()) {
-            return TestResult.of(test.name(), Verdict.SKIP, String.join("; ", runnable.skipped()));
+            return ModelVerdicts.judge(new Inapplicable(test.name(), String.join("; ", runnable.skipped())));
         }
         long failed =
                 runs.values().stream().filter(caseRuns -> caseRuns.failed() > 0).count();
         if (failed > 0) {
-            return TestResult.of(
+            return ModelVerdicts.judge(new Diverged(
                     test.name(),
-                    Verdict.FAIL,
                     "the design fails in " + failed + " of "
-                            + Phrases.count(test.cases().size(), "case"));
+                            + Phrases.count(test.cases().size(), "case")));
         }
-        TestResult byClaims = table().verdict(brokenClaims, keptRuns, stop.requested());
-        return byClaims.verdict() == Verdict.PASS ? withinLimits(byClaims) : byClaims;
-    }
-
-    /** Whether the {@code assume} lines rule out every run of some case. That is the test's mistake, and no limit of the model. */
-    public boolean assumesTooMuch() {
-        return Litmus.families(runnable.test().cases()).stream()
-                .anyMatch(family -> family.stream().allMatch(this::isComplete) && !meetsAssumptions(family));
+        return ModelVerdicts.judge(new Outcomes(table(), brokenClaims, keptRuns, stop.requested(), limits()));
     }
 
     private boolean meetsAssumptions(List<Litmus.Case> family) {
@@ -227,26 +228,17 @@ public final class DesignColumn implements Column {
                         outcomesOf(testCase).stream().anyMatch(outcome -> !test.rulesOut(testCase, outcome)));
     }
 
-    /** A test passes only as far as the model could answer it. */
-    private TestResult withinLimits(TestResult passed) {
+    private LitmusEvidence.ModelLimits limits() {
+        String runsLeftOut = null;
         for (CaseResult result : results.values()) {
-            String incomplete = result.incomplete();
-            if (incomplete != null) {
-                return TestResult.of(passed.name(), Verdict.INCONCLUSIVE, incomplete);
+            if (runsLeftOut == null) {
+                runsLeftOut = result.incomplete();
             }
         }
-        List<String> lacking = unknownFacts().stream()
+        List<String> lackedFacts = unknownFacts().stream()
                 .filter(name -> lacks(runnable.test(), name))
                 .toList();
-        if (!lacking.isEmpty()) {
-            return TestResult.of(
-                    passed.name(),
-                    Verdict.SKIP,
-                    "the model lacks the fact " + String.join(", and ", lacking) + " here");
-        }
-        StringJoiner message = new StringJoiner("; ").add(passed.message());
-        caveats().forEach(message::add);
-        return TestResult.of(passed.name(), Verdict.PASS, message.toString());
+        return new LitmusEvidence.ModelLimits(runsLeftOut, lackedFacts, caveats());
     }
 
     /** The names of the facts that the test asks for, and that are unknown somewhere in the table. */
@@ -289,7 +281,7 @@ public final class DesignColumn implements Column {
         if (table.test().cases().isEmpty()) {
             return List.of();
         }
-        Set<String> statements = new LinkedHashSet<>(table.witnesses());
+        Set<String> statements = new LinkedHashSet<>(ClaimCheck.witnessesIn(table));
         if (!stop.requested()) {
             statements.addAll(EndState.describe(table.test(), runner));
         }

@@ -1,6 +1,8 @@
 package dev.pagetwin.checker.model.random.generate;
 
+import dev.pagetwin.checker.model.twin.LiveRun;
 import dev.pagetwin.checker.model.twin.RaceSweep;
+import dev.pagetwin.checker.model.twin.ending.RunEnding;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Profile;
 import dev.pagetwin.spec.id.Cpu;
@@ -98,15 +100,15 @@ public record CleanFolioRun(Preset preset, List<Op> calls) {
         run.take(new Mmap(MM, START, 1 << order, Prot.RW, /* mte= */ false));
         run.take(new Large.Fault(MM, START, order, Pfn.of(0)));
         run.take(new Batch.Free(MM, START));
-        Goals goals = new Goals(preset, run.allowed(), random);
-        run.sweepRaces(sweep);
+        RunEnding ending = new RunEnding(run, new RandomGoals(preset, run::allows, random));
+        run.withRaces((op, before) -> sweep.worst(run.ops(), before, op));
         for (Op call : calls) {
             run.takeIfEnabled(call);
             List.of(new Batch.Protect(MM), new Batch.Move(MM), new Batch.Fork(MM))
                     .forEach(run::takeIfEnabled);
-            run.finishCalls(goals);
+            ending.finishCalls();
         }
-        run.addRaces(random);
-        new RunEnding(run, goals).append();
+        RandomRaces.enableIn(run, random);
+        ending.append();
     }
 }

@@ -1,5 +1,7 @@
 package dev.pagetwin.checker.model.random.generate;
 
+import dev.pagetwin.checker.model.twin.Goal;
+import dev.pagetwin.checker.model.twin.LiveRun;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.Outcome;
 import dev.pagetwin.spec.Result;
@@ -22,9 +24,12 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * <p>Each run draws its own configuration, as in swarm testing: which kernel paths are off, how soon calls finish, and
  * how often allocations fail. Single steps seldom carry a page through swap and back, so a run also works towards
- * {@link Goals}, and may leave them half done.
+ * {@link RandomGoals}, and may leave them half done.
  */
 public final class Generator {
+    /** The rejections that are tried in each state. */
+    private static final int PROBES = 16;
+
     private static final int SHORTEST = 15;
     private static final int LONGEST = 120;
 
@@ -106,7 +111,7 @@ public final class Generator {
     public final class RandomRun {
         private final RandomNumbers random;
         private final Predicate<Op> allowed;
-        private final Goals goals;
+        private final RandomGoals goals;
         private final int length;
         private final int failsOneIn;
         private final int goalOneIn;
@@ -117,7 +122,7 @@ public final class Generator {
         private RandomRun(RandomNumbers random, Predicate<Op> allowed) {
             this.random = random;
             this.allowed = allowed;
-            this.goals = new Goals(preset, allowed.and(Generator.this::contains), random);
+            this.goals = new RandomGoals(preset, allowed.and(Generator.this::contains), random);
             this.length = SHORTEST + random.nextInt(1 + random.nextInt(LONGEST - SHORTEST));
             this.failsOneIn = random.oneIn(4) ? 2 : 8;
             boolean races = random.oneIn(3);
@@ -140,6 +145,19 @@ public final class Generator {
         /** How many steps a run from boot should have. */
         public int length() {
             return length;
+        }
+
+        /** @param testsRejections whether the implementation must also show that it rejects what the specification does */
+        void take(LiveRun run, int steps, boolean testsRejections) {
+            for (int step = 0; step < steps && !run.isOver(); step++) {
+                if (testsRejections) {
+                    boolean inCall = run.machine().mms().any(mm -> mm.call() != null);
+                    for (int i = 0; i < PROBES; i++) {
+                        run.probe(probe(inCall));
+                    }
+                }
+                run.take(testsRejections ? nextOrNearMiss(run.machine()) : next(run.machine()));
+            }
         }
 
         /** The next step. If no enabled one is found, any step, which may not even be allowed. */

@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.model.random.generate;
 
+import dev.pagetwin.checker.model.twin.ending.KernelGoals;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.op.OpKind;
@@ -63,7 +64,7 @@ final class Neighbourhood {
             if (page != null) {
                 frames.add(m.head(page));
             }
-            SlotId slot = Goals.slotAt(m, mm, va);
+            SlotId slot = KernelGoals.slotAt(m, mm, va);
             if (slot != null) {
                 slots.add(slot);
             }

@@ -1,5 +1,7 @@
 package dev.pagetwin.checker.model.random.generate;
 
+import dev.pagetwin.checker.model.twin.Compare;
+import dev.pagetwin.checker.model.twin.LiveRun;
 import dev.pagetwin.checker.model.twin.ModelSize;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.id.RacingAccess;
@@ -80,5 +82,12 @@ record RandomRaces(RandomNumbers random) {
         // The moment before a write is the one after every read on which it rests.
         boolean beforeWrite = !random.oneIn(6);
         return new PteRace(access, mm, va, beforeWrite, random.ofAnyScale(beforeWrite ? WRITES : READS));
+    }
+
+    /** From now on, another CPU may race with the steps of a run, if its machine has contpte. */
+    static void enableIn(LiveRun run, RandomNumbers random) {
+        if (run.machine().bounds().cont() > 1 && run.twin().comparison() != Compare.RESULTS) {
+            run.withRaces(new RandomRaces(random)::addTo);
+        }
     }
 }

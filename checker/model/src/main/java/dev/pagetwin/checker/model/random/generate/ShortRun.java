@@ -1,12 +1,13 @@
 package dev.pagetwin.checker.model.random.generate;
 
+import dev.pagetwin.checker.model.twin.LiveRun;
+import dev.pagetwin.checker.model.twin.ending.RunEnding;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.op.Fault;
 import dev.pagetwin.spec.op.Large;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.Raced;
 import dev.pagetwin.spec.op.Stg;
-import dev.pagetwin.spec.preset.Preset;
 import dev.pagetwin.spec.state.MmId;
 import java.util.List;
 
@@ -18,28 +19,22 @@ public final class ShortRun {
     private final LiveRun run;
     private final RandomNumbers random;
     private final Generator.RandomRun draws;
-    private final Goals goals;
+    private final RandomGoals goals;
     private final boolean testsRejections;
 
     /** @param testsRejections whether the implementation must also show that it rejects what the specification does */
     public ShortRun(Generator generator, LiveRun run, long seed, boolean testsRejections) {
         this.run = run;
         this.random = RandomNumbers.of(seed);
-        this.draws = generator.randomRun(random.nextLong(), run.allowed());
-        this.goals = new Goals(generator.preset(), run.allowed(), random);
+        this.draws = generator.randomRun(random.nextLong(), run::allows);
+        this.goals = new RandomGoals(generator.preset(), run::allows, random);
         this.testsRejections = testsRejections;
-        run.addRaces(random);
-    }
-
-    /** Takes a scenario's steps as they are, and ends the run. */
-    public static void replay(List<Op> scenario, Preset preset, LiveRun run, long seed) {
-        scenario.forEach(run::take);
-        new RunEnding(run, new Goals(preset, run.allowed(), RandomNumbers.of(seed))).append();
+        RandomRaces.enableIn(run, random);
     }
 
     /** Takes random steps from boot, and ends the run. */
     public void fromBoot() {
-        run.takeRandomSteps(draws, draws.length(), testsRejections);
+        draws.take(run, draws.length(), testsRejections);
         new RunEnding(run, goals).append();
     }
 
@@ -51,13 +46,13 @@ public final class ShortRun {
         int size = scenario.size();
         if (random.nextBoolean()) {
             follow(scenario.subList(0, size - random.nextInt(1 + size / 2)));
-            run.takeRandomSteps(draws, STEPS_AFTER_SCENARIO, testsRejections);
+            draws.take(run, STEPS_AFTER_SCENARIO, testsRejections);
         } else {
             int cut = 1 + random.nextInt(size);
             follow(scenario.subList(0, cut));
             insertSteps();
             follow(scenario.subList(cut, size));
-            run.takeRandomSteps(draws, STEPS_AFTER_SCENARIO / 2, testsRejections);
+            draws.take(run, STEPS_AFTER_SCENARIO / 2, testsRejections);
         }
         new RunEnding(run, goals).append();
     }
@@ -65,7 +60,7 @@ public final class ShortRun {
     /** A call that begins here also ends here, or its process could not go on with the scenario. */
     private void insertSteps() {
         Machine before = run.machine();
-        run.takeRandomSteps(draws, random.ofAnyScale(MOST_STEPS_INSERTED), testsRejections);
+        draws.take(run, random.ofAnyScale(MOST_STEPS_INSERTED), testsRejections);
         for (MmId mm : before.mms().keys()) {
             if (before.mm(mm).call() == null) {
                 run.reach(goals.finishCall(mm));

@@ -1,6 +1,10 @@
 package dev.pagetwin.checker.model.random.generate;
 
+import dev.pagetwin.checker.model.twin.LiveRun;
 import dev.pagetwin.checker.model.twin.ModelSize;
+import dev.pagetwin.checker.model.twin.ending.KernelGoals;
+import dev.pagetwin.checker.model.twin.ending.Placement;
+import dev.pagetwin.checker.model.twin.ending.RunEnding;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.id.Prot;
 import dev.pagetwin.spec.id.SlotState;
@@ -52,7 +56,7 @@ public final class Wave {
     private final Bounds bounds;
     private final LiveRun run;
     private final RandomNumbers random;
-    private final Goals goals;
+    private final RandomGoals goals;
     private final RunEnding ending;
 
     /** The first address of the range in the parent. */
@@ -64,9 +68,9 @@ public final class Wave {
         this.bounds = size.preset().bounds();
         this.run = run;
         this.random = random;
-        this.goals = new Goals(
+        this.goals = new RandomGoals(
                 size.preset(),
-                run.allowed(),
+                run::allows,
                 random,
                 placement(bounds.pages(), size.pages(), random),
                 placement(bounds.slots(), size.pages(), random));
@@ -84,7 +88,7 @@ public final class Wave {
 
     /** Takes all steps, with the ending. */
     public void run() {
-        run.addRaces(random);
+        RandomRaces.enableIn(run, random);
         run.compareEvery(ModelSize.stepsPerComparison(bounds));
         ending.call(mmap(Va.of(start), size.pages()));
         // The limit on the rounds ends a wave whose steps the user has ruled out.
@@ -92,12 +96,12 @@ public final class Wave {
                 round < size.steps() / FEWEST_STEPS_PER_ROUND && run.ops().size() < size.steps() && !run.isOver();
                 round++) {
             fill();
-            run.compare();
+            run.checkState();
             disturb();
-            run.compare();
+            run.checkState();
             drain(random.pick(List.of(Drain.values())));
             giveTagStorageToData(round);
-            run.compare();
+            run.checkState();
         }
         ending.append();
     }
@@ -120,7 +124,7 @@ public final class Wave {
     }
 
     private boolean isPopulated(MmId mm, Va va) {
-        return run.machine().mm(mm).ptes().has(va) || Goals.slotAt(run.machine(), mm, va) != null;
+        return run.machine().mm(mm).ptes().has(va) || KernelGoals.slotAt(run.machine(), mm, va) != null;
     }
 
     /** Random steps unmap and protect parts of the range. */
@@ -138,7 +142,7 @@ public final class Wave {
 
     private void write(MmId mm, Va va) {
         run.reach(goals.write(mm, va));
-        run.finishCalls(goals);
+        ending.finishCalls();
         Pfn page = run.machine().mm(mm).page(va);
         if (page == null || !size.fillsSwap()) {
             return;
@@ -178,11 +182,10 @@ public final class Wave {
         }
         for (int bursts = random.nextInt(size.fillsSwap() ? 2 : 5); bursts > 0 && !run.isOver(); bursts--) {
             Neighbourhood near = Neighbourhood.of(run.machine(), Va.of(start + random.nextInt(size.pages())), random);
-            run.takeRandomSteps(
-                    new Generator(size.preset(), near::valuesOf).randomRun(random.nextLong(), run.allowed()),
-                    RANDOM_STEPS,
-                    /* testsRejections= */ false);
-            run.finishCalls(goals);
+            new Generator(size.preset(), near::valuesOf)
+                    .randomRun(random.nextLong(), run::allows)
+                    .take(run, RANDOM_STEPS, /* testsRejections= */ false);
+            ending.finishCalls();
             ending.endSwapoff();
         }
         if (size.fillsSwap()) {
@@ -272,7 +275,7 @@ public final class Wave {
         Pfn page = run.machine().mm(mm).page(va);
         if (drain == Drain.REWRITE && page != null && random.oneIn(1 + size.pages() / 32)) {
             run.reach(goals.migrate(page));
-            run.finishCalls(goals);
+            ending.finishCalls();
         } else if (run.machine().mm(mm).firstPopulated(va, va.plus(pages - 1)) != null) {
             if (pages > 1 && !random.oneIn(4)) {
                 run.reach(goals.perhapsClean(mm, va));
@@ -292,7 +295,7 @@ public final class Wave {
             case READ -> ending.readBack(mm, va);
             case REWRITE -> write(mm, va);
             case SWAPOFF -> {
-                SlotId slot = Goals.slotAt(run.machine(), mm, va);
+                SlotId slot = KernelGoals.slotAt(run.machine(), mm, va);
                 if (slot != null && run.machine().deviceStateOf(slot) == SwapDeviceState.IN_SWAPOFF) {
                     run.reach(goals.unuse(mm, va));
                 }

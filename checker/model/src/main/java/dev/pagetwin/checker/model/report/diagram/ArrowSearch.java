@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.model.report.diagram;
 
 import dev.pagetwin.checker.model.design.Designs;
-import dev.pagetwin.checker.model.twin.StepChecker;
+import dev.pagetwin.checker.model.twin.Implementation;
 import dev.pagetwin.impl.Kernel;
 import dev.pagetwin.impl.Snapshot;
 import dev.pagetwin.spec.Machine;
@@ -37,7 +37,7 @@ final class ArrowSearch {
     private final Preset preset;
     private final List<Op> alphabet;
     private final Kernel kernel;
-    private final StepChecker implementation;
+    private final Implementation implementation;
     private final Set<Visited> visited = new HashSet<>();
     private final Queue<Node> queue = new ArrayDeque<>();
     private final Map<Taken, ArrowTrace> shortest = new LinkedHashMap<>();
@@ -50,7 +50,7 @@ final class ArrowSearch {
                 .filter(op -> !(op instanceof Stg))
                 .toList();
         this.kernel = Designs.reference().boot(preset.bounds());
-        this.implementation = new StepChecker(kernel, preset.bounds());
+        this.implementation = new Implementation(kernel, preset.bounds());
     }
 
     /** A shortest trace for each arrow and operation that leaves one of the preset's first {@code states} states. */
@@ -79,7 +79,7 @@ final class ArrowSearch {
         Snapshot snapshot = node.implementation();
         if (snapshot != null) {
             kernel.restore(snapshot);
-            implementation.alone(op);
+            implementation.run(op);
             after = implementation.adopted(after);
         }
         List<Op> steps = new ArrayList<>(node.steps());

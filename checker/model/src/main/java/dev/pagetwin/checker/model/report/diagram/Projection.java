@@ -48,7 +48,7 @@ public final class Projection {
         return projection;
     }
 
-    /** Projects a machine with contpte onto every diagram, given the implementation's {@code StepChecker.words}. */
+    /** Projects a machine with contpte onto every diagram, given the implementation's {@code Implementation.words}. */
     public static Projection of(Machine m, Map<String, Long> rawPtes) {
         Projection projection = of(m);
         int size = m.bounds().cont();

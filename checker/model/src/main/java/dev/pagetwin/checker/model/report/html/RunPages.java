@@ -222,7 +222,7 @@ public final class RunPages {
                     Plots.grouped(row.outcome().transitions()),
                     String.valueOf(row.depth()),
                     String.valueOf(row.stuck()),
-                    row.ending()));
+                    report.ending(row)));
         }
         return new Section(
                 "States",

@@ -2,14 +2,14 @@ package dev.pagetwin.checker.model.script.litmus;
 
 import dev.pagetwin.checker.litmus.Answer;
 import dev.pagetwin.checker.litmus.Litmus;
+import dev.pagetwin.checker.model.script.CallInProgress;
+import dev.pagetwin.checker.model.twin.LiveRun;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.Result;
 import dev.pagetwin.spec.op.Mmap;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.Shmem;
-import dev.pagetwin.spec.op.Storage;
 import dev.pagetwin.spec.plan.Move;
-import dev.pagetwin.spec.plan.Plan;
 import dev.pagetwin.spec.plan.Remark;
 import dev.pagetwin.spec.state.MmId;
 import dev.pagetwin.spec.syscall.Arg;
@@ -26,9 +26,9 @@ final class CaseRun {
         int call;
         final int end;
 
-        /** What is left of the current call; null before its first operation. */
+        /** The current call; null before its first operation. */
         @Nullable
-        Plan rest;
+        CallInProgress current;
 
         Task(int call, int end) {
             this.call = call;
@@ -42,7 +42,7 @@ final class CaseRun {
 
     private final Litmus.Case testCase;
     private final List<Call> calls;
-    private final CaseSteps steps;
+    private final LiveRun run;
     private final Decisions decisions;
     private final SetupEffects effects;
     private final ReleaseChoice choosing;
@@ -51,10 +51,10 @@ final class CaseRun {
     private final DirtyBits dirtyBits = new DirtyBits();
     private boolean hasInjected;
 
-    CaseRun(Litmus.Case testCase, CaseSteps steps, Decisions decisions, SetupEffects effects, DataValues data) {
+    CaseRun(Litmus.Case testCase, LiveRun run, Decisions decisions, SetupEffects effects, DataValues data) {
         this.testCase = testCase;
         this.calls = testCase.program().calls();
-        this.steps = steps;
+        this.run = run;
         this.decisions = decisions;
         this.effects = effects;
         this.choosing = new ReleaseChoice(decisions);
@@ -64,18 +64,15 @@ final class CaseRun {
         }
     }
 
-    /** Returns the outcome, which means nothing if the steps have diverged. */
-    Answer run() throws ModelLacks {
+    /** Makes the calls. Returns the outcome, which means nothing if the run is over. */
+    Answer makeCalls() throws ModelLacks {
         int first = 0;
         while (first < calls.size()) {
             int end = Math.min(calls.size(), first + 1 + calls.get(first).get(Arg.RACE));
             interleave(new Task(first, first + 1), new Task(first + 1, end));
             first = end;
         }
-        if (!steps.hasDiverged()) {
-            choosing.settle();
-            new CaseEnding(steps, settings.plans(), choosing).run();
-        }
+
         Answer shown = new Answer(facts.stream().map(CallFacts::shown).toList());
         return testCase.facts()
                 .outcomeOf(shown, (measure, fact) -> facts.get(fact.call()).measure(fact.name()));
@@ -84,11 +81,11 @@ final class CaseRun {
     private void interleave(Task first, Task second) throws ModelLacks {
         Task running = first;
         boolean hasStarted = false;
-        while (!(first.isDone() && second.isDone()) && !steps.hasDiverged()) {
+        while (!(first.isDone() && second.isDone()) && !run.isOver()) {
             Task other = running == first ? second : first;
             List<Move> moves = moves(running);
             int own = moves.size();
-            if (own != 1 || running.rest == null || isPreemptible(moves.get(0))) {
+            if (own != 1 || running.current == null || isPreemptible(moves.get(0))) {
                 moves.addAll(moves(other));
             }
             if (moves.isEmpty()) {
@@ -118,11 +115,14 @@ final class CaseRun {
         List<Move> moves = new ArrayList<>();
         if (!task.isDone()) {
             choosing.allowFailure(task.call == testCase.injected() && !hasInjected);
-            Plan plan = task.rest == null ? settings.plans().of(calls.get(task.call)) : task.rest;
-            moves.addAll(plan.next(steps.machine(), choosing));
-            moves.removeIf(Move::waits);
+            moves.addAll(callOf(task).moves(run.machine()));
         }
         return moves;
+    }
+
+    private CallInProgress callOf(Task task) {
+        CallInProgress current = task.current;
+        return current != null ? current : new CallInProgress(settings.plans().of(calls.get(task.call)), choosing);
     }
 
     private void make(Task task, Move move) throws ModelLacks {
@@ -137,36 +137,27 @@ final class CaseRun {
             }
             shown.add(remark);
         }
+        CallInProgress current = callOf(task);
         Op op = move.op();
         if (op != null) {
-            Machine before = steps.machine();
+            Machine before = run.machine();
             settings.check(op, before);
             dirtyBits.beforeStep(calls.get(task.call), op, before, shown.hasCounted(CallFacts.FAULTS));
-            askForTagStorage(op);
-            steps.take(op);
-            if (steps.twin().result().equals(Result.OK)) {
-                shown.count(op, before, steps.machine());
+            current.make(move, run);
+            if (run.twin().result().equals(Result.OK)) {
+                shown.count(op, before, run.machine());
             }
-            task.rest = move.rest();
+            task.current = current;
             return;
         }
-        steps.endCall();
+        current.make(move, run);
         Call call = calls.get(task.call);
-        if (call.type() == CallType.OBSERVE && !steps.hasDiverged()) {
-            shown.observe(new PageFacts(steps, MmId.of(call.mm()), dirtyBits));
+        if (call.type() == CallType.OBSERVE && !run.isOver()) {
+            shown.observe(new PageFacts(run, MmId.of(call.mm()), dirtyBits));
         }
         settings.update(call);
-        effects.add(shown, steps.machine());
+        effects.add(shown, run.machine());
         task.call++;
-        task.rest = null;
-    }
-
-    /** A fault first asks whether the page has tag storage. Plans have no rejected steps, but a design may wrongly say yes. */
-    private void askForTagStorage(Op next) throws ModelLacks {
-        if (next instanceof Storage.Reserve reserve) {
-            steps.take(new Storage.Map(reserve.mm(), reserve.va()));
-        } else if (next instanceof Storage.Evacuate evacuate) {
-            steps.take(new Storage.Map(evacuate.mm(), evacuate.va()));
-        }
+        task.current = null;
     }
 }

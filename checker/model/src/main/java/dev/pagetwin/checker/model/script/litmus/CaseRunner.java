@@ -6,11 +6,13 @@ import dev.pagetwin.checker.litmus.Litmus;
 import dev.pagetwin.checker.model.cex.shrink.SizedRun;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
+import dev.pagetwin.checker.model.twin.Divergence;
+import dev.pagetwin.checker.model.twin.LiveRun;
 import dev.pagetwin.checker.model.twin.ModelSize;
-import dev.pagetwin.checker.model.twin.Observer;
-import dev.pagetwin.checker.model.twin.Thrown;
-import dev.pagetwin.checker.model.twin.Twin;
+import dev.pagetwin.checker.model.twin.NotApplicable;
+import dev.pagetwin.checker.model.twin.ending.RunEnding;
 import dev.pagetwin.spec.Bounds;
+import dev.pagetwin.spec.op.Op;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -25,6 +27,11 @@ public final class CaseRunner {
 
     /** What a step costs on the smallest machine. */
     private static final int BASE_WORK = 100;
+
+    /** On a larger machine, such as one for a THP, the whole states are compared only after each call. */
+    private static final int MOST_ENTRIES_COMPARED = 1000;
+
+    private static final int MOST_STEPS = 200_000;
 
     private final Design design;
     private final Compare compare;
@@ -49,10 +56,9 @@ public final class CaseRunner {
         try {
             CaseLimits.check(testCase);
             Bounds bounds = CaseBounds.fitting(testCase.program(), design);
-            String skipReason = design.skipReason(bounds);
-            return skipReason == null ? explore(test, testCase, bounds) : CaseResult.skipped(skipReason);
-        } catch (ModelLacks lack) {
-            return CaseResult.skipped(String.valueOf(lack.getMessage()));
+            return explore(test, testCase, bounds);
+        } catch (ModelLacks | NotApplicable reason) {
+            return CaseResult.skipped(String.valueOf(reason.getMessage()));
         }
     }
 
@@ -78,7 +84,7 @@ public final class CaseRunner {
         throw new Unsupported(test.name() + ": no run of its first case meets the assumptions");
     }
 
-    private CaseResult explore(Litmus test, Litmus.Case testCase, Bounds bounds) throws ModelLacks {
+    private CaseResult explore(Litmus test, Litmus.Case testCase, Bounds bounds) throws ModelLacks, NotApplicable {
         Map<Answer, Integer> outcomes = new LinkedHashMap<>();
         Map<String, CaseResult.FailedRun> failures = new LinkedHashMap<>();
         Map<Answer, SizedRun> witnesses = new LinkedHashMap<>();
@@ -88,17 +94,13 @@ public final class CaseRunner {
         DataValues data = new DataValues(testCase.program());
         long work = 0;
         while (work < mostWork && decisions.startNextRun()) {
-            Twin twin;
-            try {
-                twin = new Twin(bounds, design, compare, Observer.NONE);
-            } catch (RuntimeException | LinkageError e) {
-                Unsupported.rethrow(e);
-                return CaseResult.skipped("the design does not boot on a machine for this test, " + Thrown.describe(e));
-            }
-            CaseSteps steps = new CaseSteps(twin);
+            LiveRun run = boot(bounds);
             Answer outcome;
+            List<Op> stepsOfCalls;
             try {
-                outcome = new CaseRun(testCase, steps, decisions, effects, data).run();
+                outcome = new CaseRun(testCase, run, decisions, effects, data).makeCalls();
+                stepsOfCalls = List.copyOf(run.ops());
+                end(run);
             } catch (ModelLacks lack) {
                 if (failures.isEmpty()) {
                     throw lack;
@@ -106,18 +108,18 @@ public final class CaseRunner {
                 // A SKIP would hide the failures of earlier runs.
                 break;
             }
-            CaseResult.FailedRun failure = steps.failure();
-            if (failure != null) {
+            Divergence divergence = run.divergence();
+            if (divergence != null) {
                 failedRuns++;
-                failures.putIfAbsent(failure.divergence().brief(), failure);
+                failures.putIfAbsent(divergence.brief(), new CaseResult.FailedRun(bounds, run.ops(), divergence));
             } else {
                 outcomes.merge(outcome, 1, Integer::sum);
                 witnesses.merge(
                         outcome,
-                        new SizedRun(bounds, steps.ofCalls()),
+                        new SizedRun(bounds, stepsOfCalls),
                         (first, next) -> next.ops().size() < first.ops().size() ? next : first);
             }
-            work += (1L + steps.count()) * (BASE_WORK + ModelSize.entries(bounds));
+            work += (1L + run.ops().size()) * (BASE_WORK + ModelSize.entries(bounds));
         }
         List<String> notes = outcomes.isEmpty() ? List.of() : effects.notes(testCase.injected());
         return new CaseResult(
@@ -129,5 +131,17 @@ public final class CaseRunner {
                 effects.injectedRuns(),
                 notes,
                 decisions.leftOut());
+    }
+
+    private LiveRun boot(Bounds bounds) throws NotApplicable {
+        LiveRun run = LiveRun.boot(bounds, design, compare).withShortcuts().limitedTo(MOST_STEPS);
+        return ModelSize.entries(bounds) > MOST_ENTRIES_COMPARED ? run.compareEvery(MOST_STEPS) : run;
+    }
+
+    private static void end(LiveRun run) throws ModelLacks {
+        RunEnding.end(run);
+        if (run.isOver() && !run.hasFailed()) {
+            throw new ModelLacks("runs of more than " + MOST_STEPS + " steps");
+        }
     }
 }

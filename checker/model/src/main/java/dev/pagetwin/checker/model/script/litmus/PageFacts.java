@@ -1,6 +1,7 @@
 package dev.pagetwin.checker.model.script.litmus;
 
 import dev.pagetwin.checker.litmus.Answer;
+import dev.pagetwin.checker.model.twin.LiveRun;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.op.Collapse;
 import dev.pagetwin.spec.plan.Allocation;
@@ -50,12 +51,12 @@ final class PageFacts {
     private final boolean hasCollapsed;
     private final boolean hasMlocked;
 
-    PageFacts(CaseSteps steps, MmId mm, DirtyBits dirtyBits) {
+    PageFacts(LiveRun run, MmId mm, DirtyBits dirtyBits) {
         this.dirtyBits = dirtyBits;
-        this.m = steps.machine();
+        this.m = run.machine();
         this.mm = mm;
-        this.words = steps.twin().checker().words(m);
-        this.hasCollapsed = steps.hasTaken(Collapse.Install.class);
+        this.words = run.twin().implementation().words(m);
+        this.hasCollapsed = run.ops().stream().anyMatch(Collapse.Install.class::isInstance);
         this.hasMlocked = m.mms().any(space -> space.vmas().any(Vma::locked));
     }
 

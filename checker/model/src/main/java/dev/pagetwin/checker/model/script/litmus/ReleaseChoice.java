@@ -22,14 +22,6 @@ final class ReleaseChoice implements Choosing {
         injectsFailure = allowed;
     }
 
-    /** Leaves no choice for the ending of a run, which has no outcome. */
-    void settle() {
-        injectsFailure = false;
-        if (chosen == null) {
-            chosen = RELEASES.get(0);
-        }
-    }
-
     private LinuxRelease release() {
         if (chosen == null) {
             chosen = RELEASES.get(decisions.choose(RELEASES.size(), RELEASES.size()));

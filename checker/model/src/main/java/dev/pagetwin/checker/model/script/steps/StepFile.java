@@ -6,13 +6,14 @@ import dev.pagetwin.checker.model.cex.Line;
 import dev.pagetwin.checker.model.cex.Texts;
 import dev.pagetwin.checker.model.cex.Word;
 import dev.pagetwin.checker.model.cex.Words;
+import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
-import dev.pagetwin.checker.model.twin.Twin;
+import dev.pagetwin.checker.model.twin.LiveRun;
+import dev.pagetwin.checker.model.twin.NotApplicable;
 import dev.pagetwin.spec.Bounds;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
-import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** A hand-written file of model steps. {@code checker/docs/steps.md} describes the format. */
 public final class StepFile {
@@ -98,23 +99,25 @@ public final class StepFile {
         return bounds.withProfile(design.profile(bounds.profile()));
     }
 
-    /** Why the file does not test this design, or null if it does. */
-    public @Nullable String skipReason(Design design) {
+    /**
+     * Begins a run on the file's machine.
+     *
+     * @throws NotApplicable if the file does not test this design
+     */
+    public LiveRun boot(Design design, Compare compare) throws NotApplicable {
         List<String> missing = settings.missingFrom(bounds(design).profile());
         if (!missing.isEmpty()) {
-            return "the design does not support " + String.join(" ", missing);
+            throw new NotApplicable("the design does not support " + String.join(" ", missing));
         }
-        return design.skipReason(bounds(design));
+        return LiveRun.boot(bounds(design), design, compare);
     }
 
     /**
-     * Runs the steps on a twin that has just booted, up to the first divergence or wrong result.
+     * Takes the steps in a run that has just begun, up to the first divergence or wrong result.
      *
      * @throws BadInput if a step is not possible, and the file does not expect that rejection
      */
-    public StepRun runOn(Twin twin) {
-        StepRun run = new StepRun(name, steps, candidates, settings.release(), twin);
-        run.runLines();
-        return run;
+    public LineResults runIn(LiveRun run) {
+        return new StepRun(name, steps, candidates, settings.release(), run).runLines();
     }
 }

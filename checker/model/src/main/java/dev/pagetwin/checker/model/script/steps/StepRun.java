@@ -1,103 +1,101 @@
 package dev.pagetwin.checker.model.script.steps;
 
 import dev.pagetwin.checker.common.result.BadInput;
-import dev.pagetwin.checker.common.result.TestResult;
-import dev.pagetwin.checker.common.result.Verdict;
 import dev.pagetwin.checker.model.cex.OpText;
-import dev.pagetwin.checker.model.twin.Divergence;
-import dev.pagetwin.checker.model.twin.Run;
-import dev.pagetwin.checker.model.twin.Twin;
+import dev.pagetwin.checker.model.script.CallInProgress;
+import dev.pagetwin.checker.model.twin.LiveRun;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.Result;
-import dev.pagetwin.spec.id.Advice;
 import dev.pagetwin.spec.id.Rejection;
-import dev.pagetwin.spec.op.Finishing;
-import dev.pagetwin.spec.op.Madvise;
 import dev.pagetwin.spec.op.Op;
-import dev.pagetwin.spec.op.Operation;
 import dev.pagetwin.spec.op.Raced;
 import dev.pagetwin.spec.op.Swapoff;
 import dev.pagetwin.spec.plan.Choosing;
+import dev.pagetwin.spec.plan.Move;
 import dev.pagetwin.spec.plan.UsualChoices;
 import dev.pagetwin.spec.preset.LinuxRelease;
-import dev.pagetwin.spec.state.Mm;
-import dev.pagetwin.spec.state.MmId;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** One run of a {@link StepFile} on a twin. */
-public final class StepRun {
+/** Chooses the steps for each line of a {@link StepFile}. */
+final class StepRun {
     private final String file;
     private final List<WrittenStep> steps;
     private final List<StepCandidates> candidates;
     private final @Nullable LinuxRelease release;
     private final Choosing choosing;
-    private final Twin twin;
-    private final Transcript transcript;
-    private final List<Op> ops = new ArrayList<>();
-    private final List<Result> results = new ArrayList<>();
-    private final List<String> withoutEffect = new ArrayList<>();
-    private final List<String> failed = new ArrayList<>();
-    private @Nullable Divergence divergence;
-    private @Nullable String wrongResult;
+    private final LiveRun run;
 
     StepRun(
             String file,
             List<WrittenStep> steps,
             List<StepCandidates> candidates,
             @Nullable LinuxRelease release,
-            Twin twin) {
+            LiveRun run) {
         this.file = file;
         this.steps = steps;
         this.candidates = candidates;
         this.release = release;
         this.choosing = release == null ? new UsualChoices(op -> true, /* isRecent= */ true) : UsualChoices.of(release);
-        this.twin = twin;
-        this.transcript = new Transcript(twin);
+        this.run = run;
     }
 
     /** Runs the lines up to the first divergence or wrong result. */
-    void runLines() {
-        for (int index = 0; index < steps.size() && divergence == null && wrongResult == null; index++) {
+    LineResults runLines() {
+        LineResults results = new LineResults();
+        for (int index = 0; index < steps.size() && !run.isOver() && results.wrongResult() == null; index++) {
             WrittenStep step = steps.get(index);
-            Machine before = twin.machine();
+            Machine before = run.machine();
             Op named = candidates.get(index).choose(before, step.expected(), choosing::takes);
-            Result result = Result.OK;
-            for (Op op : stepsOfLine(index, named)) {
-                take(step, op);
-                if (divergence != null) {
-                    return;
-                }
-                if (op.equals(named)) {
-                    result = twin.result();
-                }
+            int first = run.ops().size();
+            CallInProgress call = wholeCall(index, named);
+            if (call == null) {
+                take(step, named);
+            } else {
+                finish(step, call);
             }
-            judge(step, named, before, result);
+            if (!run.isOver()) {
+                int place = run.ops().subList(first, run.ops().size()).lastIndexOf(named);
+                results.add(
+                        step,
+                        named,
+                        before,
+                        place < 0 ? Result.OK : run.results().get(first + place),
+                        run.machine());
+            }
         }
+        return results;
     }
 
-    private List<Op> stepsOfLine(int index, Op named) {
+    /** The call that a line stands for, or null if it is one step. */
+    private @Nullable CallInProgress wholeCall(int index, Op named) {
         WrittenStep step = steps.get(index);
-        Machine machine = twin.machine();
+        Machine machine = run.machine();
         boolean possible = named.guard(machine) == null;
         if (!step.isCall()
                 || named instanceof Raced
                 || possible && (!WholeCalls.onlyBegins(named, machine) || isContinued(index, named))) {
-            return List.of(named);
+            return null;
         }
-        List<Op> whole = WholeCalls.steps(named, machine, choosing);
+        CallInProgress whole = WholeCalls.of(named, machine, choosing);
         if (whole == null && possible) {
             throw new BadInput(place(step) + "found " + step.kind() + " without its further steps, expected those, or "
                     + step.kind() + WrittenStep.BEGIN + " to leave the call in progress");
         }
-        return whole == null ? List.of(named) : whole;
+        return whole;
+    }
+
+    private void finish(WrittenStep step, CallInProgress call) {
+        Move last = call.finishIn(run);
+        if (!run.isOver() && (last == null || last.leavesModel())) {
+            throw impossible(step, step.kind() + " cannot end after the choices of this design");
+        }
     }
 
     /** Whether the file itself goes on with the call that a line begins. */
     private boolean isContinued(int index, Op first) {
-        Machine inCall = first.apply(twin.machine()).machine();
+        Machine inCall = first.apply(run.machine()).machine();
         boolean ofProcess = !(first instanceof Swapoff);
         Rejection withoutCall = ofProcess ? Rejection.NO_SUCH_CALL : Rejection.NO_SWAPOFF_RUNNING;
         for (int later = index + 1; later < steps.size(); later++) {
@@ -122,95 +120,29 @@ public final class StepRun {
         if (kernel != null && !kernel.takes(op)) {
             throw impossible(step, OpText.of(op) + " is not possible: " + kernel.text() + " has no such step");
         }
-        Rejection reason = op.guard(twin.machine());
+        Rejection reason = op.guard(run.machine());
         if (reason != null && !Objects.equals(new Result.Rejected(reason), step.expected())) {
             throw impossible(
                     step,
                     OpText.of(op) + " is not possible: " + reason.description() + " (rejected " + reason.text() + ")");
         }
-        if (op instanceof Raced raced && !raced.race().isPossible(twin.machine())) {
+        if (op instanceof Raced raced && !raced.race().isPossible(run.machine())) {
             throw new BadInput(
                     place(step)
                             + "found a race that cannot happen, expected a PTE of a running process, and for a load or store a CPU that manages the dirty bit");
         }
-        divergence = twin.step(op);
-        ops.add(op);
-        results.add(twin.result());
-        if (divergence == null) {
-            transcript.add(op);
-        }
+        run.take(op);
     }
 
     private BadInput impossible(WrittenStep step, String reason) {
         String pointer =
                 step.isCall() ? "; for the result of the call " + step.kind() + ", make it in a .litmus file" : "";
-        List<String> possible = StepCandidates.possible(twin.machine(), choosing::takes);
+        List<String> possible = StepCandidates.possible(run.machine(), choosing::takes);
         return new BadInput(
                 List.of(place(step) + reason + pointer, place(step) + "possible here: " + String.join(", ", possible)));
     }
 
     private String place(WrittenStep step) {
         return file + ":" + step.line() + ": ";
-    }
-
-    private void judge(WrittenStep step, Op op, Machine before, Result result) {
-        String subject = "line " + step.line() + ": " + step.kind();
-        Result expected = step.expected();
-        if (expected != null) {
-            if (!expected.equals(result)) {
-                wrongResult = subject + " gives " + result.text() + " in the specification and the design, expected "
-                        + expected.text();
-            }
-        } else if (result instanceof Result.Failed) {
-            failed.add(subject + " " + result.text());
-        } else if (isRequest(step) && kernelState(before).equals(kernelState(twin.machine()))) {
-            boolean pageout = op instanceof Madvise madvise && madvise.advice() == Advice.PAGEOUT;
-            withoutEffect.add(subject + " changes nothing"
-                    + (pageout ? " (to swap, use the reclaim steps, or madvise.pageout in a .litmus file)" : ""));
-        }
-    }
-
-    /** Whether a step asks the kernel for something that it may pass over. An access or a whole call does what it says. */
-    private static boolean isRequest(WrittenStep step) {
-        return WholeCalls.named(step.kind().name()) == null
-                && !step.kind().kernelFunction().equals(Operation.HARDWARE);
-    }
-
-    /** A state without the expected contents, which {@code MADV_FREE} changes even where the kernel ignores it. */
-    private static Machine kernelState(Machine machine) {
-        Machine stripped = machine;
-        for (MmId mm : machine.mms().keys()) {
-            stripped = stripped.withMm(
-                    mm,
-                    machine.mm(mm).withGhost(Mm.empty(machine.bounds().vaIds()).ghost()));
-        }
-        return stripped;
-    }
-
-    /** The steps that were taken. */
-    public Run run() {
-        return new Run(ops, results, divergence);
-    }
-
-    /** The result of a run without a divergence, with its steps and the states of its pages. */
-    public TestResult result() {
-        return verdict().withDetail(transcript.text().indent(4));
-    }
-
-    private TestResult verdict() {
-        if (wrongResult != null) {
-            return TestResult.of(file, Verdict.FAIL, wrongResult);
-        }
-        if (!withoutEffect.isEmpty()) {
-            return TestResult.of(
-                    file, Verdict.INCONCLUSIVE, String.join("; ", withoutEffect) + "; add '= ok' if you intend that");
-        }
-        List<String> notes = new ArrayList<>(List.of("every step agrees with the specification"));
-        notes.addAll(failed);
-        List<String> unfinished = Finishing.unfinished(twin.machine());
-        if (!unfinished.isEmpty()) {
-            notes.add("still in progress: " + String.join(", ", unfinished));
-        }
-        return TestResult.of(file, Verdict.PASS, String.join("; ", notes));
     }
 }

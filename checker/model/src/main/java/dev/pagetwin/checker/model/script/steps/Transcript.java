@@ -2,6 +2,7 @@ package dev.pagetwin.checker.model.script.steps;
 
 import dev.pagetwin.checker.model.cex.OpText;
 import dev.pagetwin.checker.model.cex.Printer;
+import dev.pagetwin.checker.model.twin.LiveRun;
 import dev.pagetwin.checker.model.twin.Twin;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Machine;
@@ -24,28 +25,27 @@ public final class Transcript {
 
     private final StringBuilder text = new StringBuilder();
     private final Map<MmId, List<String>> shown = new HashMap<>();
+    private final LiveRun run;
     private final Twin twin;
     private int steps;
 
-    Transcript(Twin twin) {
-        this.twin = twin;
+    private Transcript(LiveRun run) {
+        this.run = run;
+        this.twin = run.twin();
         Bounds bounds = twin.machine().bounds();
         text.append("bounds ").append(Printer.bounds(bounds)).append('\n');
         text.append("profile ").append(Printer.profile(bounds.profile())).append('\n');
     }
 
-    /** Takes steps that pass on a twin that has just booted, and returns their file. */
-    public static String of(Twin twin, List<Op> ops) {
-        Transcript transcript = new Transcript(twin);
-        for (Op op : ops) {
-            twin.step(op);
-            transcript.add(op);
-        }
-        return transcript.text();
+    /** Follows a run that has just begun, until the call of {@link #close}. */
+    public static Transcript following(LiveRun run) {
+        Transcript transcript = new Transcript(run);
+        run.afterEachStep(transcript::add);
+        return transcript;
     }
 
     /** Adds the step that the twin has just taken. */
-    void add(Op op) {
+    private void add(Op op) {
         Bounds bounds = twin.machine().bounds();
         text.append(String.format(
                 Locale.ROOT,
@@ -58,7 +58,9 @@ public final class Transcript {
         }
     }
 
-    String text() {
+    /** Stops following a run that has not failed, and returns the text. */
+    public String close() {
+        run.afterEachStep(op -> {});
         showChanges();
         return text.toString();
     }
@@ -69,7 +71,7 @@ public final class Transcript {
         for (MmId mm : machine.bounds().mmIds()) {
             List<String> now = machine.bounds().vaIds().stream()
                     .map(va -> AbstractPage.of(machine, mm, va)
-                            .with(AbstractPage.Flag.CONT, twin.checker().isFolded(mm, va))
+                            .with(AbstractPage.Flag.CONT, twin.implementation().isFolded(mm, va))
                             .toString())
                     .toList();
             List<String> before = shown.getOrDefault(mm, Collections.nCopies(now.size(), EMPTY));

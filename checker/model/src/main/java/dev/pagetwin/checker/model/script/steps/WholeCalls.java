@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.model.script.steps;
 
+import dev.pagetwin.checker.model.script.CallInProgress;
 import dev.pagetwin.checker.model.twin.ValueText;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.op.Finishing;
@@ -7,9 +8,7 @@ import dev.pagetwin.spec.op.Mremap;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.OpKind;
 import dev.pagetwin.spec.op.Ops;
-import dev.pagetwin.spec.plan.CallPlans;
 import dev.pagetwin.spec.plan.Choosing;
-import dev.pagetwin.spec.plan.FolioSizes;
 import dev.pagetwin.spec.plan.Move;
 import dev.pagetwin.spec.state.Id;
 import dev.pagetwin.spec.state.Pfn;
@@ -17,8 +16,6 @@ import dev.pagetwin.spec.state.Va;
 import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Call;
 import dev.pagetwin.spec.syscall.CallType;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
@@ -40,27 +37,19 @@ final class WholeCalls {
                 > Finishing.unfinished(before).size();
     }
 
-    /** The steps of the call with the name and the arguments of {@code op}. Null if it cannot end now, or is not what {@code op} says. */
-    static @Nullable List<Op> steps(Op op, Machine start, Choosing choosing) {
+    /** The call with the name and the arguments of {@code op}. Null if it cannot end now, or is not what {@code op} says. */
+    static @Nullable CallInProgress of(Op op, Machine start, Choosing choosing) {
         Call call = asCall(op);
         if (call == null || !start.bounds().inRange(Va.of(call.va()), call.len())) {
             return null;
         }
-        FolioSizes sizes = new FolioSizes(start.bounds().order(), /* smaller= */ false, /* pmd= */ false);
-        List<Move> moves = new CallPlans(sizes, List.of(0)).of(call).next(start, choosing);
-        List<Op> steps = new ArrayList<>();
-        Machine machine = start;
-        while (!moves.isEmpty() && !moves.get(0).waits() && !moves.get(0).leavesModel()) {
-            Op next = moves.get(0).op();
-            if (next == null) {
-                boolean hasNothingToDo = steps.isEmpty() && op.guard(start) == null;
-                return hasNothingToDo || steps.contains(op) ? steps : null;
-            }
-            steps.add(next);
-            machine = next.apply(machine).machine();
-            moves = moves.get(0).rest().next(machine, choosing);
-        }
-        return null;
+        CallInProgress trial = CallInProgress.on(start.bounds(), call, choosing);
+        Move last = trial.finishFrom(start);
+        boolean hasNothingToDo = trial.steps().isEmpty() && op.guard(start) == null;
+        boolean doesTheStep = last != null
+                && !last.leavesModel()
+                && (hasNothingToDo || trial.steps().contains(op));
+        return doesTheStep ? CallInProgress.on(start.bounds(), call, choosing) : null;
     }
 
     /** Returns null for a step that names a frame, which no call can. */

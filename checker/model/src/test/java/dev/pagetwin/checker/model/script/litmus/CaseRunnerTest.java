@@ -11,7 +11,7 @@ import dev.pagetwin.checker.model.design.Designs;
 import dev.pagetwin.checker.model.design.TagStorageDesign;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
-import dev.pagetwin.checker.model.twin.Twin;
+import dev.pagetwin.checker.model.twin.Run;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -154,7 +154,7 @@ class CaseRunnerTest {
         Design adi = Designs.named("adi");
         CaseResult.FailedRun failure = run(adi, lines).failures().get(0);
 
-        assertThat(Twin.run(failure.bounds(), adi, Compare.REFINEMENT, failure.ops())
+        assertThat(Run.of(failure.bounds(), adi, Compare.REFINEMENT, failure.ops())
                         .divergence())
                 .isEqualTo(failure.divergence());
         assertThat(run(Designs.named("adi-repaired"), lines).outcomes()).hasSize(1);

@@ -1,4 +1,4 @@
-package dev.pagetwin.checker.model.random.generate;
+package dev.pagetwin.checker.model.twin;
 
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.op.Op;
@@ -7,7 +7,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** Something that takes several steps, such as swapping a page out. Other steps may come between them. */
 @FunctionalInterface
-interface Goal {
+public interface Goal {
     Goal REACHED = m -> null;
 
     /** An enabled step towards the goal; null if it is reached, or cannot be reached from this state. */

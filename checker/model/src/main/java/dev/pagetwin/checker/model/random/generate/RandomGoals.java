@@ -1,84 +1,51 @@
 package dev.pagetwin.checker.model.random.generate;
 
-import static dev.pagetwin.spec.op.Op.Alloc.OK;
-
+import dev.pagetwin.checker.model.twin.Goal;
+import dev.pagetwin.checker.model.twin.ending.KernelGoals;
+import dev.pagetwin.checker.model.twin.ending.Placement;
 import dev.pagetwin.spec.Machine;
-import dev.pagetwin.spec.Result;
-import dev.pagetwin.spec.id.FolioLock;
 import dev.pagetwin.spec.id.Prot;
-import dev.pagetwin.spec.id.SlotState;
 import dev.pagetwin.spec.id.TagSpan;
 import dev.pagetwin.spec.op.Age;
 import dev.pagetwin.spec.op.Batch;
-import dev.pagetwin.spec.op.Collapse;
-import dev.pagetwin.spec.op.Cow;
 import dev.pagetwin.spec.op.Exit;
 import dev.pagetwin.spec.op.Fault;
-import dev.pagetwin.spec.op.Finishing;
 import dev.pagetwin.spec.op.Fork;
-import dev.pagetwin.spec.op.ForkCopy;
 import dev.pagetwin.spec.op.Large;
-import dev.pagetwin.spec.op.LargeSwapIn;
-import dev.pagetwin.spec.op.Load;
 import dev.pagetwin.spec.op.Migrate;
 import dev.pagetwin.spec.op.Mprotect;
-import dev.pagetwin.spec.op.Mremap;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.Ops;
-import dev.pagetwin.spec.op.Pageout;
-import dev.pagetwin.spec.op.Pmd;
-import dev.pagetwin.spec.op.Ptrace;
-import dev.pagetwin.spec.op.Readahead;
-import dev.pagetwin.spec.op.Reclaim;
-import dev.pagetwin.spec.op.Shmem;
 import dev.pagetwin.spec.op.Split;
 import dev.pagetwin.spec.op.Stg;
-import dev.pagetwin.spec.op.Storage;
 import dev.pagetwin.spec.op.Store;
-import dev.pagetwin.spec.op.SwapIn;
-import dev.pagetwin.spec.op.SwapInFree;
 import dev.pagetwin.spec.op.Swapoff;
 import dev.pagetwin.spec.op.TagHeap;
 import dev.pagetwin.spec.op.TagRange;
 import dev.pagetwin.spec.op.TaggedAlloc;
-import dev.pagetwin.spec.op.Unuse;
-import dev.pagetwin.spec.op.Zap;
-import dev.pagetwin.spec.op.ZeroPage;
 import dev.pagetwin.spec.preset.Preset;
-import dev.pagetwin.spec.state.Folio;
-import dev.pagetwin.spec.state.Mm;
 import dev.pagetwin.spec.state.MmId;
-import dev.pagetwin.spec.state.Offset;
 import dev.pagetwin.spec.state.Pfn;
-import dev.pagetwin.spec.state.Pte;
 import dev.pagetwin.spec.state.SlotId;
 import dev.pagetwin.spec.state.Va;
 import dev.pagetwin.spec.tagstorage.Region;
 import java.util.List;
-import java.util.function.BiFunction;
-import java.util.function.Function;
 import java.util.function.Predicate;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/**
- * The goals of one run. Each lists the steps that may help, and the specification's guards say which of them does. So
- * a goal works from any state, at any size, and whatever the design has chosen.
- */
-final class Goals {
+/** The goals of one random run: what its programs do, and the kernel's work with random choices. */
+final class RandomGoals extends KernelGoals {
     private static final int MOST_STRIPES = 16;
 
     /** Similar pages differ only in so many adjacent granules. */
     private static final int WINDOW = 4;
 
     private final Preset preset;
-    private final Predicate<Op> allowed;
     private final RandomNumbers random;
-    private final Placement frames;
-    private final Placement slots;
     private final int objectsOfCommonPage;
 
     /** Goals that take frames and slots from a random point on. */
-    Goals(Preset preset, Predicate<Op> allowed, RandomNumbers random) {
+    RandomGoals(Preset preset, Predicate<Op> allowed, RandomNumbers random) {
         this(
                 preset,
                 allowed,
@@ -89,12 +56,10 @@ final class Goals {
                         preset.bounds().slots(), random.nextInt(preset.bounds().slots()), random.nextInt(2)));
     }
 
-    Goals(Preset preset, Predicate<Op> allowed, RandomNumbers random, Placement frames, Placement slots) {
+    RandomGoals(Preset preset, Predicate<Op> allowed, RandomNumbers random, Placement frames, Placement slots) {
+        super(allowed, frames, slots);
         this.preset = preset;
-        this.allowed = allowed;
         this.random = random;
-        this.frames = frames;
-        this.slots = slots;
         this.objectsOfCommonPage = 1 + random.nextInt(preset.bounds().granules());
     }
 
@@ -141,18 +106,6 @@ final class Goals {
     }
 
     // ---- what a program does
-
-    /** Takes the page faults that an access needs. */
-    Goal access(MmId mm, Va va, boolean write) {
-        Op access = write ? new Store(mm, va, 0) : new Load(mm, va);
-        return m -> {
-            if (!m.alive(mm) || !m.mm(mm).vmas().has(va) || access.guard(m) == null) {
-                return null;
-            }
-            Op own = m.mmapLocked(mm) ? callStep(m, mm) : fault(m, mm, va, write);
-            return own == null ? finishingStep(m) : own;
-        };
-    }
 
     /** Faults a page in, and stores to it. */
     Goal write(MmId mm, Va va) {
@@ -243,31 +196,8 @@ final class Goals {
         return random.pick(List.of(0, count - 1, random.nextInt(count)));
     }
 
-    private @Nullable Op fault(Machine m, MmId mm, Va va, boolean write) {
-        Pte pte = m.mm(mm).ptes().get(va);
-        Offset offset = m.mm(mm).vmas().at(va).offset();
-        if (pte instanceof Pte.Present entry && entry.waits()) {
-            return first(m, new Storage.Map(mm, va), new Storage.Reserve(mm, va));
-        }
-        if (offset != null) {
-            return m.file().entries().has(offset)
-                    ? first(m, new Shmem.Fault(mm, va, write), new Shmem.Lookup(mm, va))
-                    : withFrames(m, 0, page -> new Shmem.Add(offset, page));
-        }
-        if (pte == null) {
-            return anonymousFault(m, mm, va, write);
-        }
-        if (pte instanceof Pte.Swap) {
-            return first(m, new SwapIn.Lookup(mm, va));
-        }
-        if (pte instanceof Pte.Zero) {
-            return withFrames(m, 0, page -> new ZeroPage.Cow(mm, va, page));
-        }
-        Op reuse = first(m, new Cow.Reuse(mm, va), new Pmd.Reuse(mm, va));
-        return reuse != null ? reuse : withFrames(m, 0, page -> new Cow.Copy(mm, va, page, /* busy= */ false));
-    }
-
-    private @Nullable Op anonymousFault(Machine m, MmId mm, Va va, boolean write) {
+    @Override
+    protected @Nullable Op anonymousFault(Machine m, MmId mm, Va va, boolean write) {
         if (m.managed() && !m.mm(mm).vmas().at(va).mte() && random.nextBoolean()) {
             // Data in tag storage is what makes a later reservation hard.
             Region region = random.pick(m.bounds().regions());
@@ -286,7 +216,7 @@ final class Goals {
                 return waitingForStorage(m, fault);
             }
         }
-        return withFrames(m, 0, page -> new Fault(mm, va, write, page));
+        return super.anonymousFault(m, mm, va, write);
     }
 
     /** If the frames' tag storage holds data, the allocator may wait for it, or leave that to the first access. */
@@ -300,24 +230,14 @@ final class Goals {
 
     // ---- what the kernel does
 
-    /** Writes a folio to swap, and frees it. */
-    Goal swapOut(Pfn page) {
-        return m -> m.free(page) ? null : reclaimStep(m, m.head(page));
+    @Override
+    protected boolean batchesPtes() {
+        return preset.isOn("batch") && !random.oneIn(8);
     }
 
-    private @Nullable Op reclaimStep(Machine m, Pfn head) {
-        Folio folio = m.folio(head);
-        if (folio.lock() == FolioLock.PAGEOUT) {
-            Op unmap = atMapping(m, head, Pageout.Unmap::new);
-            return unmap != null ? unmap : withSlots(m, 0, slot -> new Pageout.Writepage(head, slot, OK));
-        }
-        if (folio.lock() == FolioLock.RECLAIM) {
-            Op unmapped = first(
-                    m, folio.dirty() ? new Reclaim.Writeback(head, OK) : new Reclaim.Drop(head, /* busy= */ false));
-            return unmapped != null ? unmapped : atMapping(m, head, (mm, va) -> new Reclaim.Unmap(mm, va, OK, OK));
-        }
-        Op isolate = first(m, new Reclaim.EndWriteback(head), new Reclaim.Isolate(head), new Pageout.Isolate(head));
-        return isolate != null ? isolate : withSlots(m, folio.order(), slot -> new Reclaim.AddToSwap(head, slot));
+    @Override
+    protected boolean bypassesSwapCache() {
+        return random.oneIn(4);
     }
 
     /** Moves a folio to other frames. */
@@ -340,165 +260,9 @@ final class Goals {
         return step(new Migrate.Isolate(page)).then(m -> atMapping(m, m.head(page), Migrate.Unmap::new));
     }
 
-    /** Brings a page back during swapoff. */
-    Goal unuse(MmId mm, Va va) {
-        return m -> {
-            if (!m.alive(mm)) {
-                return null;
-            }
-            Offset offset = m.offset(mm, va);
-            SlotId slot = slotAt(m, mm, va);
-            if (slot == null) {
-                return null;
-            }
-            if (m.cachedAt(slot) == null) {
-                return withFrames(m, 0, page -> new Readahead(slot, page));
-            }
-            return first(m, offset == null ? new Unuse(mm, va) : new Shmem.Unuse(offset));
-        };
-    }
-
-    /** The slot of the private or shmem page at an address, or null if that is not in swap. */
-    static @Nullable SlotId slotAt(Machine m, MmId mm, Va va) {
-        if (m.mm(mm).ptes().get(va) instanceof Pte.Swap entry) {
-            return entry.slot();
-        }
-        Offset offset = m.offset(mm, va);
-        return offset == null ? null : m.file().swapped(offset);
-    }
-
-    /** Ends every call, and all work on folios. A swapoff goes on. */
-    Goal finish() {
-        return this::finishingStep;
-    }
-
-    /** Ends the call of one process. */
-    Goal finishCall(MmId mm) {
-        return m -> callStep(m, mm);
-    }
-
-    private @Nullable Op finishingStep(Machine m) {
-        for (MmId mm : m.bounds().mmIds()) {
-            Op op = callStep(m, mm);
-            if (op != null) {
-                return op;
-            }
-        }
-        for (Pfn head : m.folios().keys()) {
-            Op op = Finishing.isBusy(m.folio(head)) ? folioStep(m, head) : null;
-            if (op != null) {
-                return op;
-            }
-        }
-        return null;
-    }
-
-    private @Nullable Op callStep(Machine m, MmId mm) {
-        if (!m.alive(mm) || m.mm(mm).call() == null) {
-            return null;
-        }
-        Op op = null;
-        if (preset.isOn("batch") && !random.oneIn(8)) {
-            op = first(m, new Batch.Zap(mm), new Batch.Fork(mm), new Batch.Move(mm), new Batch.Protect(mm));
-        }
-        if (op == null) {
-            op = first(
-                    m,
-                    new Zap(mm),
-                    new SwapIn.Map(mm),
-                    new Fork.CopyPte(mm, OK),
-                    new Mprotect.ChangePte(mm),
-                    new Mprotect.ClearTags(mm),
-                    new Mremap.MovePte(mm, OK),
-                    new Mremap.Clear(mm),
-                    new Cow.Map(mm),
-                    new LargeSwapIn.Map(mm),
-                    new Shmem.SwapIn(mm),
-                    new SwapInFree.SetPte(mm),
-                    new Collapse.Copy(mm),
-                    new Collapse.Install(mm),
-                    new Ptrace.Finish(mm),
-                    new Storage.Claim(mm));
-        }
-        if (op == null && random.oneIn(4)) {
-            op = withFrames(m, 0, page -> new SwapIn.Read(mm, page, /* bypass= */ true));
-        }
-        if (op == null) {
-            op = withFrames(m, 0, page -> new SwapIn.Read(mm, page, /* bypass= */ false));
-        }
-        if (op == null) {
-            op = withFrames(m, 0, page -> new ForkCopy(mm, page));
-        }
-        return op == null ? giveUp(m, mm) : op;
-    }
-
-    private @Nullable Op giveUp(Machine m, MmId mm) {
-        return first(
-                m,
-                new SwapIn.Retry(mm),
-                new SwapIn.Read(mm, null, /* bypass= */ false),
-                new ForkCopy(mm, null),
-                new Collapse.Abort(mm),
-                new Storage.Fail(mm, Storage.Why.SIGNAL));
-    }
-
-    private @Nullable Op folioStep(Machine m, Pfn head) {
-        if (m.folio(head).lock() != FolioLock.MIGRATION) {
-            return first(m, new Reclaim.EndWriteback(head), new Reclaim.Putback(head), new Pageout.Putback(head));
-        }
-        if (m.folio(head).copyUncommitted()) {
-            Op move = new Migrate.Move(head, /* busy= */ false);
-            return first(m, move.apply(m).result().equals(Result.OK) ? move : new Migrate.Undo(head));
-        }
-        Op remap = atMapping(
-                m, head, (mm, va) -> m.mm(mm).pmdMapped(va) ? new Pmd.Remap(mm, va) : new Migrate.Remap(mm, va));
-        return remap == null ? first(m, new Migrate.Finish(head)) : remap;
-    }
-
-    // ---- choosing among steps
-
     /** One step: the first of these that is possible. */
     private Goal step(Op... choices) {
         Goal goal = m -> first(m, choices);
         return goal.once();
-    }
-
-    /** The first of the steps that is enabled and allowed, or null. */
-    private @Nullable Op first(Machine m, Op... steps) {
-        for (Op op : steps) {
-            if (op.guard(m) == null && allowed.test(op)) {
-                return op;
-            }
-        }
-        return null;
-    }
-
-    /** The step for the first PTE or migration entry of a folio at which it is possible, or null. */
-    private @Nullable Op atMapping(Machine m, Pfn head, BiFunction<MmId, Va, Op> step) {
-        for (MmId mm : m.mms().keys()) {
-            Mm space = m.mm(mm);
-            for (int index = 0; index < m.bounds().vas(); index++) {
-                Va va = Va.of(index);
-                Pfn page = space.page(va);
-                Op op = page != null && m.head(page).equals(head) ? first(m, step.apply(mm, va)) : null;
-                if (op != null) {
-                    return op;
-                }
-            }
-        }
-        return null;
-    }
-
-    private @Nullable Op withFrames(Machine m, int order, Function<Pfn, Op> step) {
-        return frames.choose(m, order, pfn -> m.free(Pfn.of(pfn)), pfn -> step.apply(Pfn.of(pfn)), allowed);
-    }
-
-    private @Nullable Op withSlots(Machine m, int order, Function<SlotId, Op> step) {
-        return slots.choose(
-                m,
-                order,
-                slot -> m.slot(SlotId.of(slot)).state() == SlotState.FREE,
-                slot -> step.apply(SlotId.of(slot)),
-                allowed);
     }
 }

@@ -1,4 +1,4 @@
-package dev.pagetwin.checker.model.random.generate;
+package dev.pagetwin.checker.model.twin.ending;
 
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.id.Rejection;
@@ -11,7 +11,7 @@ import java.util.function.Predicate;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** Chooses page frames or swap slots, as an allocator does: the first free one after a cursor. */
-final class Placement {
+public final class Placement {
     /** The rejections after which another frame or slot may do. */
     private static final Set<Rejection> TAKEN = EnumSet.of(
             Rejection.PAGE_IN_USE,
@@ -30,7 +30,7 @@ final class Placement {
      * @param stride how far the cursor moves after each choice. With 0 a freed one is reused at once. With a power of
      *     two, the numbers collide in a table or a field that is too small
      */
-    Placement(int count, int first, int stride) {
+    public Placement(int count, int first, int stride) {
         this.count = count;
         this.cursor = first;
         this.stride = stride;

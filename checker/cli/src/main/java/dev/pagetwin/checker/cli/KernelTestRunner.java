@@ -1,0 +1,81 @@
+package dev.pagetwin.checker.cli;
+
+import dev.pagetwin.checker.cli.options.Command;
+import dev.pagetwin.checker.cli.options.ProgressReporter;
+import dev.pagetwin.checker.common.result.Baseline;
+import dev.pagetwin.checker.common.result.Budget;
+import dev.pagetwin.checker.common.result.RunContext;
+import dev.pagetwin.checker.linux.run.UserTests;
+import java.nio.file.Path;
+import java.util.List;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/** Runs litmus tests and programs on kernels, whose guests stay booted between runs. */
+final class KernelTestRunner implements TestRunner {
+    /** The options of {@code run} with these names. */
+    record Settings(
+            boolean exhaustive, boolean trace, @Nullable Integer threads, Path out) {}
+
+    private final Command command;
+    private final TargetOptions target;
+    private final Settings settings;
+    private final Reporter reporter;
+    private final KeptKernel kernel;
+    private boolean watches;
+
+    KernelTestRunner(Command command, TargetOptions target, Settings settings, Reporter reporter) {
+        this.command = command;
+        this.target = target;
+        this.settings = settings;
+        this.reporter = reporter;
+        this.kernel = new KeptKernel(context -> target.openForTests(command, context));
+    }
+
+    @Override
+    public int run(List<Path> files) {
+        // With --watch, the options may be meant for another test than the saved one, or for its next version.
+        UserTests tests = watches
+                ? target.tests(files, /* exhaustive= */ false).with(settings.exhaustive, settings.trace)
+                : readAndValidate(files);
+        return reporter.report(context -> kernel.forRun(context).run(target.compile(tests, command, context), context));
+    }
+
+    private UserTests readAndValidate(List<Path> files) {
+        UserTests read = target.tests(files, settings.exhaustive);
+        if (read.litmus().isEmpty()) {
+            command.reject("without a litmus test", "--design", "--source");
+        }
+        UserTests tests = settings.trace ? read.traced() : read;
+        validateOptions();
+        return tests;
+    }
+
+    @Override
+    public void prepareToWatch() {
+        watches = true;
+        validateOptions();
+        command.pollsStop();
+        try (ProgressReporter progress = command.progressReporter("run")) {
+            kernel.forRun(new RunContext(
+                    Budget.DEFAULT,
+                    0,
+                    settings.threads,
+                    settings.out,
+                    /* html= */ false,
+                    progress,
+                    command.stop(),
+                    Baseline.NONE,
+                    command.root().unwritten()::add));
+        }
+    }
+
+    private void validateOptions() {
+        target.validate(command);
+        target.acceptAnyCoverage(command);
+    }
+
+    @Override
+    public void close() {
+        kernel.close();
+    }
+}

@@ -1,0 +1,26 @@
+package dev.pagetwin.checker.cli;
+
+import dev.pagetwin.checker.common.result.RunContext;
+import dev.pagetwin.checker.common.result.RunResult;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.function.Function;
+
+/** Runs the files of {@code pagetwin run} on its target: once, or with {@code --watch} after each save. */
+interface TestRunner extends AutoCloseable {
+    /** Does some work, prints its report, and returns its exit code. */
+    @FunctionalInterface
+    interface Reporter {
+        int report(Function<RunContext, RunResult> work);
+    }
+
+    /** Returns the exit code. */
+    int run(List<Path> files);
+
+    /** Opens the target. No save can correct an option, so a wrong one must end the command here. */
+    void prepareToWatch();
+
+    /** Releases the target. A later run opens it again. */
+    @Override
+    default void close() {}
+}

@@ -1,0 +1,91 @@
+package dev.pagetwin.checker.jqwik;
+
+import dev.pagetwin.checker.common.result.BadInput;
+import dev.pagetwin.checker.common.result.Baseline;
+import dev.pagetwin.checker.common.result.Budget;
+import dev.pagetwin.checker.common.result.Progress;
+import dev.pagetwin.checker.common.result.RunContext;
+import dev.pagetwin.checker.common.result.RunResult;
+import dev.pagetwin.checker.common.result.TestResult;
+import dev.pagetwin.checker.common.result.Verdict;
+import dev.pagetwin.checker.model.cex.Counterexample;
+import dev.pagetwin.checker.model.check.FailureWriter;
+import dev.pagetwin.checker.model.check.Failures;
+import dev.pagetwin.checker.model.twin.Design;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import org.opentest4j.TestAbortedException;
+
+/** Runs one of the library's checks as a JUnit test. The verdict is the command line's, and begins the message. */
+final class JunitCheck implements FailureWriter {
+    private final String name;
+    private final Path reports;
+    private final List<String> errors = new ArrayList<>();
+    private int failures;
+
+    /** @param name the test's class and method, which name its files in the directory {@code reports} */
+    JunitCheck(String name, Path reports) {
+        this.name = name;
+        this.reports = reports;
+    }
+
+    /** Starts the progress report of some work, and returns its settings. */
+    RunContext start(String work) {
+        return new RunContext(
+                Budget.DEFAULT,
+                0,
+                null,
+                reports,
+                /* html= */ false,
+                Progress.NONE,
+                Heartbeat.start(work),
+                Baseline.NONE,
+                errors::add);
+    }
+
+    @Override
+    public TestResult write(Counterexample cex, Design design, List<String> notes) {
+        failures++;
+        AssertionError report = FailureReport.write(cex, design, reports, failures == 1 ? name : name + "-" + failures);
+        return Failures.of(cex).withDetail(report.getMessage() + "\n" + String.join("\n", notes));
+    }
+
+    /**
+     * Prints a PASS, and throws any other verdict.
+     *
+     * @throws BadInput if a file could not be read
+     * @throws TestAbortedException if every test was skipped, or all that is left open is beyond the model
+     * @throws AssertionError for a FAIL, and for any other INCONCLUSIVE
+     */
+    void conclude(RunResult result) {
+        if (!errors.isEmpty()) {
+            throw new BadInput(errors);
+        }
+        String report = report(result);
+        if (result.hasFailed()
+                || result.tests().stream().anyMatch(test -> test.isInconclusive() && !test.isBeyondModel())) {
+            AssertionError error = new AssertionError(report);
+            // The stack trace would point here, not at the bug.
+            error.setStackTrace(new StackTraceElement[0]);
+            throw error;
+        }
+        // Maven does not print the reason for a skip.
+        System.out.println("pagetwin: " + report);
+        if (result.verdict() != Verdict.PASS) {
+            throw new TestAbortedException(report);
+        }
+    }
+
+    private static String report(RunResult result) {
+        List<String> lines = new ArrayList<>(List.of(result.lastLine()));
+        for (TestResult test : result.tests()) {
+            if (test.verdict() != Verdict.PASS || !test.detail().isEmpty()) {
+                lines.add(test.name() + ": " + test.text());
+                test.detail().lines().forEach(lines::add);
+            }
+        }
+        lines.addAll(result.summary());
+        return String.join(System.lineSeparator(), lines);
+    }
+}

@@ -1,0 +1,187 @@
+package dev.pagetwin.checker.model.check;
+
+import dev.pagetwin.checker.common.result.BadInput;
+import dev.pagetwin.checker.common.result.Output;
+import dev.pagetwin.checker.common.result.Progress;
+import dev.pagetwin.checker.common.result.RunContext;
+import dev.pagetwin.checker.common.text.Phrases;
+import dev.pagetwin.checker.model.design.DesignPresets;
+import dev.pagetwin.checker.model.random.BatchWorkers;
+import dev.pagetwin.checker.model.random.Limit;
+import dev.pagetwin.checker.model.random.RandomSearch;
+import dev.pagetwin.checker.model.random.RunSchedule;
+import dev.pagetwin.checker.model.report.CheckReport;
+import dev.pagetwin.checker.model.report.html.Throughput;
+import dev.pagetwin.checker.model.twin.Design;
+import dev.pagetwin.checker.model.twin.FailureClass;
+import dev.pagetwin.spec.preset.Preset;
+import dev.pagetwin.spec.preset.Presets;
+import java.io.UncheckedIOException;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
+import java.util.Locale;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.ConcurrentSkipListSet;
+import java.util.function.Predicate;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/** Spends the budget of a {@link RandomCheck}. It goes on past known failures, and past the budget while the coverage has a gap. */
+final class BudgetedSearch {
+    /** The default budget is so many steps for each preset that applies, but at least {@link #MIN_STEPS}. */
+    private static final long STEPS_PER_PRESET = 1_600;
+
+    private static final long MIN_STEPS = 120_000;
+    private static final long STEPS_FOR_C = 100_000;
+
+    /** A design that changes core mm has far more code to test than hooks have. */
+    private static final long STEPS_FOR_CORE_MM = 300_000;
+
+    /** The steps of each extension of a search: to complete the coverage, or to find a clearer failure. */
+    private static final long EXTENSION = 5_000;
+
+    private static final int MOST_EXTENSIONS = 60;
+
+    private final RunSchedule schedule;
+    private final RandomSearch search;
+    private final boolean ofDesign;
+    private final Predicate<RandomSearch.Found> isKnown;
+    private final RunContext context;
+    private final Throughput throughput = new Throughput();
+    private final long startNanos = System.nanoTime();
+    private final long budgetSteps;
+    private final Set<String> known = new ConcurrentSkipListSet<>();
+    private long extraSteps;
+
+    /**
+     * @param search follows the schedule
+     * @param ofDesign whether the coverage may lack what a design's choices can make unreachable
+     * @param isKnown selects the failures that the search continues past
+     */
+    BudgetedSearch(
+            RunSchedule schedule,
+            RandomSearch search,
+            boolean ofDesign,
+            Predicate<RandomSearch.Found> isKnown,
+            RunContext context) {
+        this.schedule = schedule;
+        this.search = search;
+        this.ofDesign = ofDesign;
+        this.isKnown = isKnown;
+        this.context = context;
+        this.budgetSteps = Objects.requireNonNullElse(context.budget().steps(), defaultSteps(schedule.design()));
+    }
+
+    /** Returns the first new failure, or null. */
+    RandomSearch.@Nullable Found run() {
+        Duration time = context.budget().time();
+        RandomSearch.Found found = search(time == null ? Limit.ofSteps(budgetSteps) : Limit.ofTime(time), this::isNew);
+        while (found == null && needsExtension()) {
+            found = extend();
+        }
+        if (found != null && !explainsItself(found)) {
+            found = Objects.requireNonNullElse(
+                    search(Limit.ofSteps(EXTENSION), other -> explainsItself(other) && isNew(other)), found);
+        }
+
+        return found;
+    }
+
+    private RandomSearch.@Nullable Found search(Limit limit, Predicate<RandomSearch.Found> wanted) {
+
+        try {
+            return search.run(context.seed(), limit.or(context.stop()), progress(), wanted);
+        } catch (UncheckedIOException e) {
+            throw new BadInput("check: cannot continue, " + Output.reason(Objects.requireNonNull(e.getCause())));
+        }
+    }
+
+    private Progress progress() {
+        return (activity, done, total) -> {
+            long steps = search.coverage().steps();
+            throughput.at("all presets", steps);
+            String text = steps == 0 ? activity : Phrases.count(steps, "step");
+            Duration time = context.budget().time();
+            if (time == null) {
+                context.progress().at(text, steps, budgetSteps + extraSteps);
+            } else {
+                context.progress().at(text, System.nanoTime() - startNanos, time.toNanos());
+            }
+        };
+    }
+
+    /** A gap in the coverage must not be a matter of the seed, or of the machine's speed. Only {@code --steps} is exact. */
+    private boolean needsExtension() {
+        return context.budget().steps() == null
+                && extraSteps < MOST_EXTENSIONS * EXTENSION
+                && !context.stop().requested()
+                && !(CheckReport.neverReached(search.rows(), search.coverage(), ofDesign)
+                                .isEmpty()
+                        && search.coverage().conditionsNeverMet().isEmpty());
+    }
+
+    /** Goes on in the small presets that have an operation that never ran. For any other gap, goes on as before. */
+    private RandomSearch.@Nullable Found extend() {
+        extraSteps += EXTENSION;
+        List<String> missing = CheckReport.neverReached(search.rows(), search.coverage(), ofDesign);
+        List<Preset> presets = schedule.presets().stream()
+                .filter(preset ->
+                        preset.isTiny() && !Collections.disjoint(CheckReport.operationsOf(preset.name()), missing))
+                .toList();
+        if (presets.isEmpty()) {
+            return search(Limit.ofSteps(EXTENSION), this::isNew);
+        }
+        RandomSearch directed = new RandomSearch(schedule.onlyFromBootIn(presets), BatchWorkers.threads(1));
+        RandomSearch.Found found = directed.run(
+                context.seed() + extraSteps, Limit.ofSteps(EXTENSION).or(context.stop()), progress(), this::isNew);
+        search.add(directed);
+        return found;
+    }
+
+    /** A broken property or an exception says more than a mere difference of the states. */
+    private static boolean explainsItself(RandomSearch.Found found) {
+        return !found.divergence().broken().isEmpty() || found.divergence().failure() == FailureClass.CRASH;
+    }
+
+    private boolean isNew(RandomSearch.Found found) {
+        if (isKnown.test(found)) {
+            known.add(Failures.signature(found.divergence()));
+            return false;
+        }
+        return true;
+    }
+
+    private static long defaultSteps(Design design) {
+        if (design.stepCost() > 1) {
+            // A step of C costs several times as much. This is enough for each size of wave.
+            return STEPS_FOR_C;
+        }
+        int presets = DesignPresets.applying(Presets.DEFAULT, design).size();
+        return design.hasOnlyHooks() ? Math.max(MIN_STEPS, STEPS_PER_PRESET * presets) : STEPS_FOR_CORE_MM;
+    }
+
+    /** The budget in words. */
+    String limit() {
+        Duration time = context.budget().time();
+        if (time == null) {
+            return String.format(Locale.ROOT, "%,d steps", budgetSteps);
+        }
+        long millis = time.toMillis();
+        return millis % 1000 == 0 ? millis / 1000 + " s" : millis + " ms";
+    }
+
+    /** The steps past the budget. */
+    long extraSteps() {
+        return extraSteps;
+    }
+
+    /** The signatures of the known failures that the search has met. */
+    Set<String> knownFailures() {
+        return known;
+    }
+
+    Throughput throughput() {
+        return throughput;
+    }
+}

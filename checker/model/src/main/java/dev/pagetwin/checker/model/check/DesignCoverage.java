@@ -1,0 +1,23 @@
+package dev.pagetwin.checker.model.check;
+
+import dev.pagetwin.checker.common.result.TestResult;
+import dev.pagetwin.checker.model.twin.Design;
+import dev.pagetwin.checker.model.verdict.ModelVerdicts;
+import dev.pagetwin.checker.model.verdict.SearchEvidence.Gaps;
+import java.util.List;
+
+/** What every check says about the code of a design that it has not judged. */
+final class DesignCoverage {
+    private DesignCoverage() {}
+
+    /** The design's notes, unless a failure has cut the check short. */
+    static List<String> notes(Design design, boolean failed) {
+        return failed ? List.of() : design.notes();
+    }
+
+    /** A result for what the design needs for a PASS and did not get; none if nothing is missing. */
+    static List<TestResult> gaps(Design design) {
+        List<String> untested = design.untested();
+        return untested.isEmpty() ? List.of() : List.of(ModelVerdicts.judge(new Gaps("coverage", untested)));
+    }
+}

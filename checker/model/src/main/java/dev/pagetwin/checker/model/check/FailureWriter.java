@@ -1,0 +1,17 @@
+package dev.pagetwin.checker.model.check;
+
+import dev.pagetwin.checker.common.result.TestResult;
+import dev.pagetwin.checker.model.cex.Counterexample;
+import dev.pagetwin.checker.model.twin.Design;
+import java.util.List;
+
+/** Keeps the counterexample of a new failure. The command line and JUnit name their files differently. */
+@FunctionalInterface
+public interface FailureWriter {
+    /**
+     * Writes the file, and returns {@link Failures#of} with the report as its detail.
+     *
+     * @param notes lines on how the failure was found
+     */
+    TestResult write(Counterexample cex, Design design, List<String> notes);
+}

@@ -1,0 +1,46 @@
+package dev.pagetwin.checker.model.check;
+
+import dev.pagetwin.checker.common.result.RunContext;
+import dev.pagetwin.checker.common.result.RunResult;
+import dev.pagetwin.checker.common.result.TestResult;
+import dev.pagetwin.checker.model.design.Designs;
+import dev.pagetwin.checker.model.twin.Compare;
+import dev.pagetwin.checker.model.twin.Design;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * Runs counterexamples and step files as tests.
+ *
+ * @param selected the design under test. If null, a counterexample runs on the design or seeded bug that it names, and a step file on the reference
+ */
+public record FileCheck(@Nullable Design selected, Compare compare, RunContext context) {
+    /**
+     * Runs every file, even if some cannot be read.
+     *
+     * @throws BadInput if the only file has steps that cannot be run
+     */
+    public RunResult run(List<Path> files) {
+        Design design = selected == null ? Designs.reference() : selected;
+        StepFileRunner stepFiles = new StepFileRunner(design, compare, context);
+        Replays replays = new Replays(selected, compare);
+        List<TestResult> tests = new ArrayList<>();
+        for (Path file : files) {
+            if (context.stop().requested()) {
+                break;
+            }
+            context.progress().at(String.valueOf(file.getFileName()), tests.size(), files.size());
+            tests.add(
+                    StepFileRunner.accepts(file)
+                            ? stepFiles.run(file, /* isOnlyFile= */ files.size() == 1)
+                            : replays.replay(file));
+        }
+        replays.showDesignOutput();
+        replays.unreadable().forEach(context.errors());
+        boolean failed = tests.stream().anyMatch(TestResult::isNewFailure);
+        tests.addAll(DesignCoverage.gaps(design));
+        return new RunResult(tests, DesignCoverage.notes(design, failed));
+    }
+}

@@ -1,0 +1,105 @@
+package dev.pagetwin.checker.model.script;
+
+import dev.pagetwin.checker.model.twin.LiveRun;
+import dev.pagetwin.spec.Bounds;
+import dev.pagetwin.spec.Machine;
+import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.op.Storage;
+import dev.pagetwin.spec.plan.CallPlans;
+import dev.pagetwin.spec.plan.Choosing;
+import dev.pagetwin.spec.plan.FolioSizes;
+import dev.pagetwin.spec.plan.Move;
+import dev.pagetwin.spec.plan.Plan;
+import dev.pagetwin.spec.syscall.Call;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.function.BiFunction;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/** Follows the {@link Plan} of one call. Litmus tests, step files and the live page all turn a call into steps here. */
+public final class CallInProgress {
+    private final Choosing choosing;
+    private final List<Op> steps = new ArrayList<>();
+    private Plan rest;
+
+    public CallInProgress(Plan plan, Choosing choosing) {
+        this.rest = plan;
+        this.choosing = choosing;
+    }
+
+    /** A call on a machine that was not set up by a litmus test. Its faults take folios of the machine's largest size. */
+    public static CallInProgress on(Bounds bounds, Call call, Choosing choosing) {
+        FolioSizes sizes = new FolioSizes(bounds.order(), /* smaller= */ false, /* pmd= */ false);
+        return new CallInProgress(new CallPlans(sizes, List.of(0)).of(call), choosing);
+    }
+
+    /** The ways to go on from a state. There is none if the call waits, or one of its steps is not possible. */
+    public List<Move> moves(Machine m) {
+        return rest.next(m, choosing).stream().filter(move -> !move.waits()).toList();
+    }
+
+    /** Makes one of the {@link #moves} in a run. */
+    public void make(Move move, LiveRun run) {
+        Op op = advance(move);
+        if (op == null) {
+            // The call returns.
+            run.catchUp();
+            return;
+        }
+        // A fault first asks whether the page has tag storage. Plans have no rejected steps, but a design may wrongly
+        // say yes.
+        if (op instanceof Storage.Reserve reserve) {
+            run.take(new Storage.Map(reserve.mm(), reserve.va()));
+        } else if (op instanceof Storage.Evacuate evacuate) {
+            run.take(new Storage.Map(evacuate.mm(), evacuate.va()));
+        }
+        run.take(op);
+    }
+
+    private @Nullable Op advance(Move move) {
+        rest = move.rest();
+        Op op = move.op();
+        if (op != null) {
+            steps.add(op);
+        }
+        return op;
+    }
+
+    /**
+     * Makes the rest of the call in a run, with nothing in between.
+     *
+     * @return the move with which the call returns or leaves the model; null if it cannot go on, or the run is over
+     */
+    public @Nullable Move finishIn(LiveRun run) {
+        return finish(run.machine(), (move, before) -> {
+            make(move, run);
+            return run.isOver() ? null : run.machine();
+        });
+    }
+
+    /** Like {@link #finishIn}, on the specification alone. */
+    public @Nullable Move finishFrom(Machine start) {
+        return finish(start, (move, before) -> {
+            Op op = advance(move);
+            return op == null ? before : op.apply(before).machine();
+        });
+    }
+
+    private @Nullable Move finish(Machine start, BiFunction<Move, Machine, @Nullable Machine> stateAfter) {
+        Machine state = start;
+        while (state != null) {
+            Move move = moves(state).stream().findFirst().orElse(null);
+            if (move == null || move.op() == null || move.leavesModel()) {
+                return move;
+            }
+            state = stateAfter.apply(move, state);
+        }
+        return null;
+    }
+
+    /** The steps of the plan that have been taken. */
+    public List<Op> steps() {
+        return Collections.unmodifiableList(steps);
+    }
+}

@@ -1,0 +1,196 @@
+package dev.pagetwin.checker.model.twin;
+
+import dev.pagetwin.impl.Kernel;
+import dev.pagetwin.spec.Machine;
+import dev.pagetwin.spec.Result;
+import dev.pagetwin.spec.id.Rejection;
+import dev.pagetwin.spec.monitor.HardwareEvent;
+import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.op.Raced;
+import java.util.Objects;
+import org.checkerframework.checker.nullness.qual.Nullable;
+import org.eclipse.collections.impl.list.mutable.primitive.LongArrayList;
+
+/**
+ * The {@link StepChecker}'s rule in pieces, for searches that try many steps in one state. The two sides must match before each step.
+ * A piece that fails proves nothing: the step then goes to the checker.
+ */
+public final class QuickChecks {
+    /** In place of a rejection's ordinal: the operation is enabled. */
+    public static final int ENABLED = -1;
+
+    /** The value of {@link #step} for a wrong result or a violated monitor. */
+    public static final int WRONG = -1;
+
+    private final Implementation impl;
+    private final Kernel kernel;
+    private final EventLog log;
+    private final MonitorCache monitors;
+    private final Oracle oracle = new Oracle();
+    private long lastResultCode;
+
+    /** The exception of the last step, or of a check after it. */
+    private @Nullable Throwable lastFailure;
+
+    public QuickChecks(Implementation impl) {
+        this(impl, new MonitorCache());
+    }
+
+    QuickChecks(Implementation impl, MonitorCache monitors) {
+        this.impl = impl;
+        this.kernel = impl.kernel();
+        this.log = impl.log();
+        this.monitors = monitors;
+    }
+
+    // ---- results and hardware events
+
+    /** Runs a step, and checks its result and hardware events. Returns the {@link Oracle#monitorsMet}, or {@link #WRONG}. */
+    public int step(Binding binding, Op op, Machine before, Result expected) {
+        try {
+            if (!Objects.equals(Abstraction.result(run(binding, op)), expected)) {
+                return WRONG;
+            }
+            return log.isEmpty() ? 0 : monitors.judge(before, log);
+        } catch (Throwable e) {
+            lastFailure = Thrown.caught(e);
+            return WRONG;
+        }
+    }
+
+    /**
+     * A step with a race, after the checks of its hardware events.
+     *
+     * @param monitorsMet as from {@link #step}, but only those that the race itself meets
+     * @param mark the hardware update, or null if the access changed no PTE
+     * @param overlapped whether the race came to its moment, so that there may be a later one
+     */
+    public record Race(Result result, int monitorsMet, HardwareEvent.@Nullable Marked mark, boolean overlapped) {}
+
+    /** Like {@link #step}, for a step whose result depends on its race. */
+    public Race race(Raced op, Machine before) {
+        try {
+            Result answer = Abstraction.result(run(Binding.of(op), op));
+            boolean holds = monitors.judge(before, log) != WRONG
+                    && oracle.judge(before, log.raceEvents()).isEmpty();
+            return new Race(answer, holds ? oracle.monitorsMet() : WRONG, log.mark(), impl.raceOverlapped());
+        } catch (Throwable e) {
+            lastFailure = Thrown.caught(e);
+            return new Race(Result.OK, WRONG, null, /* overlapped= */ false);
+        }
+    }
+
+    /**
+     * Whether the implementation rejects the operation for the expected reason. The caller checks that the state is
+     * unchanged, and may do so once for many rejections.
+     */
+    public boolean isRejected(Op op, Rejection expected) {
+        try {
+            return Abstraction.isRejected(run(Binding.of(op), op), expected);
+        } catch (Throwable e) {
+            lastFailure = Thrown.caught(e);
+            return false;
+        }
+    }
+
+    /**
+     * {@link #isRejected} for all operations that the specification rejects.
+     *
+     * @param ops operations, grouped by kind
+     * @param bindings the binding of each operation
+     * @param ends for each operation, the index after the last of its kind
+     * @param reasons receives the ordinal of each rejection, or {@link #ENABLED}; incomplete if the result is false
+     */
+    public boolean rejectsAlike(Op[] ops, Binding[] bindings, int[] ends, Machine spec, int[] reasons) {
+        HangDetector.begin(kernel.geometry());
+        try {
+            for (int from = 0; from < ops.length; from = ends[from]) {
+                if (!bindings[from].rejectsAlike(kernel, ops, from, ends[from], spec, reasons)) {
+                    return false;
+                }
+            }
+            return true;
+        } catch (Throwable e) {
+            lastFailure = Thrown.caught(e);
+            return false;
+        }
+    }
+
+    private long run(Binding binding, Op op) {
+        lastFailure = null;
+        lastResultCode = impl.call(binding, op);
+        return lastResultCode;
+    }
+
+    /** Appends the last step's writes, and the blocks that they have left. */
+    public void appendLastStep(LongArrayList key) {
+        log.appendTo(key);
+    }
+
+    // ---- states
+
+    /** Whether the state passes the strict comparison, the design's own properties and the consistency check. The caller checks the invariants. */
+    public boolean isConsistent(Machine spec) {
+        try {
+            if (!impl.matchesExactly(spec)
+                    && !(impl.machine(spec).equals(spec)
+                            && impl.accounting(spec).equals(impl.expectedAccounting(spec)))) {
+                return false;
+            }
+            kernel.checkRep();
+            return impl.ownProperties().broken(spec).isEmpty();
+        } catch (Throwable e) {
+            lastFailure = Thrown.caught(e);
+            return false;
+        }
+    }
+
+    /** Whether the implementation is exactly in this state, and every property holds. */
+    public boolean needsNoRefinement(Machine spec) {
+        try {
+            if (!impl.matchesExactly(spec)) {
+                return false;
+            }
+            kernel.checkRep();
+            return oracle.judge(spec, impl.expectedAccounting(spec)).isEmpty()
+                    && impl.ownProperties().broken(spec).isEmpty();
+        } catch (Throwable e) {
+            lastFailure = Thrown.caught(e);
+            return false;
+        }
+    }
+
+    /** Whether the counters that snapshots omit are correct. Equal snapshots can hide different counts. */
+    public boolean isCounted() {
+        try {
+            kernel.checkCounts();
+            return true;
+        } catch (Throwable e) {
+            lastFailure = Thrown.caught(e);
+            return false;
+        }
+    }
+
+    /** {@link Implementation#adopted}; null if a hook throws. */
+    public @Nullable Machine adopted(Machine spec) {
+        try {
+            return impl.adopted(spec);
+        } catch (Throwable e) {
+            lastFailure = Thrown.caught(e);
+            return null;
+        }
+    }
+
+    /** Hands the last step to the checker. A second run of it could hide the failure of a design that is not deterministic. */
+    public JudgedStep judgeLastStep(StepChecker checker, Op op, Machine before, int number) {
+        Throwable failure = lastFailure;
+        if (failure != null) {
+            return checker.crashed(op.apply(before), failure, number);
+        }
+        try {
+            return checker.judge(op, before, impl.decode(lastResultCode), number);
+        } catch (Throwable e) {
+            return checker.crashed(op.apply(before), e, number);
+        }
+    }
+}

@@ -1,0 +1,300 @@
+package dev.pagetwin.checker.model.twin.ending;
+
+import static dev.pagetwin.spec.op.Op.Alloc.OK;
+
+import dev.pagetwin.checker.model.twin.Goal;
+import dev.pagetwin.spec.Bounds;
+import dev.pagetwin.spec.Machine;
+import dev.pagetwin.spec.Result;
+import dev.pagetwin.spec.id.FolioLock;
+import dev.pagetwin.spec.id.Rejection;
+import dev.pagetwin.spec.id.SlotState;
+import dev.pagetwin.spec.op.Batch;
+import dev.pagetwin.spec.op.Collapse;
+import dev.pagetwin.spec.op.Cow;
+import dev.pagetwin.spec.op.Ends;
+import dev.pagetwin.spec.op.Fault;
+import dev.pagetwin.spec.op.Finishing;
+import dev.pagetwin.spec.op.ForkCopy;
+import dev.pagetwin.spec.op.Load;
+import dev.pagetwin.spec.op.Migrate;
+import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.op.Ops;
+import dev.pagetwin.spec.op.Pageout;
+import dev.pagetwin.spec.op.Pmd;
+import dev.pagetwin.spec.op.Readahead;
+import dev.pagetwin.spec.op.Reclaim;
+import dev.pagetwin.spec.op.Shmem;
+import dev.pagetwin.spec.op.Storage;
+import dev.pagetwin.spec.op.Store;
+import dev.pagetwin.spec.op.SwapIn;
+import dev.pagetwin.spec.op.Unuse;
+import dev.pagetwin.spec.op.ZeroPage;
+import dev.pagetwin.spec.state.Folio;
+import dev.pagetwin.spec.state.Mm;
+import dev.pagetwin.spec.state.MmId;
+import dev.pagetwin.spec.state.Offset;
+import dev.pagetwin.spec.state.Pfn;
+import dev.pagetwin.spec.state.Pte;
+import dev.pagetwin.spec.state.SlotId;
+import dev.pagetwin.spec.state.Va;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BiFunction;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * The kernel's work as goals. Each lists the steps that may help, and the specification's guards say which of them does. So a goal
+ * works from any state, at any size, and whatever the design has chosen. Where the kernel has a choice, this class always makes the same
+ * one. A random search overrides that.
+ */
+public class KernelGoals {
+    /** For each process, the steps that go on with its call and have nothing to choose. */
+    private static final Map<MmId, Op[]> PLAIN_CALL_STEPS = new ConcurrentHashMap<>();
+
+    private final Predicate<Op> allowed;
+    private final Placement frames;
+    private final Placement slots;
+
+    /** Goals that take the lowest free frame and slot. */
+    KernelGoals(Bounds bounds, Predicate<Op> allowed) {
+        this(allowed, new Placement(bounds.pages(), 0, 0), new Placement(bounds.slots(), 0, 0));
+    }
+
+    protected KernelGoals(Predicate<Op> allowed, Placement frames, Placement slots) {
+        this.allowed = allowed;
+        this.frames = frames;
+        this.slots = slots;
+    }
+
+    // ---- the kernel's choices
+
+    /** Whether the next step of a call handles the PTEs of a large folio together. */
+    protected boolean batchesPtes() {
+        return true;
+    }
+
+    /** Whether the next swap-in bypasses the swap cache, if it can. */
+    protected boolean bypassesSwapCache() {
+        return false;
+    }
+
+    /** The step that populates an anonymous address, or null if no frame is free. */
+    protected @Nullable Op anonymousFault(Machine m, MmId mm, Va va, boolean write) {
+        return withFrames(m, 0, page -> new Fault(mm, va, write, page));
+    }
+
+    // ---- goals
+
+    /** Takes the page faults that an access needs. */
+    public Goal access(MmId mm, Va va, boolean write) {
+        Op access = write ? new Store(mm, va, 0) : new Load(mm, va);
+        return m -> {
+            if (!m.alive(mm) || !m.mm(mm).vmas().has(va) || access.guard(m) == null) {
+                return null;
+            }
+            Op own = m.mmapLocked(mm) ? callStep(m, mm) : fault(m, mm, va, write);
+            return own == null ? finishingStep(m) : own;
+        };
+    }
+
+    private @Nullable Op fault(Machine m, MmId mm, Va va, boolean write) {
+        Pte pte = m.mm(mm).ptes().get(va);
+        Offset offset = m.mm(mm).vmas().at(va).offset();
+        if (pte instanceof Pte.Present entry && entry.waits()) {
+            return first(m, new Storage.Map(mm, va), new Storage.Reserve(mm, va));
+        }
+        if (offset != null) {
+            return m.file().entries().has(offset)
+                    ? first(m, new Shmem.Fault(mm, va, write), new Shmem.Lookup(mm, va))
+                    : withFrames(m, 0, page -> new Shmem.Add(offset, page));
+        }
+        if (pte == null) {
+            return anonymousFault(m, mm, va, write);
+        }
+        if (pte instanceof Pte.Swap) {
+            return first(m, new SwapIn.Lookup(mm, va));
+        }
+        if (pte instanceof Pte.Zero) {
+            return withFrames(m, 0, page -> new ZeroPage.Cow(mm, va, page));
+        }
+        Op reuse = first(m, new Cow.Reuse(mm, va), new Pmd.Reuse(mm, va));
+        return reuse != null ? reuse : withFrames(m, 0, page -> new Cow.Copy(mm, va, page, /* busy= */ false));
+    }
+
+    /** Writes a folio to swap, and frees it. */
+    public Goal swapOut(Pfn page) {
+        return m -> m.free(page) ? null : reclaimStep(m, m.head(page));
+    }
+
+    private @Nullable Op reclaimStep(Machine m, Pfn head) {
+        Folio folio = m.folio(head);
+        if (folio.lock() == FolioLock.PAGEOUT) {
+            Op unmap = atMapping(m, head, Pageout.Unmap::new);
+            return unmap != null ? unmap : withSlots(m, 0, slot -> new Pageout.Writepage(head, slot, OK));
+        }
+        if (folio.lock() == FolioLock.RECLAIM) {
+            Op unmapped = first(
+                    m, folio.dirty() ? new Reclaim.Writeback(head, OK) : new Reclaim.Drop(head, /* busy= */ false));
+            return unmapped != null ? unmapped : atMapping(m, head, (mm, va) -> new Reclaim.Unmap(mm, va, OK, OK));
+        }
+        Op isolate = first(m, new Reclaim.EndWriteback(head), new Reclaim.Isolate(head), new Pageout.Isolate(head));
+        return isolate != null ? isolate : withSlots(m, folio.order(), slot -> new Reclaim.AddToSwap(head, slot));
+    }
+
+    /** Brings a page back during swapoff. */
+    public Goal unuse(MmId mm, Va va) {
+        return m -> {
+            if (!m.alive(mm)) {
+                return null;
+            }
+            Offset offset = m.offset(mm, va);
+            SlotId slot = slotAt(m, mm, va);
+            if (slot == null) {
+                return null;
+            }
+            if (m.cachedAt(slot) == null) {
+                return withFrames(m, 0, page -> new Readahead(slot, page));
+            }
+            return first(m, offset == null ? new Unuse(mm, va) : new Shmem.Unuse(offset));
+        };
+    }
+
+    /** The slot of the private or shmem page at an address, or null if that is not in swap. */
+    public static @Nullable SlotId slotAt(Machine m, MmId mm, Va va) {
+        if (m.mm(mm).ptes().get(va) instanceof Pte.Swap entry) {
+            return entry.slot();
+        }
+        Offset offset = m.offset(mm, va);
+        return offset == null ? null : m.file().swapped(offset);
+    }
+
+    /** Ends every call, and all work on folios. A swapoff goes on. */
+    public Goal finish() {
+        return this::finishingStep;
+    }
+
+    /** Ends the call of one process. */
+    public Goal finishCall(MmId mm) {
+        return m -> callStep(m, mm);
+    }
+
+    private @Nullable Op finishingStep(Machine m) {
+        for (MmId mm : m.bounds().mmIds()) {
+            Op op = callStep(m, mm);
+            if (op != null) {
+                return op;
+            }
+        }
+        for (Pfn head : m.folios().keys()) {
+            Op op = Finishing.isBusy(m.folio(head)) ? folioStep(m, head) : null;
+            if (op != null) {
+                return op;
+            }
+        }
+        return null;
+    }
+
+    private @Nullable Op callStep(Machine m, MmId mm) {
+        if (!m.alive(mm) || m.mm(mm).call() == null) {
+            return null;
+        }
+        Op op = null;
+        if (batchesPtes()) {
+            op = first(m, new Batch.Zap(mm), new Batch.Fork(mm), new Batch.Move(mm), new Batch.Protect(mm));
+        }
+        if (op == null) {
+            op = first(m, PLAIN_CALL_STEPS.computeIfAbsent(mm, KernelGoals::plainCallSteps));
+        }
+        if (op == null && bypassesSwapCache()) {
+            op = withFrames(m, 0, page -> new SwapIn.Read(mm, page, /* bypass= */ true));
+        }
+        if (op == null) {
+            op = withFrames(m, 0, page -> new SwapIn.Read(mm, page, /* bypass= */ false));
+        }
+        if (op == null) {
+            op = withFrames(m, 0, page -> new ForkCopy(mm, page));
+        }
+        return op == null ? first(m, waysToGiveUp(mm)) : op;
+    }
+
+    /** Derived from the operations, so that a new step of a call needs no entry here. */
+    private static Op[] plainCallSteps(MmId mm) {
+        return Ops.KINDS.stream()
+                .filter(kind -> kind.ends() != Ends.NOTHING && kind.rejections().contains(Rejection.NO_SUCH_CALL))
+                .filter(kind ->
+                        kind.args().stream().allMatch(arg -> arg.type() == MmId.class || arg.type() == Op.Alloc.class))
+                .map(kind -> kind.make(kind.args().stream()
+                        .<Object>map(arg -> arg.type() == MmId.class ? mm : OK)
+                        .toList()))
+                .filter(step -> !List.of(waysToGiveUp(mm)).contains(step))
+                .toArray(Op[]::new);
+    }
+
+    private static Op[] waysToGiveUp(MmId mm) {
+        return new Op[] {
+            new SwapIn.Retry(mm),
+            new SwapIn.Read(mm, null, /* bypass= */ false),
+            new ForkCopy(mm, null),
+            new Collapse.Abort(mm),
+            new Storage.Fail(mm, Storage.Why.SIGNAL)
+        };
+    }
+
+    private @Nullable Op folioStep(Machine m, Pfn head) {
+        if (m.folio(head).lock() != FolioLock.MIGRATION) {
+            return first(m, new Reclaim.EndWriteback(head), new Reclaim.Putback(head), new Pageout.Putback(head));
+        }
+        if (m.folio(head).copyUncommitted()) {
+            Op move = new Migrate.Move(head, /* busy= */ false);
+            return first(m, move.apply(m).result().equals(Result.OK) ? move : new Migrate.Undo(head));
+        }
+        Op remap = atMapping(
+                m, head, (mm, va) -> m.mm(mm).pmdMapped(va) ? new Pmd.Remap(mm, va) : new Migrate.Remap(mm, va));
+        return remap == null ? first(m, new Migrate.Finish(head)) : remap;
+    }
+
+    // ---- choosing among steps
+
+    /** The first of the steps that is enabled and allowed, or null. */
+    protected final @Nullable Op first(Machine m, Op... steps) {
+        for (Op op : steps) {
+            if (op.guard(m) == null && allowed.test(op)) {
+                return op;
+            }
+        }
+        return null;
+    }
+
+    /** The step for the first PTE or migration entry of a folio at which it is possible, or null. */
+    protected final @Nullable Op atMapping(Machine m, Pfn head, BiFunction<MmId, Va, Op> step) {
+        for (MmId mm : m.mms().keys()) {
+            Mm space = m.mm(mm);
+            for (int index = 0; index < m.bounds().vas(); index++) {
+                Va va = Va.of(index);
+                Pfn page = space.page(va);
+                Op op = page != null && m.head(page).equals(head) ? first(m, step.apply(mm, va)) : null;
+                if (op != null) {
+                    return op;
+                }
+            }
+        }
+        return null;
+    }
+
+    protected final @Nullable Op withFrames(Machine m, int order, Function<Pfn, Op> step) {
+        return frames.choose(m, order, pfn -> m.free(Pfn.of(pfn)), pfn -> step.apply(Pfn.of(pfn)), allowed);
+    }
+
+    private @Nullable Op withSlots(Machine m, int order, Function<SlotId, Op> step) {
+        return slots.choose(
+                m,
+                order,
+                slot -> m.slot(SlotId.of(slot)).state() == SlotState.FREE,
+                slot -> step.apply(SlotId.of(slot)),
+                allowed);
+    }
+}

@@ -1,0 +1,267 @@
+package dev.pagetwin.checker.model.twin.ending;
+
+import dev.pagetwin.checker.model.twin.Compare;
+import dev.pagetwin.checker.model.twin.LiveRun;
+import dev.pagetwin.spec.Machine;
+import dev.pagetwin.spec.id.Advice;
+import dev.pagetwin.spec.id.Prot;
+import dev.pagetwin.spec.op.Fault;
+import dev.pagetwin.spec.op.Finishing;
+import dev.pagetwin.spec.op.FreeSwap;
+import dev.pagetwin.spec.op.Ldg;
+import dev.pagetwin.spec.op.Load;
+import dev.pagetwin.spec.op.Madvise;
+import dev.pagetwin.spec.op.Mmap;
+import dev.pagetwin.spec.op.Mprotect;
+import dev.pagetwin.spec.op.Munmap;
+import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.op.Punch;
+import dev.pagetwin.spec.op.Shmem;
+import dev.pagetwin.spec.op.Store;
+import dev.pagetwin.spec.op.Swapoff;
+import dev.pagetwin.spec.op.Swapon;
+import dev.pagetwin.spec.op.Teardown;
+import dev.pagetwin.spec.state.MmId;
+import dev.pagetwin.spec.state.Offset;
+import dev.pagetwin.spec.state.Pfn;
+import dev.pagetwin.spec.state.Pte;
+import dev.pagetwin.spec.state.SwapDeviceId;
+import dev.pagetwin.spec.state.Va;
+import dev.pagetwin.spec.state.Vma;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.Predicate;
+
+/**
+ * Ends a run: finishes the calls, reads every page back, and frees everything. A design may hold tags anywhere while a
+ * page is in transit, so many losses show only when it is mapped again, and leaks only when swap is empty.
+ *
+ * <p>Like the progress checks of the exhaustive search, the ending also uses operations that the preset disables. A wave
+ * uses its parts between rounds.
+ */
+public final class RunEnding {
+    private static final int GRANULES_LOADED = 4;
+
+    private final LiveRun run;
+    private final KernelGoals goals;
+
+    public RunEnding(LiveRun run, KernelGoals goals) {
+        this.run = run;
+        this.goals = goals;
+    }
+
+    /**
+     * Ends a run of given steps. The ending depends on nothing but their last state, so they get one verdict from every front end.
+     *
+     * @throws IllegalStateException as {@link #append} does
+     */
+    public static void end(LiveRun run) {
+        new RunEnding(run, new KernelGoals(run.machine().bounds(), run::allows)).append();
+    }
+
+    /** Names the calls, pages and slots that an ending would still have to finish or free. */
+    public static List<String> leftOver(Machine m) {
+        List<String> left = new ArrayList<>(Finishing.unfinished(m));
+        left.addAll(Teardown.allocated(m));
+        return left;
+    }
+
+    /**
+     * Takes the steps of the ending, as far as the run's limit and restriction let it.
+     *
+     * @throws IllegalStateException if the ending finds no way on. Its steps follow the specification, so that is no bug of a design
+     */
+    public void append() {
+        run.checkState();
+        finishCalls();
+        require(!run.machine().mms().any(mm -> mm.call() != null), "finish its calls");
+        List<Offset> unread = new ArrayList<>(run.machine().file().entries().keys());
+        for (MmId mm : run.machine().mms().keys()) {
+            for (Va va : run.machine().mm(mm).vmas().keys()) {
+                Offset offset = run.machine().offset(mm, va);
+                if (read(mm, va) && offset != null) {
+                    unread.remove(offset);
+                }
+            }
+        }
+        tearDownUntil(op -> op instanceof Punch);
+        readShmemBack(unread);
+        tearDown();
+        endSwapoff();
+        reuseTagStorage(block -> true);
+        run.catchUp();
+        require(leftOver(run.machine()).isEmpty(), "free everything");
+    }
+
+    private void require(boolean done, String task) {
+        if (!done && !run.isOver() && !run.wasRestricted()) {
+            throw new IllegalStateException("the ending of a run cannot " + task + " after step "
+                    + run.ops().size() + ", in " + run.machine().bounds() + "; left: "
+                    + String.join(", ", leftOver(run.machine())) + ". A step is missing in KernelGoals or Teardown");
+        }
+    }
+
+    /** Ends every call and all work on folios, also what fails. A swapoff goes on. */
+    public void finishCalls() {
+        boolean finished = false;
+        while (!finished && !run.isOver()) {
+            finished = run.reach(goals.finish());
+        }
+    }
+
+    /** Returns whether a page is mapped at the address in the end. One for which no frame can be freed stays in swap, where its saved tags are judged. */
+    private boolean read(MmId mm, Va va) {
+        readBack(mm, va);
+        if (run.twin().comparison() == Compare.RESULTS) {
+            load(mm, va);
+        }
+        return !run.isOver() && run.machine().mm(mm).mapped(va) != null;
+    }
+
+    /** Maps the shmem pages that no process has mapped. The resident ones come first, and make room for the others. */
+    private void readShmemBack(List<Offset> offsets) {
+        MmId mm = run.machine().mms().keys().get(0);
+        Va va = Va.of(0);
+        offsets.sort(Comparator.comparing(offset -> run.machine().file().swapped(offset) != null));
+        for (Offset offset : offsets) {
+            if (run.machine().file().entries().has(offset)
+                    && call(new Shmem.Mmap(mm, va, 1, offset, Prot.RW, /* mte= */ true))) {
+                run.reach(goals.access(mm, va, /* write= */ false));
+                read(mm, va);
+                call(new Munmap(mm, va, 1));
+                call(new Punch(offset));
+            }
+        }
+    }
+
+    private void load(MmId mm, Va va) {
+        run.takeIfEnabled(new Load(mm, va));
+        for (int granule = 0;
+                granule < Math.min(GRANULES_LOADED, run.machine().bounds().granules());
+                granule++) {
+            run.takeIfEnabled(new Ldg(mm, va, granule));
+        }
+    }
+
+    /** Makes a page accessible. That is enough where states are compared, since those have all tags of such a page. */
+    public void readBack(MmId mm, Va va) {
+        if (run.isOver() || !isOutOfReach(mm, va)) {
+            return;
+        }
+        Vma vma = run.machine().mm(mm).vmas().at(va);
+        if (run.machine().swapoffRunning()) {
+            run.reach(goals.unuse(mm, va));
+        }
+        if (!vma.prot().readable()) {
+            call(new Mprotect(mm, va, 1, Prot.RO, vma.mte()));
+        }
+        if (!run.reach(goals.access(mm, va, /* write= */ false))) {
+            discardResidentPages();
+            run.reach(goals.access(mm, va, /* write= */ false));
+        }
+        finishCalls();
+    }
+
+    /** Whether the page at an address is in swap, waits for tag storage, or has {@code PROT_NONE}. */
+    private boolean isOutOfReach(MmId mm, Va va) {
+        Machine m = run.machine();
+        return m.mm(mm).ptes().get(va) instanceof Pte.Present entry
+                        && (entry.waits() || !entry.prot().readable())
+                || KernelGoals.slotAt(m, mm, va) != null;
+    }
+
+    /** Swap can hold more pages than memory, so the pages that were read make room for the others. */
+    public void discardResidentPages() {
+        finishCalls();
+        for (MmId mm : run.machine().mms().keys()) {
+            for (Va va : run.machine().bounds().vaIds()) {
+                if (!run.isOver() && run.machine().mm(mm).present(va) != null) {
+                    discard(mm, va, 1);
+                }
+            }
+        }
+        for (Pfn page : run.machine().folios().keys()) {
+            if (!run.machine().free(page)
+                    && run.machine().folio(page).cached()
+                    && !run.takeIfEnabled(new FreeSwap(page))) {
+                run.reach(goals.swapOut(page));
+                finishCalls();
+            }
+        }
+    }
+
+    /** Frees the pages and swap entries of a range, and keeps its VMAs. */
+    public void discard(MmId mm, Va va, int pages) {
+        Offset offset = run.machine().offset(mm, va);
+        call(offset == null ? new Madvise(mm, va, pages, Advice.DONTNEED) : new Punch(offset));
+    }
+
+    /** Runs a call to its end, if it is possible. Returns whether it began. */
+    public boolean call(Op first) {
+        boolean began = run.takeIfEnabled(first);
+        finishCalls();
+        return began;
+    }
+
+    /** Frees all memory. Only the last process remains, without VMAs. */
+    public void tearDown() {
+        tearDownUntil(op -> false);
+    }
+
+    private void tearDownUntil(Predicate<Op> stopsBefore) {
+        Op op = Teardown.next(run.machine());
+        while (op != null && !stopsBefore.test(op) && (call(wholeRange(op)) || call(op))) {
+            op = Teardown.next(run.machine());
+        }
+    }
+
+    /** Teardown unmaps single pages, which would take thousands of steps in a wave. */
+    private Op wholeRange(Op op) {
+        if (!(op instanceof Munmap munmap)) {
+            return op;
+        }
+        Machine m = run.machine();
+        int pages = 1;
+        while (m.bounds().inRange(munmap.va(), pages + 1)
+                && m.mm(munmap.mm()).vmas().has(munmap.va().plus(pages))) {
+            pages++;
+        }
+        return new Munmap(munmap.mm(), munmap.va(), pages);
+    }
+
+    /** Completes or interrupts a swapoff, and enables every device again. */
+    public void endSwapoff() {
+        for (SwapDeviceId device : run.machine().bounds().deviceIds()) {
+            run.takeIfEnabled(new Swapoff.Finish(device));
+            run.takeIfEnabled(new Swapoff.Interrupt(device));
+            run.takeIfEnabled(new Swapon(device));
+        }
+    }
+
+    /** A design may keep idle blocks of tag storage. It must give each of them up when data needs it. */
+    public void reuseTagStorage(Predicate<Pfn> blocks) {
+        if (!run.machine().managed()) {
+            return;
+        }
+        MmId mm = run.machine().mms().keys().get(0);
+        Va va = run.machine().bounds().vaIds().stream()
+                .filter(address -> !run.machine().mm(mm).vmas().has(address))
+                .findFirst()
+                .orElse(null);
+        if (va == null || !call(new Mmap(mm, va, 1, Prot.RW, /* mte= */ false))) {
+            return;
+        }
+        for (Pfn frame : run.machine().bounds().pfns()) {
+            if (Objects.equals(frame, run.machine().blockAround(frame))
+                    && blocks.test(frame)
+                    && call(new Fault(mm, va, /* write= */ true, frame))) {
+                // The store dirties the block again if the design has cleaned it at the allocation.
+                run.takeIfEnabled(new Store(mm, va, 0));
+                discard(mm, va, 1);
+            }
+        }
+        call(new Munmap(mm, va, 1));
+    }
+}

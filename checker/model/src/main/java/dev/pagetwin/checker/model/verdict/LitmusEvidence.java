@@ -1,0 +1,145 @@
+package dev.pagetwin.checker.model.verdict;
+
+import dev.pagetwin.checker.common.result.TestResult;
+import dev.pagetwin.checker.common.text.Phrases;
+import dev.pagetwin.checker.litmus.JointTable;
+import dev.pagetwin.checker.litmus.OutcomeTable;
+import dev.pagetwin.checker.litmus.UnmetClaim;
+import java.util.List;
+import java.util.Optional;
+import java.util.StringJoiner;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/** What the runs of a litmus test have shown, on a design or a kernel. */
+public sealed interface LitmusEvidence extends ModelEvidence {
+    /** A claim that does not hold, or cannot be judged. */
+    record OpenClaim(UnmetClaim unmet) implements LitmusEvidence {
+        @Override
+        public String test() {
+            return unmet.test().name() + ":" + unmet.claim().line();
+        }
+
+        @Override
+        public String message() {
+            return unmet.claim().text() + " " + unmet.message();
+        }
+
+        @Override
+        public TestResult addDetails(TestResult result) {
+            if (!unmet.isBroken()) {
+                return result;
+            }
+            return result.withSignature(
+                            unmet.claim().text() + " in " + unmet.test().fileName())
+                    .withLocation(new TestResult.Location(
+                            unmet.test().name(), unmet.claim().line(), "Claim", List.of()));
+        }
+    }
+
+    /**
+     * The limits that the model has met in a test.
+     *
+     * @param runsLeftOut says which runs were not made, or is null
+     * @param lackedFacts the facts that the test asks for, and that no run knows
+     * @param caveats what a PASS must add
+     */
+    record ModelLimits(@Nullable String runsLeftOut, List<String> lackedFacts, List<String> caveats) {
+        /** The value for a kernel. */
+        public static final ModelLimits NONE = new ModelLimits(null, List.of(), List.of());
+    }
+
+    /**
+     * A test in which no run has a new failure.
+     *
+     * @param openClaims the result of each {@link OpenClaim}
+     */
+    record Outcomes(
+            OutcomeTable<?> table, List<TestResult> openClaims, long runs, boolean interrupted, ModelLimits limits)
+            implements LitmusEvidence {
+        @Override
+        public String test() {
+            return table.test().name();
+        }
+
+        Optional<TestResult> failedClaim() {
+            return openClaims.stream().filter(TestResult::isNewFailure).findFirst();
+        }
+
+        /** Why the test has no answer, though the model may be able to give one. */
+        Optional<String> obstacle() {
+            if (interrupted) {
+                return Optional.of("interrupted");
+            }
+            if (table.unanswered() > 0) {
+                return Optional.of("no outcome for " + Phrases.count(table.unanswered(), "case") + " of " + test());
+            }
+            return firstClaim(claim -> claim.isInconclusive() && !claim.isBeyondModel());
+        }
+
+        /** What pagetwin could not tell or run. */
+        Optional<String> unknown() {
+            return firstClaim(TestResult::isBeyondModel).or(() -> Optional.ofNullable(limits.runsLeftOut));
+        }
+
+        private Optional<String> firstClaim(Predicate<TestResult> chosen) {
+            return openClaims.stream().filter(chosen).map(TestResult::message).findFirst();
+        }
+
+        @Override
+        public String message() {
+            if (failedClaim().isPresent()) {
+                return counts() + "; a claim does not hold";
+            }
+            return obstacle().or(this::unknown).orElseGet(this::answer);
+        }
+
+        private String answer() {
+            if (!limits.lackedFacts.isEmpty()) {
+                return "the model lacks the fact " + String.join(", and ", limits.lackedFacts) + " here";
+            }
+            StringJoiner answer = new StringJoiner("; ").add(counts());
+            int held = table.test().claims().size() - openClaims.size();
+            if (held > 0) {
+                answer.add(Phrases.count(held, "claim") + (held == 1 ? " holds" : " hold"));
+            }
+            limits.caveats.forEach(answer::add);
+            return answer.toString();
+        }
+
+        private String counts() {
+            return Phrases.count(table.examples().size(), "outcome") + " in " + Phrases.count(runs, "run") + " of "
+                    + Phrases.count(table.test().cases().size(), "case");
+        }
+
+        /** With one signature, the test and its first broken claim count as one failure. */
+        @Override
+        public TestResult addDetails(TestResult result) {
+            TestResult claim = failedClaim().orElse(null);
+            if (claim == null) {
+                return result;
+            }
+            Supplier<String> pages = claim.html();
+            return (pages == null ? result : result.withHtml(pages)).withSignature(claim.signature());
+        }
+    }
+
+    /** The table of several designs or kernels, with the results of its columns. */
+    record JointOutcomes(JointTable table, List<TestResult> ofColumns) implements LitmusEvidence {
+        @Override
+        public String test() {
+            return "outcomes of " + table.test().name();
+        }
+
+        @Override
+        public String message() {
+            return table.summary();
+        }
+
+        @Override
+        public TestResult addDetails(TestResult result) {
+            return result.withDetail(String.join("\n", table.lines()));
+        }
+    }
+}

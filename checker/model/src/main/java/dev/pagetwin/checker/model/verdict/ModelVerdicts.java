@@ -1,0 +1,125 @@
+package dev.pagetwin.checker.model.verdict;
+
+import static dev.pagetwin.checker.common.result.Verdict.FAIL;
+import static dev.pagetwin.checker.common.result.Verdict.INCONCLUSIVE;
+import static dev.pagetwin.checker.common.result.Verdict.PASS;
+import static dev.pagetwin.checker.common.result.Verdict.REPRODUCED;
+import static dev.pagetwin.checker.common.result.Verdict.SKIP;
+import static dev.pagetwin.checker.common.result.VerdictRow.always;
+import static dev.pagetwin.checker.common.result.VerdictRow.otherwise;
+import static dev.pagetwin.checker.common.result.VerdictRow.when;
+
+import dev.pagetwin.checker.common.result.TestResult;
+import dev.pagetwin.checker.common.result.VerdictRow;
+import dev.pagetwin.checker.litmus.UnmetClaim.Cause;
+import dev.pagetwin.checker.model.verdict.LitmusEvidence.JointOutcomes;
+import dev.pagetwin.checker.model.verdict.LitmusEvidence.OpenClaim;
+import dev.pagetwin.checker.model.verdict.LitmusEvidence.Outcomes;
+import dev.pagetwin.checker.model.verdict.RunEvidence.Agreed;
+import dev.pagetwin.checker.model.verdict.RunEvidence.Diverged;
+import dev.pagetwin.checker.model.verdict.RunEvidence.Inapplicable;
+import dev.pagetwin.checker.model.verdict.RunEvidence.KnownFailure;
+import dev.pagetwin.checker.model.verdict.RunEvidence.RecordedFailure;
+import dev.pagetwin.checker.model.verdict.RunEvidence.Shrunk;
+import dev.pagetwin.checker.model.verdict.RunEvidence.UnusableFile;
+import dev.pagetwin.checker.model.verdict.SearchEvidence.Explored;
+import dev.pagetwin.checker.model.verdict.SearchEvidence.Gaps;
+import dev.pagetwin.checker.model.verdict.SearchEvidence.Hunted;
+import dev.pagetwin.checker.model.verdict.SearchEvidence.RandomRuns;
+import dev.pagetwin.checker.model.verdict.SearchEvidence.Reviewed;
+import java.util.List;
+import java.util.function.Predicate;
+
+/**
+ * Turns {@link ModelEvidence} into verdicts, for the command line and for JUnit. The first row that matches decides, and the last row of
+ * each kind has no condition. {@code checker/docs/verdicts.md} shows the same rows.
+ */
+public final class ModelVerdicts {
+    static final List<VerdictRow> ROWS = List.of(
+            always(Diverged.class).then(FAIL, "The design has left the specification."),
+            always(KnownFailure.class).thenKnown("A baseline or the unpatched file has it too."),
+            when(Agreed.class, "a line has another result than it expects", steps -> steps.wrongResult() != null)
+                    .then(FAIL, "The file makes a claim."),
+            when(
+                            Agreed.class,
+                            "a line has no effect",
+                            steps -> !steps.withoutEffect().isEmpty())
+                    .then(INCONCLUSIVE, "The file may not test what it means to."),
+            otherwise(Agreed.class).then(PASS, "The steps and their ending have passed."),
+            always(Inapplicable.class).then(SKIP, "The report names the obstacle."),
+            always(UnusableFile.class).then(INCONCLUSIVE, "The other files still run, and the exit code is 2."),
+            when(RecordedFailure.class, "it reproduces", RecordedFailure::reproduces)
+                    .then(REPRODUCED, "The checker still finds this seeded bug."),
+            otherwise(RecordedFailure.class).then(FAIL, "The file is no counterexample for its bug."),
+            when(Shrunk.class, "it has finished", Shrunk::finished).then(PASS, "The file is as short as it says."),
+            otherwise(Shrunk.class).then(INCONCLUSIVE, "A shorter file may exist."),
+            when(RandomRuns.class, "a step has run", runs -> runs.steps() > 0)
+                    .then(PASS, "No run in this preset has failed."),
+            otherwise(RandomRuns.class).then(SKIP, "The search ended earlier."),
+            when(Explored.class, "there is no gap", search -> search.gaps().isEmpty())
+                    .then(PASS, "Every state has passed, and can make progress."),
+            otherwise(Explored.class)
+                    .then(INCONCLUSIVE, "The preset was not exhausted, or did not reach what it is for."),
+            when(Gaps.class, "there is none", check -> check.gaps().isEmpty())
+                    .then(PASS, "All that the check requires has run."),
+            otherwise(Gaps.class).then(INCONCLUSIVE, "What did not run was not tested."),
+            when(Hunted.class, "the bug was found", Hunted::found)
+                    .then(REPRODUCED, "The search finds it without its file."),
+            otherwise(Hunted.class).then(INCONCLUSIVE, "A longer search may find it."),
+            when(Reviewed.class, "a bug was found", Reviewed::foundBug).then(FAIL, "The reviewer's concern is real."),
+            when(Reviewed.class, "every search is complete", Reviewed::complete)
+                    .then(PASS, "The model has no such bug."),
+            otherwise(Reviewed.class).then(INCONCLUSIVE, "A search met a limit."),
+            when(
+                            OpenClaim.class,
+                            "its cases were skipped, or the model lacks its fact",
+                            causedBy(Cause.CASES_SKIPPED, Cause.FACT_LACKING))
+                    .then(SKIP, "A kernel may answer it."),
+            when(OpenClaim.class, "a fact or a run is unknown", causedBy(Cause.FACT_UNKNOWN, Cause.RUNS_MISSING))
+                    .thenBeyondModel("What was not read is unknown."),
+            when(OpenClaim.class, "it is an assumption", claim -> claim.unmet().isAssumption())
+                    .then(INCONCLUSIVE, "The test has not reached its state."),
+            when(OpenClaim.class, "the base breaks it too", causedBy(Cause.BROKEN_ON_BASE_TOO))
+                    .then(INCONCLUSIVE, "Nothing shows that the patch is the cause."),
+            when(
+                            OpenClaim.class,
+                            "a left-out call or a gap of the model may explain it",
+                            causedBy(Cause.WITNESS_LEFT_OUT, Cause.BROKEN_IN_GAP))
+                    .thenBeyondModel("It may hold on Linux."),
+            otherwise(OpenClaim.class).then(FAIL, "The outcomes break it."),
+            when(Outcomes.class, "a claim fails", test -> test.failedClaim().isPresent())
+                    .then(FAIL, "The test and its claim count as one failure."),
+            when(
+                            Outcomes.class,
+                            "a case has no outcome, or a claim is inconclusive",
+                            test -> test.obstacle().isPresent())
+                    .then(INCONCLUSIVE, "The question is still open."),
+            when(
+                            Outcomes.class,
+                            "runs were left out, or a claim is beyond the model",
+                            test -> test.unknown().isPresent())
+                    .thenBeyondModel("The table may be incomplete."),
+            when(
+                            Outcomes.class,
+                            "the model lacks a fact that the test shows",
+                            test -> !test.limits().lackedFacts().isEmpty())
+                    .then(SKIP, "A kernel may answer it."),
+            otherwise(Outcomes.class).then(PASS, "No run has failed, and the claims hold."),
+            when(
+                            JointOutcomes.class,
+                            "every column was skipped",
+                            joint -> joint.ofColumns().stream().allMatch(TestResult::isSkipped))
+                    .then(SKIP, "Nothing was compared."),
+            otherwise(JointOutcomes.class).then(PASS, "Columns may differ. Each has a verdict of its own."));
+
+    private ModelVerdicts() {}
+
+    /** Returns the result of one observation. */
+    public static TestResult judge(ModelEvidence evidence) {
+        return evidence.addDetails(VerdictRow.matching(ROWS, evidence).result(evidence.test(), evidence.message()));
+    }
+
+    private static Predicate<OpenClaim> causedBy(Cause... causes) {
+        return claim -> List.of(causes).contains(claim.unmet().cause());
+    }
+}

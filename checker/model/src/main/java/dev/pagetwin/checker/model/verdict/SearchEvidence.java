@@ -1,0 +1,55 @@
+package dev.pagetwin.checker.model.verdict;
+
+import dev.pagetwin.checker.common.text.Phrases;
+import java.util.List;
+
+/** How far a search has come without a failure. */
+public sealed interface SearchEvidence extends ModelEvidence {
+    /** The random runs in one preset. */
+    record RandomRuns(String test, long steps) implements SearchEvidence {
+        @Override
+        public String message() {
+            return steps > 0 ? Phrases.count(steps, "random step") : "the run ended before this preset";
+        }
+    }
+
+    /**
+     * The exhaustive search of one preset.
+     *
+     * @param gaps the limits that it has met, and what it should have reached and did not
+     */
+    record Explored(String test, long states, List<String> gaps) implements SearchEvidence {
+        @Override
+        public String message() {
+            return gaps.isEmpty() ? Phrases.count(states, "state") : test + ", " + String.join("; ", gaps);
+        }
+    }
+
+    /** What a check as a whole has left untested. */
+    record Gaps(String test, List<String> gaps) implements SearchEvidence {
+        public Gaps(String test, String gap) {
+            this(test, List.of(gap));
+        }
+
+        @Override
+        public String message() {
+            return String.join("; ", gaps);
+        }
+    }
+
+    /** The search for a seeded bug. */
+    record Hunted(String test, boolean found, String message) implements SearchEvidence {}
+
+    /** The searches and calculations that answer questions of a review. */
+    record Reviewed(boolean foundBug, boolean complete) implements SearchEvidence {
+        @Override
+        public String test() {
+            return "review";
+        }
+
+        @Override
+        public String message() {
+            return "";
+        }
+    }
+}
