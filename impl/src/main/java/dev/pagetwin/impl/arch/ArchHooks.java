@@ -60,7 +60,10 @@ public interface ArchHooks extends DesignHooks {
         }
     }
 
-    /** Whether every zeroed page gets zero tags, even outside tagged VMAs. */
+    /**
+     * Whether every zeroed page gets zero tags, even outside tagged VMAs. Such a design needs tag storage for every page, so it
+     * is not tested with dynamic tag storage.
+     */
     default boolean scrubs() {
         return false;
     }

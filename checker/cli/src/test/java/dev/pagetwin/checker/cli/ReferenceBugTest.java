@@ -56,7 +56,7 @@ class ReferenceBugTest {
     }
 
     @Test
-    void aProfileThatTheReferenceLacksIsNoBugOfIt() {
+    void theReferenceScrubsWhereItSavesAtWritebackToo() {
         Profile scrubsAndSavesBySlot =
                 new Profile(Profile.SaveAt.WRITEBACK, /* slotCache= */ false, Profile.Device.SYNC, /* scrub= */ true);
         List<Op> steps = List.of(

@@ -70,10 +70,12 @@ public final class Parser {
         String design = fields.design();
         String bug = fields.name("the id of a bug, or none");
         Words words = fields.next();
-        String preset = Fields.preset(words.next());
+        Word presetWord = words.next();
+        String preset = Fields.preset(presetWord);
         List<Integer> sizes = sizes(words);
         List<Region> regions = regions(words, sizes);
         Bounds bounds = bounds(sizes, profile(fields.next())).withRegions(regions);
+        requireStorageForScrub(bounds, presetWord);
         Compare compare = fields.choice(Compare.values(), ValueText::text);
         FailureClass failure = fields.choice(FailureClass.values(), FailureClass::verdict);
         List<String> broken = breaks();
@@ -162,6 +164,18 @@ public final class Parser {
     public static Bounds bounds(Words words, Profile profile) throws CexException {
         List<Integer> sizes = sizes(words);
         return bounds(sizes, profile).withRegions(regions(words, sizes));
+    }
+
+    /**
+     * Refuses a machine that must zero the tags of every new page, although a page may have no storage for them.
+     *
+     * @throws CexException at {@code place}, for such a machine
+     */
+    public static void requireStorageForScrub(Bounds bounds, Word place) throws CexException {
+        if (bounds.profile().scrub() && !bounds.regions().isEmpty()) {
+            throw place.unexpected(
+                    "scrub=on with regions=", "only one of them, since scrub=on needs tag storage for every page");
+        }
     }
 
     private static Bounds bounds(List<Integer> n, Profile profile) {

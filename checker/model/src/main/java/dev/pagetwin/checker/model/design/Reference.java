@@ -7,6 +7,7 @@ import dev.pagetwin.impl.TagRegion;
 import dev.pagetwin.impl.Tuning;
 import dev.pagetwin.impl.arch.ArchHooks;
 import dev.pagetwin.impl.arch.mte.MteSaveAtUnmap;
+import dev.pagetwin.impl.arch.mte.MteScrubbing;
 import dev.pagetwin.impl.arch.mte.MteSwapTags;
 import dev.pagetwin.impl.path.Core;
 import dev.pagetwin.impl.path.Paths;
@@ -45,7 +46,7 @@ public record Reference(String name, Function<Profile, ArchHooks> hooks, Paths p
     /** The reference's architecture hooks for a swap configuration. */
     public static ArchHooks hooks(Profile profile) {
         return switch (profile.save()) {
-            case WRITEBACK -> new MteSwapTags();
+            case WRITEBACK -> profile.scrub() ? new MteScrubbing() : new MteSwapTags();
             case UNMAP -> new MteSaveAtUnmap(profile.scrub());
         };
     }

@@ -6,7 +6,6 @@ import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.Divergence;
 import dev.pagetwin.checker.model.twin.Run;
 import dev.pagetwin.spec.Bounds;
-import dev.pagetwin.spec.Profile;
 import dev.pagetwin.spec.op.Op;
 import java.util.List;
 
@@ -28,11 +27,7 @@ public final class ReferenceBug extends IllegalStateException {
         if (design == Designs.reference()) {
             return;
         }
-        // The reference zeroes the tags of every page only where it also saves them at unmap.
-        Profile profile = bounds.profile();
-        boolean scrubs = profile.scrub() && profile.save() == Profile.SaveAt.UNMAP;
-        Bounds supported = bounds.withProfile(profile.withTagHandling(profile.save(), scrubs));
-        Run run = Run.of(supported, Designs.reference(), Compare.STATE, ops);
+        Run run = Run.of(bounds, Designs.reference(), Compare.STATE, ops);
         Divergence divergence = run.divergence();
         if (divergence != null) {
             throw new ReferenceBug("this is a bug of pagetwin, and not of " + design.name()

@@ -55,7 +55,7 @@ public record StoreDesign(String name, boolean atUnmap, Function<Profile, ArchHo
 
     @Override
     public Profile profile(Profile profile) {
-        return atUnmap || profile.save() == SaveAt.WRITEBACK
+        return atUnmap && profile.save() == SaveAt.UNMAP
                 ? profile
                 : profile.withTagHandling(SaveAt.WRITEBACK, /* scrubs= */ false);
     }

@@ -219,6 +219,9 @@ public final class UserDesign implements Design {
 
     @Override
     public @Nullable String skipReason(Bounds bounds) {
+        if (scrubs && !bounds.regions().isEmpty()) {
+            return "scrubs() needs tag storage for every page";
+        }
         boolean dynamicStorage = !bounds.regions().isEmpty() && bounds.profile().claim() != Profile.Claim.ALWAYS;
         if (sample instanceof ArchHooks
                 || sample instanceof PageTableHooks && bounds.cont() > 1

@@ -66,6 +66,11 @@ final class StepSettings {
                 Printer.profile(base == null ? Profile.DEFAULT : base.bounds().profile())));
         Profile parsed = Parser.profile(completed(Parser.PROFILE, profile, defaults));
         Bounds bounds = Parser.bounds(completed(Parser.SIZES, sizes, defaults), parsed);
+        // A preset may give either setting, but never gives both.
+        Word scrubOrRegions = profile.containsKey("scrub") ? profile.get("scrub") : sizes.get("regions");
+        if (scrubOrRegions != null) {
+            Parser.requireStorageForScrub(bounds, scrubOrRegions);
+        }
         Word claim = profile.get("claim");
         if (claim != null && bounds.regions().isEmpty()) {
             throw claim.unexpected("claim= without tag storage", "ratio= and regions= in the bounds");
