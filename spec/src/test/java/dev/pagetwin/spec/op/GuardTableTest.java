@@ -1,73 +1,45 @@
 package dev.pagetwin.spec.op;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 
 import dev.pagetwin.spec.Walk;
 import dev.pagetwin.spec.id.Rejection;
 import dev.pagetwin.spec.op.PathTest.Row;
 import dev.pagetwin.spec.preset.Preset;
 import dev.pagetwin.spec.preset.Presets;
+import java.nio.file.DirectoryStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The tables of the path tests together leave nothing out. */
 class GuardTableTest {
-    private static final List<PathTest> PATHS = List.of(
-            new MmapTest(),
-            new RangeCallsTest(),
-            new MprotectTest(),
-            new MremapTest(),
-            new AccessTest(),
-            new ForkTest(),
-            new ExitTest(),
-            new ZapTest(),
-            new FaultTest(),
-            new CowTest(),
-            new SwapInTest(),
-            new ReclaimTest(),
-            new SwapCacheTest(),
-            new SwapoffTest(),
-            new SwapDevicesTest(),
-            new MlockTest(),
-            new WillneedTest(),
-            new BatchTest(),
-            new AgeTest(),
-            new MigrateTest(),
-            new ShmemTest(),
-            new ZeroPageTest(),
-            new LazyFreeTest(),
-            new KsmTest(),
-            new LargeTest(),
-            new LargeSwapInTest(),
-            new WritableSwapInTest(),
-            new LargeReuseTest(),
-            new ReplaceFolioTest(),
-            new SplitTest(),
-            new CollapseTest(),
-            new PtraceTest(),
-            new SoftOfflineTest(),
-            new PinTest(),
-            new UnshareTest(),
-            new ForkCopyTest(),
-            new PmdTest(),
-            new StorageTest(),
-            new SwapInFreeTest(),
-            new MigrateAllocTest(),
-            new TaggedAllocTest(),
-            new TagInitTest());
+    private static final List<Row> ROWS = new ArrayList<>();
 
-    private static Stream<Row> rows() {
-        return PATHS.stream().flatMap(path -> path.rejections().stream());
-    }
-
-    private static Set<String> tabled() {
-        return rows().map(row -> pair(row.kind(), row.expected())).collect(Collectors.toCollection(TreeSet::new));
+    /** Collects the tables of all subclasses of {@link PathTest}, which can only be in this package. */
+    @BeforeAll
+    static void collectRows() throws Exception {
+        Path directory =
+                Path.of(PathTest.class.getResource("PathTest.class").toURI()).getParent();
+        try (DirectoryStream<Path> files = Files.newDirectoryStream(directory, "*Test.class")) {
+            for (Path file : files) {
+                String name = file.getFileName().toString().replace(".class", "");
+                Class<?> type = Class.forName(PathTest.class.getPackageName() + "." + name);
+                if (type.getSuperclass() == PathTest.class) {
+                    PathTest test = (PathTest) type.getDeclaredConstructor().newInstance();
+                    ROWS.addAll(test.rejections());
+                }
+            }
+        }
     }
 
     private static String pair(String kind, Rejection rejection) {
@@ -75,21 +47,26 @@ class GuardTableTest {
     }
 
     @Test
-    void everyKindOfOperationIsRejectedSomewhere() {
-        assertThat(rows().map(Row::kind).distinct())
-                .containsExactlyInAnyOrderElementsOf(
-                        Ops.KINDS.stream().map(OpKind::name).toList());
-    }
-
-    @Test
     void everyRejectionIsGivenSomewhere() {
-        assertThat(rows().map(Row::expected).distinct())
+        assertThat(ROWS.stream().map(Row::expected).distinct())
                 .containsExactlyInAnyOrderElementsOf(Arrays.asList(Rejection.values()));
     }
 
     @Test
-    void declaredRejectionsMatchTheTable() {
-        assertThat(tabled()).hasSameElementsAs(declared());
+    void everyOperationDeclaresTheRejectionsThatAreTested() {
+        for (OpKind kind : Ops.KINDS) {
+            Set<Rejection> tested = ROWS.stream()
+                    .filter(row -> row.kind().equals(kind.name()))
+                    .map(Row::expected)
+                    .collect(Collectors.toCollection(TreeSet::new));
+            assertThat(tested)
+                    .as("the rejections of %s in a subclass of PathTest", kind)
+                    .isNotEmpty();
+            String names = tested.stream().map(Rejection::name).collect(Collectors.joining(" "));
+            assertThatCode(() -> assertThat(kind.rejections()).hasSameElementsAs(tested))
+                    .as("by the path tests, rejections.txt needs the row '%s %s'", kind, names)
+                    .doesNotThrowAnyException();
+        }
     }
 
     private static Set<String> declared() {

@@ -110,6 +110,11 @@ class OpKindTest {
     }
 
     @TestFactory
+    Stream<DynamicTest> everyOperationHasItsAnnotation() {
+        return forEachKind(kind -> assertThat(kind.type()).hasAnnotation(Operation.class));
+    }
+
+    @TestFactory
     Stream<DynamicTest> allIsTheProductOfTheDomains() {
         return forEachKind(kind -> {
             int product = kind.args().stream()

@@ -7,6 +7,8 @@ import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.Profile;
 import dev.pagetwin.spec.op.Munmap;
 import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.op.OpKind;
+import dev.pagetwin.spec.op.Ops;
 import dev.pagetwin.spec.op.Reclaim;
 import dev.pagetwin.spec.state.MmId;
 import dev.pagetwin.spec.state.Pfn;
@@ -15,11 +17,8 @@ import dev.pagetwin.spec.state.Va;
 import dev.pagetwin.spec.syscall.Call;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 
 class CallPlansTest {
     private static final CallPlans PLANS = new CallPlans(FolioSizes.SMALL, List.of(0));
@@ -36,8 +35,12 @@ class CallPlansTest {
 
     /** Makes a call with the first of all choices, and returns its operations. */
     private List<Op> make(String call) {
+        return make(Call.parse(call));
+    }
+
+    private List<Op> make(Call call) {
         List<Op> ops = new ArrayList<>();
-        Move move = firstMove(PLANS.of(Call.parse(call)));
+        Move move = firstMove(PLANS.of(call));
         while (move.op() != null) {
             ops.add(move.op());
             machine = move.op().step(machine).machine();
@@ -46,32 +49,36 @@ class CallPlansTest {
         return ops;
     }
 
-    @ParameterizedTest
-    @CsvSource({
-        "load va=1",
-        "ldg granule=1",
-        "store va=1 data=3",
-        "stg mm=B granule=1 tag=5",
-        "ptrace.peek granule=1",
-        "ptrace.poke granule=1 tag=2",
-        "dma data=4",
-        "mmap va=2 len=2 prot=ro mte=yes",
-        "mmap va=2 map=shared off=1",
-        "munmap len=2",
-        "mprotect va=1 prot=none",
-        "madvise.dontneed len=2",
-        "madvise.wipeonfork va=1",
-        "mlock len=2",
-        "munlock va=1",
-        "madvise.free va=1",
-        "fork mm=B child=C",
-        "exit mm=B"
-    })
-    void bothDirectionsOfTheTableAgree(String call) {
-        Stream.of("mmap len=2 mte=yes", "pin", "fork child=B").forEach(this::make);
+    @Test
+    void bothDirectionsOfTheTableAgree() {
+        Stream.of("mmap len=2 mte=yes", "pin", "fork child=B", "store va=1 data=1")
+                .forEach(this::make);
+        Machine start = machine;
+        for (OpKind kind : Ops.KINDS) {
+            List<Op> withCall = kind.all(start.bounds()).stream()
+                    .filter(op -> OpCalls.of(op) != null)
+                    .toList();
+            if (!withCall.isEmpty()) {
+                assertThat(takenByOwnCall(withCall, start))
+                        .as("the plan in CallPlans takes %s for the call that OpCalls names", kind)
+                        .isNotEmpty();
+            }
+        }
+    }
 
-        assertThat(make(call).stream().map(OpCalls::of).filter(Objects::nonNull))
-                .containsExactly(Call.parse(call));
+    /** Makes the call of each enabled operation. The plan may leave out one that changes nothing, but takes no other instead. */
+    private List<Op> takenByOwnCall(List<Op> ops, Machine start) {
+        List<Op> taken = new ArrayList<>();
+        for (Op op : ops) {
+            if (op.guard(start) == null) {
+                machine = start;
+                List<Op> steps = make(OpCalls.of(op));
+                steps.removeIf(step -> OpCalls.of(step) == null);
+                assertThat(steps).isIn(List.of(), List.of(op));
+                taken.addAll(steps);
+            }
+        }
+        return taken;
     }
 
     @Test

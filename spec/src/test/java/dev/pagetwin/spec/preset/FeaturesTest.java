@@ -20,6 +20,7 @@ import dev.pagetwin.spec.state.Pfn;
 import dev.pagetwin.spec.state.SlotId;
 import dev.pagetwin.spec.state.SwapDeviceId;
 import dev.pagetwin.spec.state.Va;
+import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -81,10 +82,12 @@ class FeaturesTest {
 
     @Test
     void everyOperationIsInAPresetThatIsExhausted() {
-        assertThat(Presets.exhaustible().stream()
-                        .flatMap(preset -> preset.operations().stream())
-                        .distinct())
-                .containsAll(Ops.KINDS.stream().map(OpKind::name).toList());
+        List<String> missing =
+                new ArrayList<>(Ops.KINDS.stream().map(OpKind::name).toList());
+        Presets.exhaustible().forEach(preset -> missing.removeAll(preset.operations()));
+        assertThat(missing)
+                .as("operations that need an `on` line in features.txt")
+                .isEmpty();
     }
 
     @Test

@@ -56,14 +56,17 @@ class RefinementTest {
         Walk walk = new Walk(Presets.named(name), seed);
         Refinement state = Refinement.boot(walk.machine().bounds());
         Set<CallType> reached = EnumSet.noneOf(CallType.class);
-        try {
-            for (int i = 0; i < STEPS; i++) {
-                Op op = walk.step();
+        for (int i = 0; i < STEPS; i++) {
+            Op op = walk.step();
+            try {
                 state = state.after(op, op.step(state.machine()), reached::add);
                 state.check();
+            } catch (Violation | AssertionError e) {
+                throw new AssertionError(
+                        Ops.kindOf(op) + " is wrong, or lacks its call in OpCalls or Linearization. In " + name + ": "
+                                + e.getMessage() + " after " + walk,
+                        e);
             }
-        } catch (Violation | AssertionError e) {
-            throw new AssertionError(name + ": " + e.getMessage() + " after " + walk, e);
         }
         reached.forEach(Statistics::collect);
         Statistics.coverage(

@@ -41,7 +41,8 @@ final class BindingCompiler {
                     .lookupClass();
             return (Binding) compiled.getDeclaredConstructor().newInstance();
         } catch (ReflectiveOperationException e) {
-            throw new IllegalStateException(type.getName() + " has no counterpart: " + e.getMessage(), e);
+            throw new IllegalStateException(
+                    type.getName() + " has no counterpart in KernelPaths: " + e.getMessage(), e);
         }
     }
 

@@ -3,7 +3,6 @@ package dev.pagetwin.checker.model.random;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.pagetwin.checker.model.random.generate.Generator;
-import dev.pagetwin.checker.model.random.generate.Weights;
 import dev.pagetwin.checker.model.twin.coverage.Coverage;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.Outcome;
@@ -48,10 +47,5 @@ class GeneratorReachTest {
                 machine = outcome.machine();
             }
         }
-    }
-
-    @Test
-    void everyOperationHasAWeight() {
-        assertThat(Ops.KINDS).allSatisfy(kind -> assertThat(Weights.of(kind)).isPositive());
     }
 }

@@ -4,37 +4,24 @@ import dev.pagetwin.spec.op.Age;
 import dev.pagetwin.spec.op.Batch;
 import dev.pagetwin.spec.op.Collapse;
 import dev.pagetwin.spec.op.Cow;
-import dev.pagetwin.spec.op.Dma;
 import dev.pagetwin.spec.op.Exit;
-import dev.pagetwin.spec.op.Fault;
-import dev.pagetwin.spec.op.FlushSlot;
 import dev.pagetwin.spec.op.Fork;
 import dev.pagetwin.spec.op.ForkCopy;
 import dev.pagetwin.spec.op.FreeSwap;
 import dev.pagetwin.spec.op.Ksm;
 import dev.pagetwin.spec.op.Large;
-import dev.pagetwin.spec.op.LargeReuse;
 import dev.pagetwin.spec.op.LargeSwapIn;
-import dev.pagetwin.spec.op.LazyFree;
-import dev.pagetwin.spec.op.Ldg;
-import dev.pagetwin.spec.op.Load;
 import dev.pagetwin.spec.op.Madvise;
-import dev.pagetwin.spec.op.MadviseFork;
 import dev.pagetwin.spec.op.Migrate;
 import dev.pagetwin.spec.op.MigrateAlloc;
-import dev.pagetwin.spec.op.Mlock;
-import dev.pagetwin.spec.op.Mmap;
 import dev.pagetwin.spec.op.Mprotect;
 import dev.pagetwin.spec.op.Mremap;
-import dev.pagetwin.spec.op.Munlock;
 import dev.pagetwin.spec.op.Munmap;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.OpKind;
 import dev.pagetwin.spec.op.Pageout;
-import dev.pagetwin.spec.op.Pin;
 import dev.pagetwin.spec.op.Pmd;
 import dev.pagetwin.spec.op.Ptrace;
-import dev.pagetwin.spec.op.Punch;
 import dev.pagetwin.spec.op.Readahead;
 import dev.pagetwin.spec.op.Reclaim;
 import dev.pagetwin.spec.op.ReplaceFolio;
@@ -42,21 +29,15 @@ import dev.pagetwin.spec.op.Shmem;
 import dev.pagetwin.spec.op.Smmu;
 import dev.pagetwin.spec.op.SoftOffline;
 import dev.pagetwin.spec.op.Split;
-import dev.pagetwin.spec.op.Stg;
 import dev.pagetwin.spec.op.Storage;
-import dev.pagetwin.spec.op.Store;
 import dev.pagetwin.spec.op.SwapIn;
 import dev.pagetwin.spec.op.SwapInFree;
 import dev.pagetwin.spec.op.Swapoff;
-import dev.pagetwin.spec.op.Swapon;
 import dev.pagetwin.spec.op.TagHeap;
 import dev.pagetwin.spec.op.TagInit;
-import dev.pagetwin.spec.op.TagRange;
 import dev.pagetwin.spec.op.TaggedAlloc;
-import dev.pagetwin.spec.op.Unpin;
 import dev.pagetwin.spec.op.Unshare;
 import dev.pagetwin.spec.op.Unuse;
-import dev.pagetwin.spec.op.Willneed;
 import dev.pagetwin.spec.op.WritableSwapIn;
 import dev.pagetwin.spec.op.Zap;
 import dev.pagetwin.spec.op.ZeroPage;
@@ -66,37 +47,21 @@ import java.util.Map;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Which operations a guest can cause. Each one starts an {@link Action}, continues one, or is impossible.
+ * The operations that continue an {@link Action}, and those that a guest cannot cause. Any other is an action of one step.
  * {@link DirectCalls} and {@link Triggers} have the calls that start the actions.
  */
 final class ActionSteps {
-    /** For each operation that starts an action, the steps by which the kernel may continue it. */
+    /** For each operation that starts an action of several steps, the steps by which the kernel may continue it. */
     private static final Map<Class<?>, List<Class<?>>> LATER_STEPS = new HashMap<>();
 
     /** For each operation that a guest cannot cause, the reason. */
     private static final Map<Class<?>, String> IMPOSSIBLE = new HashMap<>();
 
     static {
-        action(Age.Touch.class);
-        action(Batch.Discard.class);
-        action(Batch.Free.class);
         action(Collapse.class, Collapse.Copy.class, Collapse.Install.class);
         action(Cow.Copy.class, Cow.Map.class);
-        action(Cow.Reuse.class);
-        action(Dma.class);
         action(Exit.class, Zap.class, Batch.Zap.class);
-        action(Fault.class);
-        action(FlushSlot.class);
         action(Fork.class, Fork.CopyPte.class, Batch.Fork.class, ForkCopy.class);
-        action(FreeSwap.class);
-        action(Ksm.Merge.class);
-        action(Ksm.Protect.class);
-        action(Large.Fault.class);
-        action(LargeReuse.class);
-        action(LazyFree.Discard.class);
-        action(LazyFree.Mark.class);
-        action(Ldg.class);
-        action(Load.class);
         action(Madvise.class, Zap.class, Batch.Zap.class);
         action(
                 Migrate.Isolate.class,
@@ -111,12 +76,8 @@ final class ActionSteps {
                 Split.class,
                 Pmd.Split.class,
                 ZeroPage.Remap.class);
-        action(Mlock.class);
-        action(Mmap.class);
         action(Mprotect.class, Mprotect.ClearTags.class, Mprotect.ChangePte.class, Batch.Protect.class);
         action(Mremap.class, Mremap.Clear.class, Mremap.MovePte.class, Batch.Move.class, Zap.class, Batch.Zap.class);
-        action(Munlock.class);
-        action(MadviseFork.class);
         action(Munmap.class, Zap.class, Batch.Zap.class);
         action(
                 Pageout.Isolate.class,
@@ -126,14 +87,7 @@ final class ActionSteps {
                 Reclaim.EndWriteback.class,
                 Reclaim.Isolate.class,
                 Reclaim.Drop.class);
-        action(Pin.class);
-        action(Pmd.Fault.class);
-        action(Pmd.Reuse.class);
-        action(Pmd.Split.class);
-        action(Ptrace.Peek.class);
         action(Ptrace.Poke.class, Ptrace.Finish.class);
-        action(Punch.class);
-        action(Readahead.class);
         action(
                 Reclaim.AddToSwap.class,
                 Reclaim.Unmap.class,
@@ -152,12 +106,7 @@ final class ActionSteps {
                 Reclaim.Drop.class,
                 Pmd.Split.class,
                 Split.class);
-        action(Shmem.Add.class);
-        action(Shmem.Fault.class);
         action(Shmem.Lookup.class, SwapIn.Read.class, Shmem.SwapIn.class);
-        action(Shmem.Mmap.class);
-        action(Stg.class);
-        action(Store.class);
         action(
                 SwapIn.Lookup.class,
                 SwapIn.Read.class,
@@ -167,12 +116,6 @@ final class ActionSteps {
                 Shmem.SwapIn.class,
                 WritableSwapIn.class);
         action(Swapoff.class, Unuse.class, Shmem.Unuse.class, FreeSwap.class, Readahead.class, Swapoff.Finish.class);
-        action(Swapon.class);
-        action(TagRange.class);
-        action(Unpin.class);
-        action(Willneed.class);
-        action(ZeroPage.Cow.class);
-        action(ZeroPage.Fault.class);
 
         impossible(
                 "it needs a race between two steps of a kernel path",
@@ -228,9 +171,8 @@ final class ActionSteps {
         return IMPOSSIBLE.get(kind.type());
     }
 
-    /** Whether the operation starts or continues an action. */
-    static boolean isInAnAction(OpKind kind) {
-        return LATER_STEPS.containsKey(kind.type())
-                || LATER_STEPS.values().stream().anyMatch(steps -> steps.contains(kind.type()));
+    /** Whether the operation is a later step of an action. */
+    static boolean continuesAnAction(OpKind kind) {
+        return LATER_STEPS.values().stream().anyMatch(steps -> steps.contains(kind.type()));
     }
 }

@@ -54,9 +54,7 @@ public final class Translator {
         int scale = 1 << Math.max(0, scaleOrder(bounds, ops, kernel));
         Script script = new Script(setup(bounds, scale, kernel), scale);
         for (Action action : actions) {
-            if (!new DirectCalls(script, bounds).add(action.first())) {
-                new Triggers(script, kernel, action).add();
-            }
+            addCalls(script, action, kernel);
         }
         script.finish(kernel.has(Feature.MEMCG));
         if (bounds.devices() > 1) {
@@ -67,6 +65,12 @@ public final class Translator {
         }
         require(kernel.lacks(script.program()), kernel);
         return script;
+    }
+
+    static void addCalls(Script script, Action action, Capabilities kernel) throws Untranslatable {
+        if (!new DirectCalls(script, action.before().bounds()).add(action.first())) {
+            new Triggers(script, kernel, action).add();
+        }
     }
 
     private static Call setup(Bounds bounds, int scale, Capabilities kernel) throws Untranslatable {

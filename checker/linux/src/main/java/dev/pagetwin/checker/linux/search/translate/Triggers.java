@@ -36,6 +36,8 @@ import java.util.function.BiPredicate;
 
 /** Provokes an action that is the kernel's own decision, or whose calls depend on where a folio is mapped. */
 record Triggers(Script script, Capabilities kernel, Action action) {
+    static final String NO_CALL = "no system call starts it";
+
     /**
      * Appends the calls that provoke the action.
      *
@@ -46,7 +48,7 @@ record Triggers(Script script, Capabilities kernel, Action action) {
         if (op instanceof FreeSwap || op instanceof FlushSlot || op instanceof Ksm.Protect) {
             script.caveats.add(Ops.kindOf(op).name() + " left to the kernel");
         } else if (!addFolioTrigger(op) && !addSwapTrigger(op)) {
-            throw action.impossible("no system call starts it");
+            throw action.impossible(NO_CALL);
         }
     }
 

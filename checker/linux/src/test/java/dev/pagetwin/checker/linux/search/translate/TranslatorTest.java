@@ -9,8 +9,16 @@ import dev.pagetwin.checker.linux.search.FakeSearch;
 import dev.pagetwin.checker.linux.search.replay.KernelInput;
 import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.cex.Counterexamples;
+import dev.pagetwin.spec.Machine;
+import dev.pagetwin.spec.id.Prot;
+import dev.pagetwin.spec.op.Mmap;
 import dev.pagetwin.spec.op.OpKind;
 import dev.pagetwin.spec.op.Ops;
+import dev.pagetwin.spec.preset.Presets;
+import dev.pagetwin.spec.state.MmId;
+import dev.pagetwin.spec.state.Va;
+import dev.pagetwin.spec.syscall.Call;
+import dev.pagetwin.spec.syscall.CallType;
 import dev.pagetwin.spec.syscall.Program;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -101,10 +109,25 @@ class TranslatorTest {
 
     @Test
     void everyOperationIsEitherInAnActionOrImpossible() {
+        Machine machine = Machine.boot(Presets.get("small-mix").bounds());
+        Machine mapped = new Mmap(MmId.of(0), Va.of(0), 2, Prot.RW, /* mte= */ true)
+                .apply(machine)
+                .machine();
         for (OpKind kind : Ops.KINDS) {
-            assertThat(ActionSteps.isInAnAction(kind))
-                    .as("ActionSteps lists %s in an action, unless it is impossible", kind)
+            assertThat(ActionSteps.continuesAnAction(kind) || hasCalls(kind, mapped))
+                    .as("%s needs either its calls in OpCalls, DirectCalls or Triggers, or a row in ActionSteps", kind)
                     .isEqualTo(ActionSteps.whyImpossible(kind) == null);
+        }
+    }
+
+    /** Whether the translator knows how to start the operation, even if it cannot in this state. */
+    private static boolean hasCalls(OpKind kind, Machine machine) {
+        Action action = new Action(1, List.of(kind.all(machine.bounds()).get(0)), machine, machine);
+        try {
+            Translator.addCalls(new Script(Call.of(CallType.SETUP), 1), action, kernel(4096));
+            return true;
+        } catch (Untranslatable e) {
+            return !e.getMessage().endsWith(Triggers.NO_CALL);
         }
     }
 

@@ -8,14 +8,11 @@ import dev.pagetwin.spec.op.Collapse;
 import dev.pagetwin.spec.op.Cow;
 import dev.pagetwin.spec.op.Dma;
 import dev.pagetwin.spec.op.Exit;
-import dev.pagetwin.spec.op.Fault;
 import dev.pagetwin.spec.op.FlushSlot;
 import dev.pagetwin.spec.op.Fork;
-import dev.pagetwin.spec.op.ForkCopy;
 import dev.pagetwin.spec.op.FreeSwap;
 import dev.pagetwin.spec.op.Ksm;
 import dev.pagetwin.spec.op.Large;
-import dev.pagetwin.spec.op.LargeReuse;
 import dev.pagetwin.spec.op.LargeSwapIn;
 import dev.pagetwin.spec.op.LazyFree;
 import dev.pagetwin.spec.op.Ldg;
@@ -43,30 +40,23 @@ import dev.pagetwin.spec.op.ReplaceFolio;
 import dev.pagetwin.spec.op.Shmem;
 import dev.pagetwin.spec.op.Smmu;
 import dev.pagetwin.spec.op.SoftOffline;
-import dev.pagetwin.spec.op.Split;
 import dev.pagetwin.spec.op.Stg;
 import dev.pagetwin.spec.op.Storage;
 import dev.pagetwin.spec.op.Store;
 import dev.pagetwin.spec.op.SwapIn;
-import dev.pagetwin.spec.op.SwapInFree;
 import dev.pagetwin.spec.op.Swapoff;
-import dev.pagetwin.spec.op.Swapon;
 import dev.pagetwin.spec.op.TagHeap;
-import dev.pagetwin.spec.op.TagInit;
 import dev.pagetwin.spec.op.TagRange;
 import dev.pagetwin.spec.op.TaggedAlloc;
 import dev.pagetwin.spec.op.Unpin;
 import dev.pagetwin.spec.op.Unshare;
-import dev.pagetwin.spec.op.Unuse;
 import dev.pagetwin.spec.op.Willneed;
-import dev.pagetwin.spec.op.WritableSwapIn;
-import dev.pagetwin.spec.op.Zap;
 import dev.pagetwin.spec.op.ZeroPage;
 import java.util.Map;
 
 /** How often the generator picks each operation, relative to the others. {@link Weights} adapts these to the run. */
 final class WeightTable {
-    /** The weight of an operation that needs to be neither rare nor common. */
+    /** The weight of every operation that is not listed, as it needs to be neither rare nor common. */
     private static final int USUAL = 8;
 
     private static final Map<Class<? extends Op>, Integer> WEIGHTS = Map.<Class<? extends Op>, Integer>ofEntries(
@@ -81,25 +71,16 @@ final class WeightTable {
             entry(Batch.Zap.class, 10),
             entry(Collapse.class, 24),
             entry(Collapse.Abort.class, 2),
-            entry(Collapse.Copy.class, USUAL),
-            entry(Collapse.Install.class, USUAL),
-            entry(Cow.Copy.class, USUAL),
-            entry(Cow.Map.class, USUAL),
             entry(Cow.Reuse.class, 6),
             entry(Dma.class, 3),
             entry(Exit.class, 1),
-            entry(Fault.class, USUAL),
             entry(FlushSlot.class, 3),
             entry(Fork.class, 3),
-            entry(Fork.CopyPte.class, USUAL),
-            entry(ForkCopy.class, USUAL),
             entry(FreeSwap.class, 2),
             entry(Ksm.Merge.class, 24),
             entry(Ksm.MergeZero.class, 2),
-            entry(Ksm.Protect.class, USUAL),
             entry(Large.Fault.class, 12),
             entry(Large.WritebackFails.class, 4),
-            entry(LargeReuse.class, USUAL),
             entry(ReplaceFolio.class, 2),
             entry(LargeSwapIn.Map.class, 12),
             entry(LargeSwapIn.Read.class, 12),
@@ -109,10 +90,7 @@ final class WeightTable {
             entry(Load.class, 2),
             entry(Madvise.class, 2),
             entry(MadviseFork.class, 2),
-            entry(Migrate.Copy.class, USUAL),
-            entry(Migrate.Finish.class, USUAL),
             entry(Migrate.Isolate.class, 4),
-            entry(Migrate.Move.class, USUAL),
             entry(Migrate.Remap.class, 12),
             entry(Migrate.Undo.class, 2),
             entry(Migrate.Unmap.class, 12),
@@ -121,10 +99,7 @@ final class WeightTable {
             entry(Mmap.class, 3),
             entry(Mprotect.class, 5),
             entry(Mprotect.ChangePte.class, 4),
-            entry(Mprotect.ClearTags.class, USUAL),
             entry(Mremap.class, 3),
-            entry(Mremap.Clear.class, USUAL),
-            entry(Mremap.MovePte.class, USUAL),
             entry(Munlock.class, 2),
             entry(Munmap.class, 2),
             entry(Pageout.Isolate.class, 3),
@@ -144,7 +119,6 @@ final class WeightTable {
             entry(Readahead.class, 3),
             entry(Reclaim.AddToSwap.class, 5),
             entry(Reclaim.Drop.class, 16),
-            entry(Reclaim.EndWriteback.class, USUAL),
             entry(Reclaim.Isolate.class, 4),
             entry(Reclaim.Putback.class, 1),
             entry(Reclaim.Unmap.class, 12),
@@ -158,9 +132,7 @@ final class WeightTable {
             entry(Smmu.Store.class, 3),
             entry(Smmu.Touch.class, 2),
             entry(SoftOffline.class, 4),
-            entry(Split.class, USUAL),
             entry(Stg.class, 6),
-            entry(Storage.Claim.class, USUAL),
             entry(Storage.Evacuate.class, 6),
             entry(Storage.Fail.class, 2),
             entry(Storage.Map.class, 12),
@@ -168,27 +140,15 @@ final class WeightTable {
             entry(Storage.Reserve.class, 12),
             entry(Store.class, 3),
             entry(SwapIn.Lookup.class, 6),
-            entry(SwapIn.Map.class, USUAL),
-            entry(SwapIn.Read.class, USUAL),
-            entry(SwapIn.Retry.class, USUAL),
-            entry(SwapInFree.SetPte.class, USUAL),
-            entry(SwapInFree.Slot.class, USUAL),
             entry(Swapoff.class, 2),
-            entry(Swapoff.Finish.class, USUAL),
             entry(Swapoff.Interrupt.class, 1),
-            entry(Swapon.class, USUAL),
             entry(TagHeap.class, 6),
-            entry(TagInit.class, USUAL),
             entry(TagRange.class, 6),
             entry(TaggedAlloc.Large.class, 48),
-            entry(TaggedAlloc.Small.class, USUAL),
             entry(Unpin.class, 2),
             entry(Unshare.Copy.class, 3),
             entry(Unshare.Reuse.class, 3),
-            entry(Unuse.class, USUAL),
             entry(Willneed.class, 3),
-            entry(WritableSwapIn.class, USUAL),
-            entry(Zap.class, USUAL),
             entry(ZeroPage.Cow.class, 4),
             entry(ZeroPage.Fault.class, 2),
             entry(ZeroPage.Remap.class, 24));
@@ -196,10 +156,6 @@ final class WeightTable {
     private WeightTable() {}
 
     static int of(OpKind kind) {
-        Integer weight = WEIGHTS.get(kind.type());
-        if (weight == null) {
-            throw new IllegalStateException("WeightTable has no weight for " + kind);
-        }
-        return weight;
+        return WEIGHTS.getOrDefault(kind.type(), USUAL);
     }
 }
