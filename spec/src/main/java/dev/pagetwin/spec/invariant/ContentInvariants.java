@@ -1,130 +1,150 @@
 package dev.pagetwin.spec.invariant;
 
+import dev.pagetwin.spec.KernelCheck;
+import dev.pagetwin.spec.invariant.Invariant.Trait;
 import dev.pagetwin.spec.state.Content;
 import dev.pagetwin.spec.state.Folio;
 import dev.pagetwin.spec.state.Page;
+import java.util.List;
 
 /** User space reads the data and tags that it last stored, and nothing else. */
 final class ContentInvariants {
-    /** The main invariant for data: a load returns the last store. */
-    static final Invariant PROGRAM_READS_ITS_DATA = Invariant.named("ProgramReadsItsData")
-            .says("A load through a present PTE returns the data last stored.")
-            .harm("{0} reads wrong data at {1}")
-            .checkedBy((m, accounting, checks) -> PteWalker.present(
-                    m,
-                    (mm, va, entry, stored) ->
-                            checks.expect(m.page(entry.page()).data() == stored.data(), mm, va)));
+    static final List<Invariant> ALL = List.of(
+            // The main invariant for data: a load returns the last store.
+            Invariant.named("ProgramReadsItsData")
+                    .says("A load through a present PTE returns the data last stored.")
+                    .harm("{0} reads wrong data at {1}")
+                    .with(Trait.SHOWS_AS_WRONG_READ)
+                    .onKernels(KernelCheck.PAGE_TABLES)
+                    .checkedBy((m, accounting, checks) -> PteWalker.present(
+                            m,
+                            (mm, va, entry, stored) ->
+                                    checks.expect(m.page(entry.page()).data() == stored.data(), mm, va))),
 
-    /** The main invariant for tags: a tag load returns the last tag store. */
-    static final Invariant PROGRAM_READS_ITS_TAGS = Invariant.named("ProgramReadsItsTags")
-            .says("A tag load through an accessible tagged PTE returns the tags last stored.")
-            .harm("{0} reads wrong tags at {1}")
-            .checkedBy((m, accounting, checks) -> {
-                PteWalker.present(m, (mm, va, entry, stored) -> {
-                    if (entry.exposesTags()) {
-                        checks.expect(m.page(entry.page()).tags().equals(stored.tags()), mm, va);
-                    }
-                });
-            });
-
-    /** Without {@code PG_mte_tagged}, the next copy or swap-out drops the page's tags. */
-    static final Invariant EXPOSED_TAGS_ARE_VALID = Invariant.named("ExposedTagsAreValid")
-            .says("A page mapped by an accessible tagged PTE has PG_mte_tagged.")
-            .risk("the tags that {0} stores at {1} are lost when the page is copied or saved")
-            .checkedBy((m, accounting, checks) -> {
-                PteWalker.present(m, (mm, va, entry, stored) -> {
-                    if (entry.exposesTags()) {
-                        checks.expect(m.page(entry.page()).tagged(), mm, va);
-                    }
-                });
-            });
-
-    /** A process must never see a previous owner's tags. */
-    static final Invariant NO_STALE_TAGS = Invariant.named("NoStaleTags")
-            .says("A tagged page mapped without tag access holds its owner's tags, which mprotect may expose.")
-            .harm("the page of {0} at {1} has stale tags, which mprotect would expose")
-            .checkedBy((m, accounting, checks) -> {
-                PteWalker.present(m, (mm, va, entry, stored) -> {
-                    if (!entry.exposesTags() && m.page(entry.page()).tagged()) {
-                        checks.expect(m.page(entry.page()).tags().equals(stored.tags()), mm, va);
-                    }
-                });
-            });
-
-    /** Swap, migration and shmem preserve data. */
-    static final Invariant NO_LOST_DATA = Invariant.named("NoLostData")
-            .says("Swap entries, migration entries and shmem preserve the data last stored.")
-            .harm("the data that {0} stored at {1} is lost")
-            .checkedBy((m, accounting, checks) -> PteWalker.nonPresent(
-                    m, (mm, va, restored, stored) -> checks.expect(restored.data() == stored.data(), mm, va)));
-
-    /** Swap, migration, shmem and {@code PROT_NONE} preserve tags, however a design stores them. */
-    static final Invariant NO_LOST_TAGS = Invariant.named("NoLostTags")
-            .says("Swap entries, migration entries, shmem and PROT_NONE PTEs preserve the tags last stored.")
-            .harm("the tags that {0} stored at {1} are lost")
-            .checkedBy((m, accounting, checks) -> {
-                PteWalker.nonPresent(
-                        m,
-                        (mm, va, restored, stored) ->
-                                checks.expect(restored.tags().equals(stored.tags()), mm, va));
-                PteWalker.present(m, (mm, va, entry, stored) -> {
-                    if (!entry.exposesTags()) {
-                        Page page = m.page(entry.page());
-                        // NoStaleTags checks for another owner's tags.
-                        checks.expect(page.tagged() || page.tags().equals(stored.tags()), mm, va);
-                    }
-                });
-            });
-
-    /** Saved tags without an owner leak memory, and may be restored to the wrong page. */
-    static final Invariant NO_LEAKED_TAG_STORAGE = Invariant.named("NoLeakedTagStorage")
-            .says("All saved tags have an owner.")
-            .harm("saved tags leak: {0}")
-            .checkedBy((m, accounting, checks) -> checks.expect(
-                    accounting.leakedTags().isEmpty(),
-                    accounting.leakedTags().isEmpty()
-                            ? ""
-                            : accounting.leakedTags().get(0)));
-
-    /** An empty PTE or shmem hole reads as zero, so clearing one by mistake loses data. */
-    static final Invariant EMPTY_ENTRY_READS_ZERO = Invariant.named("EmptyEntryReadsZero")
-            .says("An empty private PTE (unless being installed) or a shmem hole has zero expected content.")
-            .harm("the page that {0} stored to at {1} is gone")
-            .checkedBy((m, accounting, checks) -> {
-                m.mms()
-                        .forEach((id, mm) -> mm.vmas().forEach((va, vma) -> {
-                            if (!vma.shared() && !mm.ptes().has(va) && !m.pteLocked(id, va)) {
-                                Content stored = mm.ghost().get(va);
-                                checks.expect(stored == null || stored.isZero(), id, va);
+            // The main invariant for tags: a tag load returns the last tag store.
+            Invariant.named("ProgramReadsItsTags")
+                    .says("A tag load through an accessible tagged PTE returns the tags last stored.")
+                    .harm("{0} reads wrong tags at {1}")
+                    .with(Trait.SHOWS_AS_WRONG_READ)
+                    .onKernels(KernelCheck.PAGE_TABLES)
+                    .checkedBy((m, accounting, checks) -> {
+                        PteWalker.present(m, (mm, va, entry, stored) -> {
+                            if (entry.exposesTags()) {
+                                checks.expect(m.page(entry.page()).tags().equals(stored.tags()), mm, va);
                             }
-                        }));
-                m.file().ghost().forEach((offset, stored) -> {
-                    if (!m.file().entries().has(offset)) {
-                        checks.expect(stored.isZero(), "somebody", offset);
-                    }
-                });
-            });
+                        });
+                    }),
 
-    /** The zero page reads as zero, data and tags, so it is right only where that was last stored. */
-    static final Invariant ZERO_PAGE_READS_ZERO = Invariant.named("ZeroPageReadsZero")
-            .says("The zero page is mapped only where the expected data and tags are zero.")
-            .harm("{0} reads zeroes at {1} where it stored something")
-            .checkedBy((m, accounting, checks) ->
-                    PteWalker.zero(m, (mm, va, entry, stored) -> checks.expect(stored.isZero(), mm, va)));
+            // Without PG_mte_tagged, the next copy or swap-out drops the page's tags.
+            Invariant.named("ExposedTagsAreValid")
+                    .says("A page mapped by an accessible tagged PTE has PG_mte_tagged.")
+                    .risk("the tags that {0} stores at {1} are lost when the page is copied or saved")
+                    .onKernels(KernelCheck.PAGES)
+                    .checkedBy((m, accounting, checks) -> {
+                        PteWalker.present(m, (mm, va, entry, stored) -> {
+                            if (entry.exposesTags()) {
+                                checks.expect(m.page(entry.page()).tagged(), mm, va);
+                            }
+                        });
+                    }),
 
-    /** Reclaim may only discard content that {@code MADV_FREE} covers. */
-    static final Invariant ONLY_LAZY_FREE_IS_DISCARDABLE = Invariant.named("OnlyLazyFreeIsDiscardable")
-            .says("A page that reclaim may discard is covered by MADV_FREE or is all zero.")
-            .harm("the content that {0} stored at {1} is lost under memory pressure")
-            .checkedBy((m, accounting, checks) -> {
-                PteWalker.present(m, (mm, va, entry, stored) -> {
-                    Folio folio = m.folios().get(entry.page());
-                    boolean clean = folio != null && folio.lazyFree() && !folio.dirty() && !entry.dirty();
-                    if (clean && m.references(entry.page()) == m.mappings(entry.page())) {
-                        checks.expect(stored.discardable() || stored.isZero(), mm, va);
-                    }
-                });
-            });
+            // A process must never see a previous owner's tags.
+            Invariant.named("NoStaleTags")
+                    .says("A tagged page mapped without tag access holds its owner's tags, which mprotect may expose.")
+                    .harm("the page of {0} at {1} has stale tags, which mprotect would expose")
+                    .onKernels(KernelCheck.READS)
+                    .checkedBy((m, accounting, checks) -> {
+                        PteWalker.present(m, (mm, va, entry, stored) -> {
+                            if (!entry.exposesTags() && m.page(entry.page()).tagged()) {
+                                checks.expect(m.page(entry.page()).tags().equals(stored.tags()), mm, va);
+                            }
+                        });
+                    }),
+
+            // Swap, migration and shmem preserve data.
+            Invariant.named("NoLostData")
+                    .says("Swap entries, migration entries and shmem preserve the data last stored.")
+                    .harm("the data that {0} stored at {1} is lost")
+                    .with(Trait.SHOWS_AS_WRONG_READ)
+                    .onKernels(KernelCheck.PAGE_TABLES)
+                    .checkedBy((m, accounting, checks) -> PteWalker.nonPresent(
+                            m, (mm, va, restored, stored) -> checks.expect(restored.data() == stored.data(), mm, va))),
+
+            // Swap, migration, shmem and PROT_NONE preserve tags, however a design stores them.
+            Invariant.named("NoLostTags")
+                    .says("Swap entries, migration entries, shmem and PROT_NONE PTEs preserve the tags last stored.")
+                    .harm("the tags that {0} stored at {1} are lost")
+                    .with(Trait.SHOWS_AS_WRONG_READ)
+                    .onKernels(KernelCheck.PAGE_TABLES)
+                    .checkedBy((m, accounting, checks) -> {
+                        PteWalker.nonPresent(
+                                m,
+                                (mm, va, restored, stored) ->
+                                        checks.expect(restored.tags().equals(stored.tags()), mm, va));
+                        PteWalker.present(m, (mm, va, entry, stored) -> {
+                            if (!entry.exposesTags()) {
+                                Page page = m.page(entry.page());
+                                // NoStaleTags checks for another owner's tags.
+                                checks.expect(page.tagged() || page.tags().equals(stored.tags()), mm, va);
+                            }
+                        });
+                    }),
+
+            // Saved tags without an owner leak memory, and may be restored to the wrong page.
+            Invariant.named("NoLeakedTagStorage")
+                    .says("All saved tags have an owner.")
+                    .harm("saved tags leak: {0}")
+                    .with(Trait.SHOWS_AS_LEAK)
+                    .onKernels(KernelCheck.SAVED_TAGS)
+                    .checkedBy((m, accounting, checks) -> checks.expect(
+                            accounting.leakedTags().isEmpty(),
+                            accounting.leakedTags().isEmpty()
+                                    ? ""
+                                    : accounting.leakedTags().get(0))),
+
+            // An empty PTE or shmem hole reads as zero, so clearing one by mistake loses data.
+            Invariant.named("EmptyEntryReadsZero")
+                    .says("An empty private PTE (unless being installed) or a shmem hole has zero expected content.")
+                    .harm("the page that {0} stored to at {1} is gone")
+                    .onKernels(KernelCheck.PAGE_TABLES)
+                    .checkedBy((m, accounting, checks) -> {
+                        m.mms()
+                                .forEach((id, mm) -> mm.vmas().forEach((va, vma) -> {
+                                    if (!vma.shared() && !mm.ptes().has(va) && !m.pteLocked(id, va)) {
+                                        Content stored = mm.ghost().get(va);
+                                        checks.expect(stored == null || stored.isZero(), id, va);
+                                    }
+                                }));
+                        m.file().ghost().forEach((offset, stored) -> {
+                            if (!m.file().entries().has(offset)) {
+                                checks.expect(stored.isZero(), "somebody", offset);
+                            }
+                        });
+                    }),
+
+            // The zero page reads as zero, data and tags, so it is right only where that was last stored.
+            Invariant.named("ZeroPageReadsZero")
+                    .says("The zero page is mapped only where the expected data and tags are zero.")
+                    .harm("{0} reads zeroes at {1} where it stored something")
+                    .onKernels(KernelCheck.PAGE_TABLES)
+                    .checkedBy((m, accounting, checks) ->
+                            PteWalker.zero(m, (mm, va, entry, stored) -> checks.expect(stored.isZero(), mm, va))),
+
+            // Reclaim may only discard content that MADV_FREE covers.
+            Invariant.named("OnlyLazyFreeIsDiscardable")
+                    .says("A page that reclaim may discard is covered by MADV_FREE or is all zero.")
+                    .harm("the content that {0} stored at {1} is lost under memory pressure")
+                    .with(Trait.SHOWS_AS_WRONG_READ)
+                    .onKernels(KernelCheck.READS)
+                    .checkedBy((m, accounting, checks) -> {
+                        PteWalker.present(m, (mm, va, entry, stored) -> {
+                            Folio folio = m.folios().get(entry.page());
+                            boolean clean = folio != null && folio.lazyFree() && !folio.dirty() && !entry.dirty();
+                            if (clean && m.references(entry.page()) == m.mappings(entry.page())) {
+                                checks.expect(stored.discardable() || stored.isZero(), mm, va);
+                            }
+                        });
+                    }));
 
     private ContentInvariants() {}
 }

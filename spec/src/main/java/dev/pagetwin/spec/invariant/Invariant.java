@@ -2,7 +2,9 @@ package dev.pagetwin.spec.invariant;
 
 import dev.pagetwin.spec.Accounting;
 import dev.pagetwin.spec.Checks;
+import dev.pagetwin.spec.KernelCheck;
 import dev.pagetwin.spec.Machine;
+import java.util.Set;
 
 /**
  * A named property of every state.
@@ -12,7 +14,21 @@ import dev.pagetwin.spec.Machine;
  *     is no immediate effect
  * @param risk like {@code harm}, for damage that has not happened yet but may follow; empty if none
  */
-public record Invariant(String name, String sentence, String harm, String risk, Rule rule) {
+public record Invariant(
+        String name, String sentence, String harm, String risk, Set<Trait> traits, KernelCheck onKernels, Rule rule) {
+    /** A fact about an invariant that changes how it is tested. */
+    public enum Trait {
+        /**
+         * The rule counts the holders of each page or slot, in quadratic time, and reads nothing that a design may choose. A large
+         * state whose mappings and counters are known to be the specification's is judged without such rules.
+         */
+        COUNTS_HOLDERS,
+        /** A violation may leak memory, so its replay on a kernel includes the slow leak check. */
+        SHOWS_AS_LEAK,
+        /** A violation makes a process read a wrong value, which a C reproducer can detect. */
+        SHOWS_AS_WRONG_READ
+    }
+
     /** Reports every place where the precondition holds, and whether the property does. */
     @FunctionalInterface
     public interface Rule {
@@ -25,24 +41,33 @@ public record Invariant(String name, String sentence, String harm, String risk, 
     }
 
     static Builder named(String name) {
-        return new Builder(name, "", "", "");
+        return new Builder(name, "", "", "", Set.of());
     }
 
-    record Builder(String name, String sentence, String harm, String risk) {
+    record Builder(String name, String sentence, String harm, String risk, Set<Trait> traits) {
         Builder says(String text) {
-            return new Builder(name, text, harm, risk);
+            return new Builder(name, text, harm, risk, traits);
         }
 
         Builder harm(String text) {
-            return new Builder(name, sentence, text, risk);
+            return new Builder(name, sentence, text, risk, traits);
         }
 
         Builder risk(String text) {
-            return new Builder(name, sentence, harm, text);
+            return new Builder(name, sentence, harm, text, traits);
         }
 
-        Invariant checkedBy(Rule rule) {
-            return new Invariant(name, sentence, harm, risk, rule);
+        Builder with(Trait... values) {
+            return new Builder(name, sentence, harm, risk, Set.of(values));
         }
+
+        LastStep onKernels(KernelCheck check) {
+            return rule -> new Invariant(name, sentence, harm, risk, traits, check, rule);
+        }
+    }
+
+    /** The end of a declaration. Only {@link Builder#onKernels} leads here, so that the compiler asks for it. */
+    interface LastStep {
+        Invariant checkedBy(Rule rule);
     }
 }

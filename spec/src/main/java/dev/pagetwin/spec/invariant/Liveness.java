@@ -1,5 +1,7 @@
 package dev.pagetwin.spec.invariant;
 
+import dev.pagetwin.spec.KernelCheck;
+
 /** The progress properties. Unlike an {@link Invariant}, each is about the steps that can follow a state. */
 public enum Liveness {
     /** No deadlock and no endless retry. {@code Finishing} has the steps that count. */
@@ -25,5 +27,10 @@ public enum Liveness {
     /** The property in one sentence. */
     public String sentence() {
         return sentence;
+    }
+
+    /** Why the property is not checked on a real kernel. */
+    public KernelCheck onKernels() {
+        return KernelCheck.none("only explore checks it, on the steps of the model");
     }
 }

@@ -1,5 +1,7 @@
 package dev.pagetwin.spec.monitor;
 
+import dev.pagetwin.spec.KernelCheck;
+
 /** Arm's rules for changing a page table that is in use. {@link MmuChecks} applies them. */
 public enum MmuRule {
     /** Without the break, a TLB holds two translations of one address, and may use either or raise a conflict abort. */
@@ -87,5 +89,12 @@ public enum MmuRule {
 
     public Rationale rationale() {
         return rationale;
+    }
+
+    /** How the rule is checked on a real kernel. */
+    public KernelCheck onKernels() {
+        return this == DIRTY_STATE_IS_KEPT
+                ? new KernelCheck(KernelCheck.Basis.BUILT_KERNEL, "on each store, with the folio's flag at the unlock")
+                : new KernelCheck(KernelCheck.Basis.ANY_KERNEL, "on each store, TLBI and barrier");
     }
 }

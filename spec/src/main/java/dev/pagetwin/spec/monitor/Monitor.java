@@ -2,6 +2,7 @@ package dev.pagetwin.spec.monitor;
 
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Checks;
+import dev.pagetwin.spec.KernelCheck;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.id.TagState;
 import dev.pagetwin.spec.state.IdMap;
@@ -13,10 +14,10 @@ import java.util.List;
  *
  * @param sentence the property in one positive sentence
  */
-public record Monitor(String name, String sentence, Rationale rationale, Rule rule) {
+public record Monitor(String name, String sentence, Rationale rationale, KernelCheck onKernels, Rule rule) {
     /** The model's monitor of a rule that kernels must obey too. */
     Monitor(MmuRule shared, Rule rule) {
-        this(shared.title(), shared.sentence(), shared.rationale(), rule);
+        this(shared.title(), shared.sentence(), shared.rationale(), shared.onKernels(), rule);
     }
 
     /**

@@ -1,5 +1,6 @@
 package dev.pagetwin.spec.monitor;
 
+import dev.pagetwin.spec.KernelCheck;
 import dev.pagetwin.spec.monitor.HardwareEvent.Held;
 import dev.pagetwin.spec.monitor.HardwareEvent.ReadLockless;
 import dev.pagetwin.spec.monitor.HardwareEvent.Translation;
@@ -22,6 +23,7 @@ final class RaceMonitors {
             new Rationale(
                     "the comment in contpte_ptep_get_lockless()",
                     "a lockless reader of {0} gets the young or dirty bit of another mapping"),
+            KernelCheck.none("loads of PTEs are not traced; --source tests contpte.c in the model"),
             (before, events, checks) -> {
                 for (HardwareEvent event : events) {
                     if (event instanceof ReadLockless read) {

@@ -1,5 +1,6 @@
 package dev.pagetwin.spec.monitor;
 
+import dev.pagetwin.spec.KernelCheck;
 import dev.pagetwin.spec.id.TagState;
 import dev.pagetwin.spec.state.Pfn;
 import java.util.HashSet;
@@ -18,6 +19,7 @@ final class TagMonitors {
             new Rationale(
                     "the comments in set_page_mte_tagged() and page_mte_tagged()",
                     "a reader of page {0} may see stale tags before they are initialised"),
+            KernelCheck.NEEDS_RUNNING_CALL,
             (before, events, checks) -> {
                 Set<Pfn> written = new HashSet<>();
                 before.tagStates().forEach((page, state) -> {
@@ -46,6 +48,7 @@ final class TagMonitors {
             new Rationale(
                     "\"arm64: mte: Perform CMOs for tag blocks\", patch 24 of the tag storage RFC v3",
                     "dirty cache lines with {1} overwrite the new content of block {0}"),
+            KernelCheck.NEEDS_TAG_STORAGE,
             (before, events, checks) -> {
                 for (HardwareEvent event : events) {
                     if (event instanceof HardwareEvent.BlockReserved reserved) {
@@ -65,6 +68,7 @@ final class TagMonitors {
                     "Catalin Marinas's reply of 2023-08-24 to \"Add support for arm64 MTE dynamic tag storage"
                             + " reuse\": hardware stores each tag at a fixed place",
                     "the tags of page {0} overwrite another page's data"),
+            KernelCheck.NEEDS_TAG_STORAGE,
             (before, events, checks) -> {
                 for (HardwareEvent event : events) {
                     if (event instanceof HardwareEvent.TagsWritten written
@@ -83,6 +87,8 @@ final class TagMonitors {
             "NoSleepUnderSpinlock",
             "Functions that may sleep are called only outside atomic context.",
             new Rationale("the comment on might_sleep()", "tasks that wait for the lock may deadlock"),
+            new KernelCheck(
+                    KernelCheck.Basis.BUILT_KERNEL, "by the kernel's CONFIG_DEBUG_ATOMIC_SLEEP, without a count"),
             (before, events, checks) -> {
                 for (HardwareEvent event : events) {
                     if (event instanceof HardwareEvent.MightSleep sleep) {

@@ -1,5 +1,6 @@
 package dev.pagetwin.spec.monitor;
 
+import dev.pagetwin.spec.KernelCheck;
 import dev.pagetwin.spec.monitor.HardwareEvent.BlockAfterStep;
 import dev.pagetwin.spec.monitor.HardwareEvent.PteWritten;
 import dev.pagetwin.spec.monitor.HardwareEvent.Translation;
@@ -58,6 +59,7 @@ final class TlbMonitors {
             new Rationale(
                     "the comments in __contpte_try_fold() and contpte_clear_young_dirty_ptes()",
                     "cleaning one folio of the contpte block at {0} may lose the dirty bit of another"),
+            KernelCheck.PAGES,
             everyContpteBlock(block -> block.folios().size() == 1));
 
     private TlbMonitors() {}
@@ -96,10 +98,11 @@ final class TlbMonitors {
     }
 
     private static Monitor of(ContpteRule rule) {
-        return new Monitor(rule.title(), rule.sentence(), rule.rationale(), everyContpteBlock(block -> {
-            List<@Nullable Descriptor> ptes = new ArrayList<>();
-            block.entries().forEach(pte -> ptes.add(ModelTlbs.descriptor(pte)));
-            return rule.holds(ptes, ptes.size());
-        }));
+        return new Monitor(
+                rule.title(), rule.sentence(), rule.rationale(), KernelCheck.PAGE_TABLES, everyContpteBlock(block -> {
+                    List<@Nullable Descriptor> ptes = new ArrayList<>();
+                    block.entries().forEach(pte -> ptes.add(ModelTlbs.descriptor(pte)));
+                    return rule.holds(ptes, ptes.size());
+                }));
     }
 }

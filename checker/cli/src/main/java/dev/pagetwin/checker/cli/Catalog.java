@@ -11,7 +11,6 @@ import dev.pagetwin.checker.linux.guest.calls.CallTable;
 import dev.pagetwin.checker.linux.guest.calls.Promise;
 import dev.pagetwin.checker.linux.guest.setup.KernelCache;
 import dev.pagetwin.checker.linux.guest.setup.KernelImage;
-import dev.pagetwin.checker.linux.oracle.KernelChecks;
 import dev.pagetwin.checker.linux.oracle.RuleRow;
 import dev.pagetwin.checker.linux.series.kbuild.BuildCache;
 import dev.pagetwin.checker.model.bug.SeededBug;
@@ -21,6 +20,7 @@ import dev.pagetwin.checker.model.design.Designs;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.ValueText;
 import dev.pagetwin.spec.Bounds;
+import dev.pagetwin.spec.KernelCheck;
 import dev.pagetwin.spec.Profile;
 import dev.pagetwin.spec.invariant.Invariants;
 import dev.pagetwin.spec.invariant.Liveness;
@@ -43,7 +43,7 @@ import java.util.stream.Stream;
 /** A list that {@code pagetwin list} prints, as text and as JSON. */
 record Catalog(List<String> lines, List<? extends Object> json) {
     /** {@code modelled} if the model's steps have what it needs. */
-    private record Property(String name, String kind, String sentence, boolean modelled) {
+    private record Property(String name, String kind, String sentence, KernelCheck check, boolean modelled) {
         List<String> lines() {
             List<String> lines = new ArrayList<>(List.of(name + " (" + kind + ")", sentence));
             Rationale rationale = HardwareRules.rationale(name);
@@ -61,13 +61,20 @@ record Catalog(List<String> lines, List<? extends Object> json) {
         List<String> targets() {
             return Stream.concat(
                             modelled ? Stream.of("--design", "--source") : Stream.<String>empty(),
-                            KernelChecks.of(name).targets().stream())
+                            kernelTargets().stream())
                     .toList();
         }
 
+        private List<String> kernelTargets() {
+            return switch (check.basis()) {
+                case ANY_KERNEL -> List.of("--kernel", "--linux");
+                case PAGES, SWAP_SLOTS, SAVED_TAGS, BUILT_KERNEL -> List.of("--linux");
+                case NONE -> List.of();
+            };
+        }
+
         String onKernels() {
-            KernelChecks.Check check = KernelChecks.of(name);
-            return (check.targets().isEmpty() ? "not on kernels: " : "on kernels ") + check.method();
+            return (kernelTargets().isEmpty() ? "not on kernels: " : "on kernels ") + check.text();
         }
     }
 
@@ -105,16 +112,29 @@ record Catalog(List<String> lines, List<? extends Object> json) {
         Map<String, Property> properties = new LinkedHashMap<>();
         Invariants.ALL.forEach(invariant -> properties.put(
                 invariant.name(),
-                new Property(invariant.name(), "invariant", invariant.sentence(), /* modelled= */ true)));
+                new Property(
+                        invariant.name(),
+                        "invariant",
+                        invariant.sentence(),
+                        invariant.onKernels(),
+                        /* modelled= */ true)));
         Monitors.DECLARED.forEach(monitor -> properties.put(
-                monitor.name(), new Property(monitor.name(), "monitor", monitor.sentence(), /* modelled= */ true)));
+                monitor.name(),
+                new Property(
+                        monitor.name(), "monitor", monitor.sentence(), monitor.onKernels(), /* modelled= */ true)));
         for (Liveness progress : Liveness.values()) {
             properties.put(
                     progress.property(),
-                    new Property(progress.property(), "progress", progress.sentence(), /* modelled= */ true));
+                    new Property(
+                            progress.property(),
+                            "progress",
+                            progress.sentence(),
+                            progress.onKernels(),
+                            /* modelled= */ true));
         }
         RuleRow.ALL.forEach(rule -> properties.putIfAbsent(
-                rule.name(), new Property(rule.name(), "monitor", rule.sentence(), /* modelled= */ false)));
+                rule.name(),
+                new Property(rule.name(), "monitor", rule.sentence(), rule.onKernels(), /* modelled= */ false)));
         return of(List.copyOf(properties.values()), Property::lines, PropertyJson::of);
     }
 

@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.linux.oracle;
 
+import dev.pagetwin.spec.KernelCheck;
 import dev.pagetwin.spec.monitor.HugetlbRule;
 import dev.pagetwin.spec.monitor.MmuRule;
 import java.util.List;
@@ -12,7 +13,7 @@ import java.util.stream.Stream;
  * @param modelBug a seeded bug of the model; empty if the model cannot have one
  * @param model how the model is checked for it, or why it is not
  */
-public record RuleRow(String name, String sentence, String bug, String modelBug, String model) {
+public record RuleRow(String name, String sentence, KernelCheck onKernels, String bug, String modelBug, String model) {
     private static final String SAME = "by the same rule";
     private static final String REVIEWED = "it only asks for review";
     private static final String COMPARED = "by comparing PTEs and folios with the specification";
@@ -23,13 +24,14 @@ public record RuleRow(String name, String sentence, String bug, String modelBug,
                     Stream.of(new RuleRow(
                             HugetlbRule.TITLE,
                             HugetlbRule.SENTENCE,
+                            KernelCheck.PAGE_TABLES,
                             "trial.hugetlb-clears-one",
                             "",
                             "it has no hugetlb")))
             .toList();
 
     private RuleRow(MmuRule rule, String trial, String modelBug, String model) {
-        this(rule.title(), rule.sentence(), "trial." + trial, modelBug, model);
+        this(rule.title(), rule.sentence(), rule.onKernels(), "trial." + trial, modelBug, model);
     }
 
     private static RuleRow of(MmuRule rule) {

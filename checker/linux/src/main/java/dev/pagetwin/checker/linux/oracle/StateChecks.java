@@ -9,6 +9,7 @@ import dev.pagetwin.checker.linux.guest.vm.GuestState.Mapping;
 import dev.pagetwin.checker.linux.guest.vm.Layout.Part;
 import dev.pagetwin.spec.Accounting;
 import dev.pagetwin.spec.Checks;
+import dev.pagetwin.spec.KernelCheck;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.invariant.Invariant;
 import dev.pagetwin.spec.invariant.Invariants;
@@ -52,30 +53,26 @@ public record StateChecks(
             .toList();
 
     private static Map<String, Part> partsByInvariant() {
-        List<String> ofPages = List.of(
-                "ExposedTagsAreValid",
-                "FreePageHasNoState",
-                "MappedPageIsAllocated",
-                "WritablePageHasOneOwner",
-                "WritableMeansExclusive",
-                "ExclusivePageHasOneOwner",
-                "PinnedPageIsExclusive",
-                "MapcountMatchesMappings",
-                "RefcountMatchesReferences",
-                "ContpteBlockIsOneFolio",
-                "PmdMapsOneFolio");
-        List<String> ofSwapSlots = List.of(
-                "SwapEntrySlotIsInUse",
-                "CachedSlotIsInUse",
-                "SlotInUseIsReferenced",
-                "SwapCountMatchesEntries",
-                "ShmemSlotHasOneUser",
-                "SlotHasOnePage");
+        Map<String, KernelCheck> declared = new HashMap<>();
+        Invariants.ALL.forEach(invariant -> declared.put(invariant.name(), invariant.onKernels()));
+        Monitors.ALL.forEach(monitor -> declared.put(monitor.name(), monitor.onKernels()));
         Map<String, Part> parts = new HashMap<>();
-        ofPages.forEach(name -> parts.put(name, Part.PAGES));
-        ofSwapSlots.forEach(name -> parts.put(name, Part.SWAP_SLOTS));
-        parts.put("NoLeakedTagStorage", Part.SAVED_TAGS);
+        declared.forEach((name, check) -> {
+            Part part = partFor(check);
+            if (part != null) {
+                parts.put(name, part);
+            }
+        });
         return Map.copyOf(parts);
+    }
+
+    private static @Nullable Part partFor(KernelCheck check) {
+        return switch (check.basis()) {
+            case PAGES -> Part.PAGES;
+            case SWAP_SLOTS -> Part.SWAP_SLOTS;
+            case SAVED_TAGS -> Part.SAVED_TAGS;
+            case BUILT_KERNEL, ANY_KERNEL, NONE -> null;
+        };
     }
 
     /** Checks the state after each call, up to the first failure. */

@@ -13,6 +13,10 @@ import dev.pagetwin.checker.linux.guest.vm.GuestState.Frame;
 import dev.pagetwin.checker.linux.guest.vm.GuestState.Mapping;
 import dev.pagetwin.checker.linux.guest.vm.GuestState.Slot;
 import dev.pagetwin.checker.linux.guest.vm.GuestState.Use;
+import dev.pagetwin.spec.KernelCheck;
+import dev.pagetwin.spec.invariant.Invariants;
+import dev.pagetwin.spec.monitor.Monitors;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -82,7 +86,7 @@ class StateChecksTest {
 
     @Test
     void eachInvariantCanFail() {
-        assertThat(WRONG.keySet()).isEqualTo(StateChecks.CHECKED.keySet());
+        assertThat(WRONG.keySet()).hasSameElementsAs(StateChecks.CHECKED.keySet());
         WRONG.forEach((name, parts) -> {
             Failure failure = check(parts).failure();
             assertThat(failure).as(name).isNotNull();
@@ -129,5 +133,15 @@ class StateChecksTest {
                         "SlotInUseIsReferenced",
                         "SwapCountMatchesEntries",
                         "ShmemSlotHasOneUser");
+    }
+
+    @Test
+    void pageTablesChecksThePropertiesThatSaySo() {
+        Map<String, KernelCheck> declared = new HashMap<>();
+        Invariants.ALL.forEach(invariant -> declared.put(invariant.name(), invariant.onKernels()));
+        Monitors.DECLARED.forEach(monitor -> declared.put(monitor.name(), monitor.onKernels()));
+        RuleRow.ALL.forEach(rule -> declared.put(rule.name(), rule.onKernels()));
+        declared.values().removeIf(check -> !check.equals(KernelCheck.PAGE_TABLES));
+        assertThat(PageTables.CHECKED).hasSameElementsAs(declared.keySet());
     }
 }

@@ -23,17 +23,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * met, to expose vacuous passes.
  */
 public final class Oracle {
-    /** The invariants that count the holders of each page or slot, in quadratic time. None reads what a design may choose. */
-    private static final Set<String> COUNTING = Set.of(
-            "SwapCountMatchesEntries",
-            "MapcountMatchesMappings",
-            "RefcountMatchesReferences",
-            "TagBlockCountMatchesUsers",
-            "SlotInUseIsReferenced",
-            "WritablePageHasOneOwner",
-            "ExclusivePageHasOneOwner",
-            "PinnedPageIsExclusive",
-            "ShmemSlotHasOneUser");
+    private static final Set<String> COUNTING = Invariants.namesWith(Invariant.Trait.COUNTS_HOLDERS);
 
     private final long[] invariants = new long[Invariants.ALL.size()];
     private final long[] monitors = new long[Monitors.ALL.size()];

@@ -9,6 +9,8 @@ import dev.pagetwin.checker.linux.oracle.ReplayEnd;
 import dev.pagetwin.checker.linux.oracle.Runner;
 import dev.pagetwin.checker.linux.oracle.finding.Finding;
 import dev.pagetwin.checker.model.cex.Counterexample;
+import dev.pagetwin.spec.invariant.Invariant.Trait;
+import dev.pagetwin.spec.invariant.Invariants;
 import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Call;
 import dev.pagetwin.spec.syscall.Program;
@@ -24,8 +26,7 @@ public final class StepReplay {
     private static final String TAG_LEAK = "NoLeakedTagStorage";
 
     /** The leak check is slow, so it runs only for counterexamples that break one of these properties. */
-    public static final Set<String> LEAKS =
-            Set.of(TAG_LEAK, "SlotInUseIsReferenced", "SwapCountMatchesEntries", "RefcountMatchesReferences");
+    public static final Set<String> LEAKS = Invariants.namesWith(Trait.SHOWS_AS_LEAK);
 
     /**
      * The result of a replay.

@@ -20,6 +20,8 @@ import dev.pagetwin.checker.linux.search.translate.Untranslatable;
 import dev.pagetwin.checker.linux.series.kbuild.UserProgram;
 import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.twin.Difference;
+import dev.pagetwin.spec.invariant.Invariant.Trait;
+import dev.pagetwin.spec.invariant.Invariants;
 import dev.pagetwin.spec.op.Ptrace;
 import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Call;
@@ -49,8 +51,7 @@ public final class CReproducer {
     private static final String PAGE_TABLES = "user space cannot see page tables: use pagetwin replay";
     private static final int NODE_MEGABYTES = 192;
     private static final int NAME_LENGTH = 60;
-    private static final Set<String> READ_PROPERTIES = Set.of(
-            "NoLostData", "NoLostTags", "ProgramReadsItsData", "ProgramReadsItsTags", "OnlyLazyFreeIsDiscardable");
+    private static final Set<String> READ_PROPERTIES = Invariants.namesWith(Trait.SHOWS_AS_WRONG_READ);
 
     /**
      * The contents of a reproducer's tables.

@@ -1,0 +1,119 @@
+package dev.pagetwin.spec.invariant;
+
+import dev.pagetwin.spec.KernelCheck;
+import dev.pagetwin.spec.Machine;
+import dev.pagetwin.spec.invariant.Invariant.Trait;
+import dev.pagetwin.spec.state.Pfn;
+import dev.pagetwin.spec.state.Pte;
+import dev.pagetwin.spec.state.SlotId;
+import java.util.List;
+
+/** A private page that is writable, exclusive or pinned has one owner. */
+final class OwnershipInvariants {
+    static final List<Invariant> ALL = List.of(
+            // Two processes that share a writable private page would see each other's stores.
+            Invariant.named("WritablePageHasOneOwner")
+                    .says("A private page with a writable PTE or migration entry is mapped exactly once.")
+                    .risk("stores by {0} at {1} are visible to other users of the page")
+                    .with(Trait.COUNTS_HOLDERS)
+                    .onKernels(KernelCheck.PAGES)
+                    .checkedBy((m, accounting, checks) -> {
+                        PteWalker.present(m, (mm, va, entry, stored) -> {
+                            if (entry.prot().writable() && !m.file().holds(entry.page())) {
+                                checks.expect(mappings(m, entry.page()) == 1, mm, va);
+                            }
+                        });
+                        PteWalker.migrating(m, (mm, va, entry, stored) -> {
+                            if (entry.writable() && !m.file().holds(m.migrationTarget(entry.page()))) {
+                                checks.expect(mappings(m, m.migrationTarget(entry.page())) == 1, mm, va);
+                            }
+                        });
+                    }),
+
+            // fork relies on PageAnonExclusive to avoid sharing a page that a device writes to.
+            Invariant.named("WritableMeansExclusive")
+                    .says("A writable private PTE maps an exclusive page.")
+                    .risk("after fork, DMA to {1} of {0} may be visible to the child")
+                    .onKernels(KernelCheck.PAGES)
+                    .checkedBy((m, accounting, checks) -> {
+                        PteWalker.present(m, (mm, va, entry, stored) -> {
+                            if (entry.prot().writable() && !m.file().holds(entry.page())) {
+                                checks.expect(m.page(entry.page()).exclusive(), mm, va);
+                            }
+                        });
+                    }),
+
+            // A write fault reuses a PageAnonExclusive page without further checks, so it must not be shared.
+            Invariant.named("ExclusivePageHasOneOwner")
+                    .says("An exclusive page has exactly one PTE, swap entry or migration entry.")
+                    .risk("stores by {0} at {1} may be visible to other users of the page")
+                    .with(Trait.COUNTS_HOLDERS)
+                    .onKernels(KernelCheck.PAGES)
+                    .checkedBy((m, accounting, checks) -> {
+                        PteWalker.present(m, (mm, va, entry, stored) -> {
+                            if (m.page(entry.page()).exclusive()) {
+                                checks.expect(owners(m, entry.page()) == 1, mm, va);
+                            }
+                        });
+                        PteWalker.migrating(m, (mm, va, entry, stored) -> {
+                            if (entry.exclusive() && !m.file().holds(m.migrationTarget(entry.page()))) {
+                                checks.expect(owners(m, m.migrationTarget(entry.page())) == 1, mm, va);
+                            }
+                        });
+                        PteWalker.swapped(m, (mm, va, entry, stored) -> {
+                            if (entry.exclusive()) {
+                                Pfn cached = m.cachedAt(entry.slot());
+                                checks.expect(
+                                        (cached == null ? m.users(entry.slot()) : owners(m, cached)) == 1, mm, va);
+                            }
+                        });
+                    }),
+
+            // COW of a pinned page would leave the device with a page that the process no longer maps.
+            Invariant.named("PinnedPageIsExclusive")
+                    .says("A pinned page that is mapped is exclusive.")
+                    .risk("DMA to the page that {0} pinned at {1} is invisible to {0} after its next store")
+                    .with(Trait.COUNTS_HOLDERS)
+                    .onKernels(KernelCheck.PAGES)
+                    .checkedBy((m, accounting, checks) -> {
+                        PteWalker.present(m, (mm, va, entry, stored) -> {
+                            if (m.pins(entry.page()) > 0) {
+                                checks.expect(m.page(entry.page()).exclusive(), mm, va);
+                            }
+                        });
+                    }),
+
+            // The device and the process must see each other's writes to a pinned page.
+            Invariant.named("PinnedPageStays")
+                    .says("A pinned page stays mapped at its address until the process unmaps or moves it.")
+                    .harm("DMA to the page that {0} pinned at {1} is invisible to {0}")
+                    .onKernels(KernelCheck.READS)
+                    .checkedBy((m, accounting, checks) -> {
+                        m.mms()
+                                .forEach((id, mm) -> mm.pins().forEach((va, pin) -> {
+                                    if (pin.placed()) {
+                                        Pte.Present entry = mm.present(va);
+                                        checks.expect(
+                                                entry != null && entry.page().equals(pin.page()), id, va);
+                                    }
+                                }));
+                    }));
+
+    private OwnershipInvariants() {}
+
+    /** Present mappings plus migration entries. */
+    private static int mappings(Machine m, Pfn page) {
+        return m.mappings(page)
+                + m.entries(
+                        Pte.Migration.class, e -> m.migrationTarget(e.page()).equals(page));
+    }
+
+    /** The number of PTEs, migration entries and swap entries for the page. */
+    private static int owners(Machine m, Pfn page) {
+        SlotId slot = m.slotOf(page);
+        return m.mappings(page)
+                + m.entries(
+                        Pte.Migration.class, e -> m.migrationTarget(e.page()).equals(page))
+                + (slot == null ? 0 : m.users(slot));
+    }
+}
