@@ -81,7 +81,8 @@ public final class Finishing {
         return !givesUp || isOutOfMemory(m);
     }
 
-    private static boolean isOutOfMemory(Machine m) {
+    /** Whether no frame is free for a tagged page. */
+    public static boolean isOutOfMemory(Machine m) {
         for (Pfn page : m.bounds().pfns()) {
             if (Guards.canAllocate(m, page, /* tagged= */ true) == null) {
                 return false;

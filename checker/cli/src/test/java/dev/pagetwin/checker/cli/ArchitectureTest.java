@@ -17,10 +17,14 @@ import com.tngtech.archunit.library.dependencies.SliceAssignment;
 import com.tngtech.archunit.library.dependencies.SliceIdentifier;
 import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.common.result.Verdict;
+import dev.pagetwin.checker.common.result.VerdictRow;
 import dev.pagetwin.checker.linux.guest.vm.Vm;
 import dev.pagetwin.checker.linux.oracle.Runner;
 import dev.pagetwin.checker.linux.series.kbuild.KernelBuilder;
 import dev.pagetwin.checker.linux.verdict.VerdictTable;
+import dev.pagetwin.checker.model.twin.LiveRun;
+import dev.pagetwin.checker.model.twin.Twin;
+import dev.pagetwin.checker.model.verdict.ModelVerdicts;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -123,7 +127,8 @@ class ArchitectureTest {
     @Test
     void eachGroupOfTheModelUsesOnlyEarlierGroups() {
         assertLayered(
-                "model", "twin", "design", "cex", "bug", "explore", "random", "script", "explain", "report", "check");
+                "model", "twin", "design", "cex", "bug", "explore", "random", "script", "explain", "verdict", "report",
+                "check");
     }
 
     @Test
@@ -152,11 +157,14 @@ class ArchitectureTest {
         }
     }
 
+    /** The formats of reports, in {@code common}, only read verdicts. */
     @Test
-    void onlyTheTableGivesVerdictsOnKernels() {
+    void onlyTheTwoTablesGiveVerdicts() {
         noClasses()
-                .that(resideInAPackage("dev.pagetwin.checker.linux..")
-                        .and(DescribedPredicate.not(within(VerdictTable.class.getName()))))
+                .that(resideInAPackage("dev.pagetwin.checker..")
+                        .and(DescribedPredicate.not(resideInAPackage("dev.pagetwin.checker.common..")))
+                        .and(DescribedPredicate.not(within(VerdictTable.class.getName())))
+                        .and(DescribedPredicate.not(within(ModelVerdicts.class.getName()))))
                 .should()
                 .accessField(Verdict.class, "FAIL")
                 .orShould()
@@ -166,8 +174,25 @@ class ArchitectureTest {
                 .orShould()
                 .callMethod(TestResult.class, "asKnown")
                 .orShould()
+                .dependOnClassesThat(within(VerdictRow.class.getName()))
+                .orShould()
                 .callConstructorWhere(DescribedPredicate.describe(
                         "it makes a TestResult", call -> call.getTargetOwner().isEquivalentTo(TestResult.class)))
+                .check(CLASSES);
+    }
+
+    @Test
+    void frontEndsTakeStepsOnlyThroughTheRun() {
+        noClasses()
+                .that(resideInAPackage("dev.pagetwin.checker.model..")
+                        .or(resideInAPackage("dev.pagetwin.checker.cli.."))
+                        .and(DescribedPredicate.not(within(LiveRun.class.getName())))
+                        .and(DescribedPredicate.not(within(Twin.class.getName()))))
+                .should()
+                .accessTargetWhere(DescribedPredicate.describe(
+                        "it steps a twin",
+                        access -> access.getTargetOwner().isEquivalentTo(Twin.class)
+                                && access.getName().startsWith("step")))
                 .check(CLASSES);
     }
 

@@ -205,8 +205,8 @@ class BadInputTest {
         String line = file + ": found bug gone, expected a seeded bug; see pagetwin list bugs";
         assertBadInput("pagetwin: " + line, "shrink", file);
         CliRun replay = CliRun.of("replay", file);
-        assertThat(replay.code()).isEqualTo(ExitCode.FAIL);
-        assertThat(replay.words()).startsWith(line.replace(": found", ": FAIL: found"));
+        assertThat(replay.code()).isEqualTo(ExitCode.BAD_INPUT);
+        assertThat(replay.err()).contains(line);
     }
 
     @Test

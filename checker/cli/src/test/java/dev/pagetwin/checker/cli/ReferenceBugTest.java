@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 
 import dev.pagetwin.checker.common.result.ExitCode;
+import dev.pagetwin.checker.model.bug.input.CexFiles;
+import dev.pagetwin.checker.model.design.CompiledDesigns;
 import dev.pagetwin.checker.model.design.ReferenceBug;
 import dev.pagetwin.checker.model.design.StoreDesign;
 import dev.pagetwin.spec.Bounds;
@@ -20,8 +22,9 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
-import javax.tools.ToolProvider;
+import java.util.Map;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -70,37 +73,42 @@ class ReferenceBugTest {
     @Test
     @Tag("slow")
     void aReferenceThatThrowsGivesAnInternalError() throws Exception {
-        String source = Files.readString(ROOT.resolve("impl/src/main/java/dev/pagetwin/impl/path/LargeSwapIn.java"));
-        Path broken = Files.writeString(temp.resolve("LargeSwapIn.java"), source.replace("exists ?", "true ?"));
-        String classpath = temp + File.pathSeparator + System.getProperty("java.class.path");
-        assertThat(ToolProvider.getSystemJavaCompiler()
-                        .run(
-                                null,
-                                null,
-                                null,
-                                "-proc:none",
-                                "-parameters",
-                                "-cp",
-                                classpath,
-                                "-d",
-                                temp.toString(),
-                                broken.toString()))
-                .isZero();
-        Process process = new ProcessBuilder(
-                        Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                        "-XX:TieredStopAtLevel=1",
-                        "-cp",
-                        classpath,
-                        Main.class.getName(),
-                        "run",
-                        steps().toString(),
-                        "--design=mte-slab",
-                        "--out=" + temp)
-                .redirectErrorStream(true)
-                .start();
-        assertThat(new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8))
-                .contains("a bug of pagetwin, and not of mte-slab")
-                .doesNotContain("FAIL");
-        assertThat(process.waitFor()).isEqualTo(ExitCode.INTERNAL);
+        breakPath("LargeSwapIn", "exists \\?", "true ?");
+        CliRun run = withBrokenReference("run", steps().toString(), "--design=mte-slab", "--out=" + temp);
+        assertThat(run.out()).contains("a bug of pagetwin, and not of mte-slab").doesNotContain("FAIL");
+        assertThat(run.code()).isEqualTo(ExitCode.INTERNAL);
+    }
+
+    @Test
+    @Tag("slow")
+    void itsCounterexampleFailsUntilTheReferenceIsFixed() throws Exception {
+        breakPath("Unuse", "[\\w.]+\\.swapRestore\\(.*", "");
+        assertThat(withBrokenReference("check", "--design=mte", "--out=" + temp).code())
+                .isEqualTo(ExitCode.FAIL);
+        String file = CexFiles.below(temp).get(0).toString();
+
+        assertThat(withBrokenReference("replay", file).code()).isEqualTo(ExitCode.FAIL);
+        assertThat(withBrokenReference("replay", file, "--design=mte-slab").code())
+                .isEqualTo(ExitCode.INTERNAL);
+        assertThat(CliRun.of("replay", file).words()).endsWith("PASS: 1 PASS");
+    }
+
+    private void breakPath(String name, String regex, String replacement) throws IOException {
+        String source = Files.readString(ROOT.resolve("impl/src/main/java/dev/pagetwin/impl/path/" + name + ".java"));
+        assertThat(source).containsPattern(regex);
+        CompiledDesigns.compile(temp, Map.of(name, source.replaceAll(regex, replacement)), "-parameters");
+    }
+
+    private CliRun withBrokenReference(String... arguments) throws Exception {
+        List<String> command = new ArrayList<>(List.of(
+                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                "-XX:TieredStopAtLevel=1",
+                "-cp",
+                temp + File.pathSeparator + System.getProperty("java.class.path"),
+                Main.class.getName()));
+        command.addAll(List.of(arguments));
+        Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
+        String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+        return new CliRun(process.waitFor(), output, "");
     }
 }

@@ -32,8 +32,8 @@ import org.apiguardian.api.API;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * jqwik chains of mm operations. Running a chain applies each operation to the specification and to a design, compares
- * the two, and checks every invariant.
+ * jqwik chains of mm operations. Running a chain applies each operation to the specification and to a design, and compares
+ * the two. "What is checked when" in the manual's design.md has the details.
  *
  * <pre>
  * &#64;Property

@@ -2,6 +2,7 @@ package dev.pagetwin.checker.jqwik;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.pagetwin.checker.model.random.PlannedRun;
 import java.lang.reflect.Method;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -60,5 +61,19 @@ public final class Jqwik {
                 results.get(0).getStatus() == TestExecutionResult.Status.ABORTED,
                 results.get(0).getThrowable().map(e -> "" + e.getMessage()).orElse(null),
                 report.toString());
+    }
+
+    /** Whether the chain that a property would get for this run fails. */
+    public static boolean chainFails(PlannedRun planned) {
+        Scenario scenario = new Scenario(
+                planned.design(), planned.preset(), planned.compare(), op -> true, FailureReport.DEFAULT_DIRECTORY);
+        try {
+            new DrawnChain(scenario, planned, Integer.MAX_VALUE, () -> {})
+                    .value()
+                    .run();
+            return false;
+        } catch (DivergenceError e) {
+            return true;
+        }
     }
 }

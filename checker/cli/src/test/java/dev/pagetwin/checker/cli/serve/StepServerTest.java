@@ -5,11 +5,16 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.pagetwin.checker.cli.CliRun;
 import dev.pagetwin.checker.common.result.ExitCode;
+import dev.pagetwin.checker.model.cex.CexException;
+import dev.pagetwin.checker.model.cex.OpText;
+import dev.pagetwin.checker.model.design.CompiledDesigns;
 import dev.pagetwin.checker.model.design.DesignException;
+import dev.pagetwin.checker.model.design.Designs;
 import dev.pagetwin.checker.model.design.UserDesign;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.impl.arch.mte.MteSwapTags;
+import dev.pagetwin.spec.op.Op;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.Socket;
@@ -17,6 +22,7 @@ import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.stream.Collectors;
 import org.jsoup.Jsoup;
 import org.jsoup.nodes.Document;
 import org.junit.jupiter.api.AfterAll;
@@ -149,5 +155,24 @@ class StepServerTest {
     void refusesOptionsThatWouldHaveNoEffect() {
         assertThat(CliRun.of("show", "--serve", "--json").err()).contains("--json: has no effect with --serve");
         assertThat(CliRun.of("show").code()).isEqualTo(ExitCode.BAD_INPUT);
+    }
+
+    @Test
+    void aRunWhoseEndingFailsLinksToThoseSteps() throws IOException, CexException {
+        List<Op> swapOut = CompiledDesigns.take(
+                        Designs.reference(),
+                        Compare.STATE,
+                        "profile device=sync; mmap mte=yes; fault; reclaim.add-to-swap; reclaim.unmap")
+                .ops();
+        String steps = swapOut.stream()
+                .map(OpText::of)
+                .collect(Collectors.joining(";"))
+                .replace(' ', '+');
+        assertThat(get("next?steps=" + MMAP)).doesNotContain("If the run ends here");
+
+        Document next = Jsoup.parse(get("next?steps=" + steps));
+        assertThat(next.text()).containsPattern("If the run ends here, .* crashes at step 7");
+        Document ended = Jsoup.parse(get(next.select("a").attr("href").replace("./", "")));
+        assertThat(ended.select("#steps .op").eachText()).endsWith("swap-in.lookup", "swap-in.map");
     }
 }

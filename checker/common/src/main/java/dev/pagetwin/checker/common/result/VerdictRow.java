@@ -50,14 +50,4 @@ public record VerdictRow(Premise premise, Verdict verdict, TestResult.Excuse exc
     public TestResult result(String test, String message) {
         return TestResult.of(test, verdict, message).excused(excuse);
     }
-
-    /** The row as {@code verdicts.md} shows it. */
-    public String markdown() {
-        String result = switch (excuse) {
-            case NONE -> verdict.name();
-            case KNOWN -> "known";
-            case BEYOND_MODEL -> "beyond the model";
-        };
-        return "| `%s` | %s | %s | %s |".formatted(premise.kind.getSimpleName(), premise.condition, result, reason);
-    }
 }

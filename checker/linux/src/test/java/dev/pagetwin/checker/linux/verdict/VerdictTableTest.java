@@ -56,6 +56,7 @@ import dev.pagetwin.checker.linux.verdict.SeriesEvidence.KnobValuesRefused;
 import dev.pagetwin.checker.linux.verdict.SeriesEvidence.KnobsExercised;
 import dev.pagetwin.checker.linux.verdict.SeriesEvidence.LockdepBuildStopped;
 import dev.pagetwin.checker.linux.verdict.SeriesEvidence.LockdepCompileError;
+import dev.pagetwin.checker.model.verdict.VerdictTables;
 import dev.pagetwin.spec.syscall.Program;
 import java.nio.file.Path;
 import java.util.List;
@@ -163,26 +164,12 @@ class VerdictTableTest {
 
     @Test
     void eachKindOfEvidenceEndsWithAnUnconditionalRow() {
-        for (Class<?> group : Evidence.class.getPermittedSubclasses()) {
-            for (Class<?> kind : group.getPermittedSubclasses()) {
-                assertThat(VerdictTable.ROWS.stream()
-                                .map(VerdictRow::premise)
-                                .filter(premise -> premise.kind() == kind)
-                                .map(VerdictRow.Premise::condition))
-                        .as(kind.getName())
-                        .last()
-                        .isIn("always", "otherwise");
-            }
-        }
+        VerdictTables.assertComplete(VerdictTable.ROWS, Evidence.class);
     }
 
     @Test
     void theManualHasTheSameRows() {
-        String rows =
-                VerdictTable.ROWS.stream().map(row -> row.markdown() + "\n").collect(Collectors.joining());
-        assertThat(Path.of(System.getProperty("pagetwin.root"), "checker/docs/verdicts.md"))
-                .content()
-                .contains("--- |\n" + rows + "\n");
+        VerdictTables.assertInManual(VerdictTable.ROWS);
     }
 
     private static Capabilities.Reason because(Cause cause) {

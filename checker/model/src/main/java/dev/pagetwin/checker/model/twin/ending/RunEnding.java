@@ -113,11 +113,21 @@ public final class RunEnding {
 
     /** Returns whether a page is mapped at the address in the end. One for which no frame can be freed stays in swap, where its saved tags are judged. */
     private boolean read(MmId mm, Va va) {
+        if (run.isOver()) {
+            return false;
+        }
         readBack(mm, va);
+        require(!isOutOfReach(mm, va) || lacksMemory(mm, va), "read every page");
         if (run.twin().comparison() == Compare.RESULTS) {
             load(mm, va);
         }
         return !run.isOver() && run.machine().mm(mm).mapped(va) != null;
+    }
+
+    /** Whether a page cannot get a frame, or the tag storage that it waits for. Pins and offline pages can cause that. */
+    private boolean lacksMemory(MmId mm, Va va) {
+        return Finishing.isOutOfMemory(run.machine())
+                || run.machine().mm(mm).ptes().get(va) instanceof Pte.Present entry && entry.waits();
     }
 
     /** Maps the shmem pages that no process has mapped. The resident ones come first, and make room for the others. */

@@ -1,0 +1,95 @@
+package dev.pagetwin.checker.model.twin.ending;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
+
+import dev.pagetwin.checker.model.cex.CexException;
+import dev.pagetwin.checker.model.design.CompiledDesigns;
+import dev.pagetwin.checker.model.design.Designs;
+import dev.pagetwin.checker.model.random.KnownScenario;
+import dev.pagetwin.checker.model.twin.Compare;
+import dev.pagetwin.checker.model.twin.LiveRun;
+import dev.pagetwin.checker.model.twin.NotApplicable;
+import dev.pagetwin.spec.op.Fork;
+import dev.pagetwin.spec.op.Ops;
+import dev.pagetwin.spec.op.SwapIn;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+class RunEndingTest {
+    private static final String SHMEM_IN_SWAP =
+            "profile device=sync; shmem.mmap mte=yes; shmem.add; shmem.fault; stg tag=7; munmap; pageout.isolate; pageout.writepage";
+
+    private static LiveRun after(String steps) throws CexException {
+        return CompiledDesigns.take(Designs.reference(), Compare.STATE, steps);
+    }
+
+    private static List<String> endingOf(String steps) throws CexException {
+        LiveRun run = after(steps);
+        int ownSteps = run.ops().size();
+        RunEnding.end(run);
+        assertThat(run.divergence()).isNull();
+        return run.ops().stream()
+                .skip(ownSteps)
+                .map(op -> Ops.kindOf(op).name())
+                .toList();
+    }
+
+    /** Each operation has a seeded bug, so a new step that the ending cannot finish fails here. */
+    @Test
+    void endsEveryScenarioAfterEachOfItsSteps() throws NotApplicable {
+        for (KnownScenario scenario : KnownScenario.committed()) {
+            for (int steps = 1; steps <= scenario.ops().size(); steps++) {
+                LiveRun run = LiveRun.boot(scenario.preset().bounds(), Designs.reference(), Compare.STATE)
+                        .withShortcuts();
+                scenario.ops().subList(0, steps).forEach(run::take);
+                RunEnding.end(run);
+                assertThat(run.divergence()).isNull();
+                assertThat(RunEnding.leftOver(run.machine())).isEmpty();
+            }
+        }
+    }
+
+    @Test
+    void readsShmemThatNoProcessMaps() throws CexException {
+        assertThat(endingOf(SHMEM_IN_SWAP)).containsSubsequence("shmem.mmap", "shmem.swap-in", "shmem.fault", "punch");
+    }
+
+    @Test
+    void opensAPageWithProtNone() throws CexException {
+        assertThat(endingOf("mmap mte=yes; fault; mprotect prot=none mte=yes"))
+                .startsWith("mprotect", "mprotect.change-pte");
+    }
+
+    @Test
+    void storesDataInFormerTagStorage() throws CexException {
+        assertThat(endingOf("bounds pages=5 ratio=4 regions=0+4:4+1/1; mmap mte=yes; fault"))
+                .containsSubsequence("munmap", "fault", "store");
+    }
+
+    @Test
+    void aMissingStepIsAnErrorOfOurs() throws CexException {
+        LiveRun run = after("mmap; fault; fork.begin");
+        KernelGoals incomplete = new KernelGoals(run.machine().bounds(), op -> !(op instanceof Fork.CopyPte));
+        assertThatIllegalStateException()
+                .isThrownBy(new RunEnding(run, incomplete)::append)
+                .withMessageContaining("cannot finish its calls")
+                .withMessageContaining("A forking");
+    }
+
+    @Test
+    void aMissingStepOfAPageFaultIsAnErrorToo() throws CexException {
+        LiveRun run = after(CompiledDesigns.SWAP_OUT);
+        KernelGoals incomplete = new KernelGoals(run.machine().bounds(), op -> !(op instanceof SwapIn.Lookup));
+        assertThatIllegalStateException()
+                .isThrownBy(new RunEnding(run, incomplete)::append)
+                .withMessageContaining("cannot read every page");
+    }
+
+    @Test
+    void aStepThatTheUserRulesOutIsNoError() throws CexException {
+        LiveRun run = after("mmap; fault; fork.begin").restrictedTo(op -> !(op instanceof Fork.CopyPte));
+        RunEnding.end(run);
+        assertThat(RunEnding.leftOver(run.machine())).contains("A forking");
+    }
+}

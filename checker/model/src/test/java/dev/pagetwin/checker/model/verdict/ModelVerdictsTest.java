@@ -1,0 +1,132 @@
+package dev.pagetwin.checker.model.verdict;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.pagetwin.checker.common.result.Progress;
+import dev.pagetwin.checker.common.result.TestResult;
+import dev.pagetwin.checker.common.result.VerdictRow;
+import dev.pagetwin.checker.common.stop.Stop;
+import dev.pagetwin.checker.litmus.JointTable;
+import dev.pagetwin.checker.litmus.Litmus;
+import dev.pagetwin.checker.litmus.OutcomeTable;
+import dev.pagetwin.checker.litmus.UnmetClaim;
+import dev.pagetwin.checker.litmus.UnmetClaim.Cause;
+import dev.pagetwin.checker.model.check.litmus.DesignColumn;
+import dev.pagetwin.checker.model.design.Designs;
+import dev.pagetwin.checker.model.twin.Compare;
+import dev.pagetwin.checker.model.verdict.LitmusEvidence.JointOutcomes;
+import dev.pagetwin.checker.model.verdict.LitmusEvidence.ModelLimits;
+import dev.pagetwin.checker.model.verdict.LitmusEvidence.OpenClaim;
+import dev.pagetwin.checker.model.verdict.LitmusEvidence.Outcomes;
+import dev.pagetwin.checker.model.verdict.RunEvidence.Agreed;
+import dev.pagetwin.checker.model.verdict.RunEvidence.Diverged;
+import dev.pagetwin.checker.model.verdict.RunEvidence.Inapplicable;
+import dev.pagetwin.checker.model.verdict.RunEvidence.KnownFailure;
+import dev.pagetwin.checker.model.verdict.RunEvidence.RecordedFailure;
+import dev.pagetwin.checker.model.verdict.RunEvidence.Shrunk;
+import dev.pagetwin.checker.model.verdict.RunEvidence.UnusableFile;
+import dev.pagetwin.checker.model.verdict.SearchEvidence.Explored;
+import dev.pagetwin.checker.model.verdict.SearchEvidence.Gaps;
+import dev.pagetwin.checker.model.verdict.SearchEvidence.Hunted;
+import dev.pagetwin.checker.model.verdict.SearchEvidence.RandomRuns;
+import dev.pagetwin.checker.model.verdict.SearchEvidence.Reviewed;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+class ModelVerdictsTest {
+    private static final String BEYOND = "beyond the model";
+    private static final Litmus TEST = Litmus.parse("a.litmus", "mmap\nr: load\nrequire r:data=0\nassume r:data=0\n");
+    private static final OutcomeTable<?> TABLE = DesignColumn.run(
+                    TEST, Designs.reference(), Compare.STATE, Progress.NONE, Stop.NEVER)
+            .table();
+
+    private record Example(String result, ModelEvidence evidence) {}
+
+    private static final List<Example> EXAMPLES = List.of(
+            new Example("FAIL", new Diverged("a", "b")),
+            new Example("known", new KnownFailure("a", "b")),
+            new Example("FAIL", new Agreed("a", "line 1", List.of("line 2"), List.of())),
+            new Example("INCONCLUSIVE", new Agreed("a", null, List.of("line 2"), List.of())),
+            new Example("PASS", new Agreed("a")),
+            new Example("SKIP", new Inapplicable("a", "b")),
+            new Example("INCONCLUSIVE", new UnusableFile("a", "b")),
+            new Example("REPRODUCED", new RecordedFailure("a", true, "b")),
+            new Example("FAIL", new RecordedFailure("a", false, "b")),
+            new Example("PASS", new Shrunk("a", true, "b")),
+            new Example("INCONCLUSIVE", new Shrunk("a", false, "b")),
+            new Example("PASS", new RandomRuns("a", 1)),
+            new Example("SKIP", new RandomRuns("a", 0)),
+            new Example("PASS", new Explored("a", 1, List.of())),
+            new Example("INCONCLUSIVE", new Explored("a", 1, List.of("b"))),
+            new Example("PASS", new Gaps("a", List.of())),
+            new Example("INCONCLUSIVE", new Gaps("a", "b")),
+            new Example("REPRODUCED", new Hunted("a", true, "b")),
+            new Example("INCONCLUSIVE", new Hunted("a", false, "b")),
+            new Example("FAIL", new Reviewed(/* foundBug= */ true, /* complete= */ true)),
+            new Example("PASS", new Reviewed(/* foundBug= */ false, /* complete= */ true)),
+            new Example("INCONCLUSIVE", new Reviewed(/* foundBug= */ false, /* complete= */ false)),
+            new Example("SKIP", requirement(Cause.CASES_SKIPPED)),
+            new Example("SKIP", assumption(Cause.FACT_LACKING)),
+            new Example(BEYOND, assumption(Cause.FACT_UNKNOWN)),
+            new Example(BEYOND, requirement(Cause.RUNS_MISSING)),
+            new Example("INCONCLUSIVE", assumption(Cause.BROKEN)),
+            new Example("INCONCLUSIVE", requirement(Cause.BROKEN_ON_BASE_TOO)),
+            new Example(BEYOND, requirement(Cause.WITNESS_LEFT_OUT)),
+            new Example(BEYOND, requirement(Cause.BROKEN_IN_GAP)),
+            new Example("FAIL", requirement(Cause.BROKEN)),
+            new Example("FAIL", outcomes(ModelLimits.NONE, assumption(Cause.BROKEN), requirement(Cause.BROKEN))),
+            new Example(
+                    "INCONCLUSIVE",
+                    outcomes(ModelLimits.NONE, requirement(Cause.FACT_UNKNOWN), assumption(Cause.BROKEN))),
+            new Example("INCONCLUSIVE", new Outcomes(TABLE, List.of(), 1, /* interrupted= */ true, ModelLimits.NONE)),
+            new Example(BEYOND, outcomes(ModelLimits.NONE, requirement(Cause.FACT_UNKNOWN))),
+            new Example(BEYOND, outcomes(new ModelLimits("some runs", List.of("data"), List.of()))),
+            new Example("SKIP", outcomes(new ModelLimits(null, List.of("data"), List.of()))),
+            new Example("PASS", outcomes(ModelLimits.NONE, requirement(Cause.CASES_SKIPPED))),
+            new Example("SKIP", joint(new Inapplicable("a", "b"))),
+            new Example("PASS", joint(new Diverged("a", "b"))));
+
+    private static OpenClaim requirement(Cause cause) {
+        return new OpenClaim(new UnmetClaim(TEST, TEST.claims().get(0), cause, "b", null));
+    }
+
+    private static OpenClaim assumption(Cause cause) {
+        return new OpenClaim(new UnmetClaim(TEST, TEST.claims().get(1), cause, "b", null));
+    }
+
+    private static Outcomes outcomes(ModelLimits limits, OpenClaim... claims) {
+        return new Outcomes(
+                TABLE, Stream.of(claims).map(ModelVerdicts::judge).toList(), 1, /* interrupted= */ false, limits);
+    }
+
+    private static JointOutcomes joint(ModelEvidence column) {
+        JointTable table = new JointTable();
+        table.add("mte", TABLE);
+        return new JointOutcomes(table, List.of(ModelVerdicts.judge(column)));
+    }
+
+    @Test
+    void eachExampleGetsItsVerdict() {
+        assertThat(EXAMPLES).allSatisfy(example -> {
+            TestResult result = ModelVerdicts.judge(example.evidence);
+            assertThat(VerdictTables.word(result.verdict(), result.excuse())).isEqualTo(example.result);
+        });
+    }
+
+    @Test
+    void eachRowDecidesAnExample() {
+        assertThat(EXAMPLES.stream().map(example -> VerdictRow.matching(ModelVerdicts.ROWS, example.evidence)))
+                .containsAll(ModelVerdicts.ROWS);
+    }
+
+    @Test
+    void eachKindOfEvidenceEndsWithAnUnconditionalRow() {
+        VerdictTables.assertComplete(ModelVerdicts.ROWS, ModelEvidence.class);
+    }
+
+    @Test
+    void theManualHasTheSameRows() {
+        VerdictTables.assertInManual(ModelVerdicts.ROWS);
+    }
+}
