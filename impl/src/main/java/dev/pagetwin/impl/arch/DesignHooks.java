@@ -4,7 +4,7 @@ import java.util.function.Consumer;
 import org.apiguardian.api.API;
 
 /**
- * What all kinds of design have in common. A design is a public class with a public constructor without arguments. It
+ * What all kinds of design have in common. A design is a public class with a public constructor, which may have parameters. It
  * implements one or more of {@link ArchHooks}, {@link PageTableHooks} and {@link TagStorageHooks}, and keeps its state in
  * instance fields. Every method here is optional.
  */

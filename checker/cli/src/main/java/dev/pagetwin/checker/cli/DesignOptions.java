@@ -40,7 +40,8 @@ final class DesignOptions {
             completionCandidates = Names.OfDesigns.class,
             description =
                     "Test a Java implementation of tag hooks, contpte or tag storage: a built-in one (see pagetwin "
-                            + "list designs) or your class. The class runs with your privileges. Repeat it in run to compare designs.")
+                            + "list designs) or your class, with any parameters as in 'my.Pool(8,true)'. "
+                            + "The class runs with your privileges. Repeat it in run to compare designs.")
     private List<String> names = new ArrayList<>();
 
     @Option(

@@ -191,10 +191,7 @@ class BadInputTest {
     void designWithoutAPublicConstructor() {
         String name = Closed.class.getName();
         assertBadInput(
-                "pagetwin: design " + name + ": has no public constructor without arguments",
-                "check",
-                "--design",
-                name);
+                "pagetwin: design " + name + ": found no public constructor, expected one", "check", "--design", name);
     }
 
     @Test

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.pagetwin.checker.common.result.ExitCode;
 import dev.pagetwin.checker.model.bug.input.CexFiles;
-import dev.pagetwin.checker.model.design.ClassPath;
+import dev.pagetwin.checker.model.design.CompiledDesigns;
 import dev.pagetwin.checker.model.design.UserDesign;
 import dev.pagetwin.checker.model.script.steps.StepFile;
 import dev.pagetwin.checker.model.twin.Compare;
@@ -264,9 +264,8 @@ class DesignErrorsTest {
     @Test
     void theClassPathIsThatOfJava() throws IOException {
         compile(hook("Helper.fail();") + "static class Helper { static void fail() { assert false; } }");
-        Path helper = Files.createDirectory(temp.resolve("helper"));
-        Files.move(temp.resolve("Own$Helper.class"), helper.resolve("Own$Helper.class"));
-        Files.write(temp.resolve("helper.jar"), ClassPath.pack(List.of(helper)));
+
+        CompiledDesigns.moveToJar(temp, "Own$Helper.class", temp.resolve("helper.jar"));
         String classPath = String.join(File.pathSeparator, "missing", temp.toString(), temp + "/*");
         assertEnds(
                 CliRun.of("run", STEPS, "--design=Own", "--classpath", classPath, "--out", temp),

@@ -53,7 +53,7 @@ final class ChainStatistics implements Observer {
 
     /** The property's tries of a design in these presets. A provider may load the design anew for each try, so its name identifies it. */
     Tries triesOf(Design tested, List<Preset> asked, RunSchedule schedule) {
-        String name = tested instanceof UserDesign own ? own.className() : tested.name();
+        String name = tested instanceof UserDesign own ? own.fullName() : tested.name();
         Tries ofDesign = tries.computeIfAbsent(
                 List.of(name, asked.stream().map(Preset::name).toList()), key -> new Tries(tested, asked, schedule));
         ofDesign.addLoaded(tested);

@@ -94,9 +94,8 @@ public final class CounterexampleHook implements AroundPropertyHook {
 
     /** Loads the user's classes again, as replay will, so that earlier chains have left nothing in them. */
     private static boolean repeats(Scenario s, List<Op> ops, FailureIdentity failure) throws DesignException {
-        Design fresh = s.design() instanceof UserDesign own
-                ? UserDesign.load(own.className(), FailureReport.classpath(own))
-                : s.design();
+        Design fresh =
+                s.design() instanceof UserDesign own ? UserDesign.load(own.fullName(), own.classpath()) : s.design();
         return failure.keeps(
                 Run.of(s.preset().bounds(), fresh, s.compare(), ops).divergence());
     }

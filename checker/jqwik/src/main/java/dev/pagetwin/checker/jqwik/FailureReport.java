@@ -14,15 +14,12 @@ import dev.pagetwin.checker.model.report.html.CexReportData;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.DesignOutput;
-import java.io.File;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /** The files and the assertion message of a failed test. */
 final class FailureReport {
@@ -68,7 +65,7 @@ final class FailureReport {
         String command = "to replay: pagetwin replay " + quoted(file.toString());
         if (design instanceof UserDesign own) {
             return command + (cex.compare() == Compare.STATE ? " --strict" : "") + " --design "
-                    + quoted(own.className())
+                    + quoted(own.fullName())
                     + classpath(own).stream()
                             .map(path -> " --classpath " + quoted(path.toString()))
                             .collect(Collectors.joining());
@@ -78,15 +75,10 @@ final class FailureReport {
                 : "pagetwin replay cannot load this design: it takes only a class of hooks";
     }
 
-    /** The design's own directory or jar, and the other classes of the user's build, which it may use. */
-    static List<Path> classpath(UserDesign design) {
+    /** The design's class path, relative to the working directory where that is shorter. */
+    private static List<Path> classpath(UserDesign design) {
         Path workingDirectory = Path.of("").toAbsolutePath();
-        Stream<Path> directories = Stream.of(
-                        System.getProperty("java.class.path").split(File.pathSeparator))
-                .filter(entry -> !entry.isEmpty())
-                .map(Path::of)
-                .filter(Files::isDirectory);
-        return Stream.concat(design.classpath().stream(), directories)
+        return design.classpath().stream()
                 .map(path -> path.toAbsolutePath().normalize())
                 .map(path -> path.startsWith(workingDirectory) && !path.equals(workingDirectory)
                         ? workingDirectory.relativize(path)

@@ -84,7 +84,19 @@ public final class LockstepChains implements Arbitrary<ActionChain<Twin>> {
      * @throws BadInput if the design cannot be created, or a preset is unknown, or none applies
      */
     public static LockstepChains of(Class<? extends DesignHooks> design, String... presets) {
-        return applying(load(design), presets);
+        return of(design, List.of(), presets);
+    }
+
+    /**
+     * Chains for your design with parameters, as in {@code of(Pool.class, List.of(8, true))}. A counterexample records them.
+     *
+     * @param parameters the arguments of a public constructor: booleans, numbers, enum constants, or strings of letters,
+     *     digits and {@code _.+-}
+     * @param presets as for {@link #of(Class, String...)}
+     * @throws BadInput if the design cannot be created with these parameters, or a preset is unknown, or none applies
+     */
+    public static LockstepChains of(Class<? extends DesignHooks> design, List<?> parameters, String... presets) {
+        return applying(load(design, parameters), presets);
     }
 
     /**
@@ -265,9 +277,9 @@ public final class LockstepChains implements Arbitrary<ActionChain<Twin>> {
                         .anyMatch(allowed));
     }
 
-    static Design load(Class<? extends DesignHooks> design) {
+    static Design load(Class<? extends DesignHooks> design, List<?> parameters) {
         try {
-            return UserDesign.of(design);
+            return UserDesign.of(design, parameters);
         } catch (DesignException e) {
             throw new BadInput(String.valueOf(e.getMessage()));
         }

@@ -54,8 +54,13 @@ public abstract class LockstepContract {
             "contpte+mremap+mprotect",
             "contpte+zap+migration");
 
-    /** The design, a class with a public constructor without arguments. */
+    /** The design, a class with a public constructor that takes the {@link #parameters}. */
     protected abstract Class<? extends DesignHooks> design();
+
+    /** The arguments of the design's constructor, as for {@link LockstepChains#of(Class, List, String...)}; by default none. */
+    protected List<?> parameters() {
+        return List.of();
+    }
 
     /**
      * The presets to search: combinations of features such as {@code swapoff+mremap}, or names from {@code pagetwin
@@ -86,7 +91,8 @@ public abstract class LockstepContract {
 
     /** The chains of {@link #randomRunsAgree}. To restrict them, override it and start from {@code super.chains()}. */
     protected LockstepChains chains() {
-        return LockstepChains.of(design(), presets().toArray(String[]::new)).reportingTo(reports());
+        return LockstepChains.of(design(), parameters(), presets().toArray(String[]::new))
+                .reportingTo(reports());
     }
 
     /** The design agrees with the specification on jqwik's chains of operations. */
@@ -103,7 +109,7 @@ public abstract class LockstepContract {
      */
     @Example
     public void everyStateAgrees() {
-        Design design = LockstepChains.load(design());
+        Design design = LockstepChains.load(design(), parameters());
         List<String> presets = presets().isEmpty() ? DEFAULT_EXHAUSTED : presets();
         JunitCheck check = check("everyStateAgrees");
         RunContext context = check.start("exploring " + Phrases.first(3, presets));
@@ -120,7 +126,7 @@ public abstract class LockstepContract {
      */
     @Example
     public void fixedCounterexamplesPass() throws IOException {
-        Design design = LockstepChains.load(design());
+        Design design = LockstepChains.load(design(), parameters());
         List<Path> files = files(counterexamples(), DEFAULT_COUNTEREXAMPLES, Counterexamples.ENDING);
         JunitCheck check = check("fixedCounterexamplesPass");
         check.conclude(
@@ -139,7 +145,7 @@ public abstract class LockstepContract {
     @Example
     public void litmusTestsPass() throws IOException {
         List<Path> files = files(litmusTests(), DEFAULT_LITMUS_TESTS, Litmus.ENDING);
-        Design design = LockstepChains.load(design());
+        Design design = LockstepChains.load(design(), parameters());
         LitmusDesigns.Judged judged = new LitmusDesigns.Judged(design.name(), design, chains().compare());
         JunitCheck check = check("litmusTestsPass");
         check.conclude(new LitmusDesigns(List.of(judged), check, check.start("running " + litmusTests()))

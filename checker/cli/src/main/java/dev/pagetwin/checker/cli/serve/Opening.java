@@ -7,6 +7,7 @@ import dev.pagetwin.checker.model.bug.input.CexFiles;
 import dev.pagetwin.checker.model.bug.input.LitmusFiles;
 import dev.pagetwin.checker.model.cex.CexException;
 import dev.pagetwin.checker.model.cex.Counterexample;
+import dev.pagetwin.checker.model.cex.DesignField;
 import dev.pagetwin.checker.model.cex.shrink.SizedRun;
 import dev.pagetwin.checker.model.check.DesignTarget;
 import dev.pagetwin.checker.model.check.StepFileRunner;
@@ -105,6 +106,7 @@ public record Opening(Design design, @Nullable String bug, Compare compare, Boun
         }
         Counterexample cex = input.steps().counterexample();
         if (selected != null) {
+            DesignField.requireSameParameters(cex, selected);
             Bounds bounds =
                     cex.bounds().withProfile(selected.profile(cex.bounds().profile()));
             return new Opening(

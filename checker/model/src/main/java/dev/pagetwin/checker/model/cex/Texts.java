@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.model.cex;
 
+import dev.pagetwin.checker.model.design.DesignParameters;
 import dev.pagetwin.checker.model.twin.Difference;
 import dev.pagetwin.checker.model.twin.Divergence;
 import java.util.ArrayList;
@@ -53,9 +54,12 @@ public final class Texts {
         return text.length() <= NAME && KEBAB.matcher(text).matches();
     }
 
-    /** A name that may have a version in it, as {@code linux-6.12} has. */
+    /** A name that may have a version in it, as {@code linux-6.12} has, and parameters after it. */
     static boolean isDesign(String text) {
-        return text.length() <= NAME && VERSIONED.matcher(text).matches();
+        String name = DesignParameters.strip(text);
+        return name.length() <= NAME
+                && VERSIONED.matcher(name).matches()
+                && (name.equals(text) || DesignParameters.isList(DesignParameters.in(text)));
     }
 
     /** The name of an invariant or monitor. */
@@ -174,5 +178,15 @@ public final class Texts {
     /** The name of a preset, in which plus signs join features. */
     static boolean isPreset(String text) {
         return isName(text.replace('+', '-'));
+    }
+
+    /** Converts a design, class or preset name to the kebab case used in counterexample files. */
+    public static String kebab(String text, int longest) {
+        String words = text.replaceAll("(?<=[a-z0-9])(?=[A-Z])", "-")
+                .toLowerCase(Locale.ROOT)
+                .replaceAll("[^a-z0-9]+", "-")
+                .replaceAll("^-", "");
+        String name = words.substring(0, Math.min(words.length(), longest)).replaceAll("-$", "");
+        return name.isEmpty() ? "design" : name;
     }
 }

@@ -9,6 +9,7 @@ import dev.pagetwin.checker.model.bug.SeededBugs;
 import dev.pagetwin.checker.model.bug.input.CexFiles;
 import dev.pagetwin.checker.model.cex.CexFile;
 import dev.pagetwin.checker.model.cex.Counterexample;
+import dev.pagetwin.checker.model.cex.DesignField;
 import dev.pagetwin.checker.model.cex.ReplayCost;
 import dev.pagetwin.checker.model.cex.shrink.FailureIdentity;
 import dev.pagetwin.checker.model.design.Designs;
@@ -84,6 +85,9 @@ public record DesignTarget(
     public static @Nullable Design designOf(Counterexample cex, @Nullable Design given) {
         String id = cex.bug();
         if (id == null) {
+            if (given != null) {
+                DesignField.requireSameParameters(cex, given);
+            }
             return given != null ? given : Designs.named(cex.design());
         }
         if (given != null) {

@@ -7,6 +7,7 @@ import dev.pagetwin.checker.model.bug.SeededBugs;
 import dev.pagetwin.checker.model.bug.input.CexFiles;
 import dev.pagetwin.checker.model.cex.CexFile;
 import dev.pagetwin.checker.model.cex.Counterexample;
+import dev.pagetwin.checker.model.cex.DesignField;
 import dev.pagetwin.checker.model.cex.Replay;
 import dev.pagetwin.checker.model.cex.ReplayCost;
 import dev.pagetwin.checker.model.cex.TargetReplay;
@@ -114,6 +115,7 @@ final class Replays {
 
     private TestResult onDesign(CexFile file, Design design, Compare comparison) {
         CexFiles.check(file, ReplayCost.tooLongToRun(file.counterexample()));
+        DesignField.requireSameParameters(file.counterexample(), design);
         TargetReplay result = TargetReplay.of(file.counterexample(), design, comparison);
         String skipped = result.skipped();
         if (skipped != null) {

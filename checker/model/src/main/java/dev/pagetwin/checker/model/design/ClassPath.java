@@ -2,23 +2,27 @@ package dev.pagetwin.checker.model.design;
 
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.result.Output;
+import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.nio.file.FileSystem;
-import java.nio.file.FileSystems;
+import java.net.URISyntaxException;
+import java.net.URL;
+import java.net.URLClassLoader;
 import java.nio.file.FileVisitOption;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.ProviderNotFoundException;
 import java.util.ArrayList;
-import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.stream.Stream;
 import java.util.zip.ZipEntry;
+import java.util.zip.ZipInputStream;
 import java.util.zip.ZipOutputStream;
+import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** The class path of a user's design. */
 public final class ClassPath {
@@ -60,40 +64,92 @@ public final class ClassPath {
         }
     }
 
+    /** The existing entries of a loader's class path, after those of its parents. */
+    static List<Path> of(@Nullable ClassLoader loader) {
+        if (loader == null) {
+            return Stream.of(System.getProperty("java.class.path").split(File.pathSeparator))
+                    .filter(entry -> !entry.isEmpty())
+                    .map(Path::of)
+                    .filter(Files::exists)
+                    .toList();
+        }
+        List<Path> entries = new ArrayList<>(of(loader.getParent()));
+        if (loader instanceof URLClassLoader withUrls) {
+            Stream.of(withUrls.getURLs())
+                    .filter(url -> url.getProtocol().equals("file"))
+                    .map(ClassPath::pathOf)
+                    .filter(Files::exists)
+                    .forEach(entries::add);
+        }
+        return entries;
+    }
+
+    private static Path pathOf(URL file) {
+        try {
+            return Path.of(file.toURI());
+        } catch (URISyntaxException e) {
+            // The URL was made without escaping.
+            return new File(file.getPath()).toPath();
+        }
+    }
+
     /**
-     * Packs the contents of the jars and the class files of the directories into one jar. A directory may be the user's
-     * home, so its other files stay here.
+     * Packs the jars and the class files of the directories into one archive, each under its position. A directory may be the
+     * user's home, so its other files stay here.
      *
      * @throws BadInput if an entry cannot be read
      */
     public static byte[] pack(List<Path> entries) {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-        Set<String> packed = new HashSet<>();
-        try (ZipOutputStream jar = new ZipOutputStream(bytes)) {
-            for (Path entry : entries) {
-                if (Files.isDirectory(entry)) {
-                    copy(entry, ".class", jar, packed);
+        try (ZipOutputStream archive = new ZipOutputStream(bytes)) {
+            for (int i = 0; i < entries.size(); i++) {
+                if (Files.isDirectory(entries.get(i))) {
+                    packClasses(entries.get(i), i + "/", archive);
                 } else {
-                    try (FileSystem contents = FileSystems.newFileSystem(entry)) {
-                        copy(contents.getPath("/"), "", jar, packed);
-                    }
+                    archive.putNextEntry(new ZipEntry(i + ".jar"));
+                    Files.copy(entries.get(i), archive);
                 }
             }
-        } catch (IOException | UncheckedIOException | ProviderNotFoundException e) {
+        } catch (IOException | UncheckedIOException e) {
             throw new BadInput("class path " + entries + ": cannot be sent to the workers, " + e.getMessage());
         }
         return bytes.toByteArray();
     }
 
-    private static void copy(Path root, String ending, ZipOutputStream jar, Set<String> packed) throws IOException {
+    private static void packClasses(Path root, String prefix, ZipOutputStream archive) throws IOException {
         try (Stream<Path> files = Files.walk(root, FileVisitOption.FOLLOW_LINKS)) {
             for (Path file : files.filter(Files::isRegularFile).toList()) {
                 String name = root.relativize(file).toString().replace(File.separatorChar, '/');
-                if (name.endsWith(ending) && !DesignLoader.isShared(name.replace('/', '.')) && packed.add(name)) {
-                    jar.putNextEntry(new ZipEntry(name));
-                    Files.copy(file, jar);
+                if (name.endsWith(".class") && !DesignLoader.isShared(name.replace('/', '.'))) {
+                    archive.putNextEntry(new ZipEntry(prefix + name));
+                    Files.copy(file, archive);
                 }
             }
         }
+    }
+
+    /**
+     * Restores the jars and directories of {@link #pack} as temporary files, and returns them in their order.
+     *
+     * @throws IOException if they cannot be written
+     */
+    public static List<Path> unpack(byte[] packed) throws IOException {
+        Path root = Files.createTempDirectory("pagetwin-design").toRealPath();
+        Set<Path> entries = new LinkedHashSet<>();
+        try (ZipInputStream archive = new ZipInputStream(new ByteArrayInputStream(packed))) {
+            for (ZipEntry entry = archive.getNextEntry(); entry != null; entry = archive.getNextEntry()) {
+                Path file = root.resolve(entry.getName()).normalize();
+                if (!file.startsWith(root)) {
+                    throw new IOException(entry.getName() + " is outside the class path");
+                }
+                Files.createDirectories(Objects.requireNonNullElse(file.getParent(), root));
+                Files.copy(archive, file);
+                entries.add(root.resolve(root.relativize(file).getName(0)));
+            }
+        }
+        try (Stream<Path> files = Files.walk(root)) {
+            files.forEach(file -> file.toFile().deleteOnExit());
+        }
+        return List.copyOf(entries);
     }
 }

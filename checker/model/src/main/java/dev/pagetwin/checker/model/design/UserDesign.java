@@ -4,8 +4,10 @@ import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.stop.Unsupported;
 import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.model.design.inspect.Inspector;
+import dev.pagetwin.checker.model.design.inspect.TestStatics;
 import dev.pagetwin.checker.model.design.inspect.Wiring;
 import dev.pagetwin.checker.model.design.lines.LineCoverage;
+import dev.pagetwin.checker.model.design.lines.StaticReads;
 import dev.pagetwin.checker.model.design.trace.HookRecorder;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.DesignOutput;
@@ -21,7 +23,6 @@ import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Profile;
 import dev.pagetwin.spec.Profile.SaveAt;
 import dev.pagetwin.spec.id.Cpu;
-import java.lang.reflect.Constructor;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
@@ -34,16 +35,18 @@ import java.nio.file.Path;
 import java.security.CodeSource;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** A user-supplied {@link DesignHooks} class, run with the reference's core mm code. */
 public final class UserDesign implements Design {
-    private final Constructor<? extends DesignHooks> constructor;
+    private final DesignParameters.Call call;
+    private final DesignLoader loader;
+    private final TestStatics testStatics;
     private final List<Path> classpath;
     private final Inspector inspector;
-    private final Set<String> identityHashes;
     private final boolean savesAtUnmap;
     private final boolean scrubs;
     private final LineCoverage lineCoverage;
@@ -51,15 +54,24 @@ public final class UserDesign implements Design {
     /** An instance that never runs. It says which hooks the design has, and how they are configured. */
     private final DesignHooks sample;
 
-    private UserDesign(Constructor<? extends DesignHooks> constructor, List<Path> classpath, DesignLoader loader)
+    private UserDesign(
+            DesignParameters.Call call, List<Path> classpath, DesignLoader loader, @Nullable ClassLoader test)
             throws DesignException {
         this.classpath = List.copyOf(classpath);
-        this.constructor = constructor;
-        this.sample = make(constructor);
-        this.identityHashes = loader.identityHashes;
+        this.call = call;
+        this.sample = make(call);
+        this.loader = loader;
         this.savesAtUnmap = sample instanceof ArchHooks hooks && hooks.savesAtUnmap();
         this.scrubs = sample instanceof ArchHooks hooks && hooks.scrubs();
-        this.inspector = new Inspector(() -> makeAgain(constructor), loader.loaded);
+        this.inspector = new Inspector(() -> makeAgain(call), loader.loaded);
+        this.testStatics = test == null
+                ? TestStatics.NONE
+                : TestStatics.of(
+                        StaticReads.of(sample.getClass().getName(), loader::ownClassFile),
+                        test,
+                        loader.fresh(),
+                        loader.loaded);
+        testStatics.check();
         this.lineCoverage = loader.lineCoverage();
         // The inspector's workloads check no tags, so what they ran is not tested.
         lineCoverage.reset();
@@ -68,21 +80,29 @@ public final class UserDesign implements Design {
     /**
      * Loads a design.
      *
-     * @param name the full name of the class
+     * @param name the full name of the class, and its parameters if it has any: {@code example.Pool(8,true)}
      * @param classpath where to look besides pagetwin itself: jar files and directories
      * @throws DesignException if there is no such class, or it is not a design
      * @throws Unsupported if the design has static state, or is not deterministic
      * @throws BadInput if one of its properties is malformed
      */
     public static UserDesign load(String name, List<Path> classpath) throws DesignException {
+        return load(name, classpath, null);
+    }
+
+    /** @param test the loader in which a test has the design's classes already, or null */
+    private static UserDesign load(String name, List<Path> classpath, @Nullable ClassLoader test)
+            throws DesignException {
+        String className = DesignParameters.strip(name);
         // The loader stays open: the design may load more of its classes at any step.
-        DesignLoader loader = new DesignLoader(urls(classpath));
-        loader.countLinesOf(name);
+        DesignLoader loader =
+                new DesignLoader(className, urls(classpath), test != null ? test : loaderOf(UserDesign.class));
+        loader.lineCoverage().prepare(className, loader::ownClassFile);
         DesignOutput.intercept();
         Class<?> type;
         try {
             HangDetector.begin();
-            type = Class.forName(name, true, loader);
+            type = Class.forName(className, true, loader);
         } catch (ClassNotFoundException e) {
             throw new DesignException("design " + name + ": no such class on the class path " + classpath
                     + (classpath.isEmpty() ? "; see --classpath" : ""));
@@ -96,16 +116,16 @@ public final class UserDesign implements Design {
         }
         try {
             requireHooks(type);
-            Constructor<? extends DesignHooks> constructor =
-                    type.asSubclass(DesignHooks.class).getConstructor();
-            return new UserDesign(constructor, classpath, loader);
-        } catch (NoSuchMethodException e) {
-            throw new DesignException("design " + name + ": has no public constructor without arguments");
+            return new UserDesign(DesignParameters.bind(type, name), classpath, loader, test);
         } catch (DesignException | BadInput e) {
             throw e;
         } catch (Throwable e) {
             throw unloadable(name, e);
         }
+    }
+
+    private static ClassLoader loaderOf(Class<?> type) {
+        return Objects.requireNonNullElse(type.getClassLoader(), ClassLoader.getSystemClassLoader());
     }
 
     /** A class that was compiled for an earlier version may lack a hook. */
@@ -128,29 +148,49 @@ public final class UserDesign implements Design {
     }
 
     /**
-     * Reloads the class from its code source, instrumented for hang detection.
+     * Reloads a class that a test has, as {@link #load} would load it.
      *
+     * @param parameters the arguments of its constructor
      * @throws DesignException if the class does not come from a file, implements no hooks, or cannot be instantiated
-     *     without arguments
+     *     with these parameters
+     * @throws BadInput if the test has set a static field that the design reads
      */
-    public static UserDesign of(Class<?> type) throws DesignException {
+    public static UserDesign of(Class<?> type, List<?> parameters) throws DesignException {
         CodeSource source = type.getProtectionDomain().getCodeSource();
         URL place = source == null ? null : source.getLocation();
         try {
-            return load(type.getName(), place == null ? List.of() : List.of(Path.of(place.toURI())));
+            return load(
+                    type.getName() + DesignParameters.format(type, parameters),
+                    place == null ? List.of() : List.of(Path.of(place.toURI())),
+                    loaderOf(type));
         } catch (URISyntaxException | FileSystemNotFoundException e) {
             throw new DesignException("design " + type.getName() + ": found it at " + place + ", expected a file");
         }
     }
 
-    /** The full name of the class, as {@link #load} takes it. */
-    public String className() {
-        return constructor.getDeclaringClass().getName();
+    /**
+     * Reloads a class without parameters.
+     *
+     * @throws DesignException as {@link #of(Class, List)} does
+     */
+    public static UserDesign of(Class<?> type) throws DesignException {
+        return of(type, List.of());
     }
 
-    /** Where the class was loaded from. */
+    /** The full name of the class with its parameters, as {@link #load} takes it. */
+    public String fullName() {
+        return className() + call.text();
+    }
+
+    private String className() {
+        return sample.getClass().getName();
+    }
+
+    /** The class path on which another process can repeat what has run. A test's many jars are left out if none was needed. */
     public List<Path> classpath() {
-        return classpath;
+        Stream<Path> inherited = ClassPath.of(loader.getParent()).stream()
+                .filter(entry -> loader.usesJars() || Files.isDirectory(entry));
+        return Stream.concat(classpath.stream(), inherited).toList();
     }
 
     /** The lines of the design that have run since it was loaded. */
@@ -173,11 +213,11 @@ public final class UserDesign implements Design {
         return urls.toArray(URL[]::new);
     }
 
-    private static DesignHooks make(Constructor<? extends DesignHooks> constructor) throws DesignException {
-        String name = constructor.getDeclaringClass().getName();
+    private static DesignHooks make(DesignParameters.Call call) throws DesignException {
+        String name = call.constructor().getName() + call.text();
         try {
             HangDetector.begin();
-            return constructor.newInstance();
+            return (DesignHooks) call.constructor().newInstance(call.arguments().toArray());
         } catch (InvocationTargetException e) {
             throw new DesignException(
                     "design " + name + ": its constructor fails, " + Thrown.describe(Thrown.caught(e)));
@@ -188,7 +228,7 @@ public final class UserDesign implements Design {
 
     @Override
     public String name() {
-        return constructor.getDeclaringClass().getSimpleName();
+        return sample.getClass().getSimpleName() + call.text();
     }
 
     /** Adjusts the swap configuration to when this design saves and zeroes tags. */
@@ -262,6 +302,7 @@ public final class UserDesign implements Design {
     /** Random numbers, clocks and threads are refused where they are used, so identity hash codes are the likely cause. */
     @Override
     public RuntimeException notRepeated() {
+        Set<String> identityHashes = loader.identityHashes;
         String suspects = identityHashes.isEmpty() ? "" : " at " + Phrases.first(3, List.copyOf(identityHashes));
         return new Unsupported(className() + ": the design is not deterministic: found a failure that does not repeat, "
                 + "expected the same result from the same steps; look for identity hash codes" + suspects
@@ -295,7 +336,9 @@ public final class UserDesign implements Design {
      * @throws RuntimeException if pagetwin's own code fails
      */
     public Kernel boot(Bounds bounds, @Nullable HookRecorder recorder) {
-        DesignHooks design = makeAgain(constructor);
+        // A test may also set a field after the design was loaded.
+        testStatics.check();
+        DesignHooks design = makeAgain(call);
         try {
             HangDetector.begin(Reference.geometry(bounds));
             return boot(bounds, design, recorder);
@@ -322,9 +365,9 @@ public final class UserDesign implements Design {
         return kernel;
     }
 
-    private static DesignHooks makeAgain(Constructor<? extends DesignHooks> constructor) {
+    private static DesignHooks makeAgain(DesignParameters.Call call) {
         try {
-            return make(constructor);
+            return make(call);
         } catch (DesignException e) {
             throw new BadInput(String.valueOf(e.getMessage()));
         }

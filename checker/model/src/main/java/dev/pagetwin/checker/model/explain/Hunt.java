@@ -7,8 +7,10 @@ import dev.pagetwin.checker.model.bug.SeededBug;
 import dev.pagetwin.checker.model.bug.SeededBugs;
 import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.cex.Counterexample.End;
+import dev.pagetwin.checker.model.cex.DesignField;
 import dev.pagetwin.checker.model.cex.Minimal;
 import dev.pagetwin.checker.model.cex.ReplayCost;
+import dev.pagetwin.checker.model.cex.Texts;
 import dev.pagetwin.checker.model.cex.shrink.FailureIdentity;
 import dev.pagetwin.checker.model.cex.shrink.MinimisedRun;
 import dev.pagetwin.checker.model.cex.shrink.Minimiser;
@@ -33,7 +35,6 @@ import dev.pagetwin.spec.preset.Preset;
 import dev.pagetwin.spec.preset.Presets;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Locale;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
@@ -112,10 +113,10 @@ public final class Hunt {
     public static Counterexample byHand(Design design, Compare compare, @Nullable String bug, Bounds bounds, Run run) {
         ReferenceBug.ruleOut(bounds, design, run.ops());
         String suffix = "by-hand";
-        String id = name(bug == null ? design.name() : bug, LONGEST - suffix.length() - 1) + "-" + suffix;
+        String id = Texts.kebab(bug == null ? design.name() : bug, LONGEST - suffix.length() - 1) + "-" + suffix;
         Minimal minimal = new Minimal(run.ops().size(), null, Minimal.Claim.BY_HAND);
         Counterexample raw = Counterexample.found(
-                id, name(design.name(), LONGEST), suffix, bounds, compare, run, minimal, "pagetwin show --serve");
+                id, DesignField.of(design), suffix, bounds, compare, run, minimal, "pagetwin show --serve");
         End end = End.of(raw, design);
         SeededBug seeded = bug == null ? null : SeededBugs.named(bug);
         return raw.named(id, seeded == null ? raw.title() : seeded.title())
@@ -140,14 +141,7 @@ public final class Hunt {
             minimal = new Minimal(ops.size(), null, Minimal.Claim.SHORTEST);
         }
         Counterexample raw = Counterexample.found(
-                id,
-                name(design.name(), LONGEST),
-                name(preset),
-                preset.bounds(),
-                compare,
-                run,
-                minimal,
-                "exhaustive search");
+                id, DesignField.of(design), name(preset), preset.bounds(), compare, run, minimal, "exhaustive search");
         End end = End.of(raw, design);
         return raw.withEnd(end).withDescription(DescriptionDraft.of(raw.steps(), end), "");
     }
@@ -196,7 +190,7 @@ public final class Hunt {
         ReferenceBug.ruleOut(bounds, design, minimised.ops());
         Counterexample raw = counterexample(
                         id(design, preset, idSuffix),
-                        name(design.name(), LONGEST),
+                        DesignField.of(design),
                         preset,
                         compare,
                         minimised,
@@ -235,24 +229,14 @@ public final class Hunt {
 
     /** Joins the names. If they are too long, the design's is cut first. */
     private static String id(Design design, Preset preset, String suffix) {
-        String end = "-" + name(preset.name() + suffix, LONGEST - 10);
-        return name(design.name(), LONGEST - end.length()) + end;
+        String end = "-" + Texts.kebab(preset.name() + suffix, LONGEST - 10);
+        return Texts.kebab(design.name(), LONGEST - end.length()) + end;
     }
 
     /** The name of a preset in a counterexample file. */
     private static String name(Preset preset) {
         String features = String.join("+", preset.features());
-        return features.isEmpty() || features.length() > LONGEST ? name(preset.name(), LONGEST) : features;
-    }
-
-    /** Converts a design, class or preset name to the kebab case used in counterexample files. */
-    private static String name(String design, int longest) {
-        String words = design.replaceAll("(?<=[a-z0-9])(?=[A-Z])", "-")
-                .toLowerCase(Locale.ROOT)
-                .replaceAll("[^a-z0-9]+", "-")
-                .replaceAll("^-", "");
-        String name = words.substring(0, Math.min(words.length(), longest)).replaceAll("-$", "");
-        return name.isEmpty() ? "design" : name;
+        return features.isEmpty() || features.length() > LONGEST ? Texts.kebab(preset.name(), LONGEST) : features;
     }
 
     private static MinimisedRun minimised(

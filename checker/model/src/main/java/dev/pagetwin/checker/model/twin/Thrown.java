@@ -20,6 +20,9 @@ public final class Thrown {
     /** The name of the class loader of a user's design, by which its stack frames are known. */
     public static final String DESIGN_LOADER = "design";
 
+    /** The name of the class loader of a design's libraries. A report names the design's line that called them. */
+    public static final String LIBRARY_LOADER = "design-library";
+
     /** Precedes the text of an exception that ends a progress check. */
     static final String ABORTED_BY = "aborted by ";
 

@@ -13,6 +13,7 @@ import dev.pagetwin.checker.model.twin.Observer;
 import dev.pagetwin.checker.model.twin.Run;
 import dev.pagetwin.checker.model.twin.Twin;
 import dev.pagetwin.spec.Bounds;
+import java.io.File;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -20,6 +21,9 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.jar.JarEntry;
+import java.util.jar.JarOutputStream;
+import java.util.stream.Stream;
 import javax.tools.ToolProvider;
 
 /** Compiles designs for tests that depend on their line numbers, and runs steps on them. */
@@ -49,6 +53,20 @@ public final class CompiledDesigns {
         }
         assertThat(ToolProvider.getSystemJavaCompiler().run(null, null, null, arguments.toArray(String[]::new)))
                 .isZero();
+    }
+
+    /** Moves a class file, or those below a package's directory, into a new jar. */
+    public static Path moveToJar(Path classes, String part, Path jar) throws IOException {
+        try (JarOutputStream out = new JarOutputStream(Files.newOutputStream(jar));
+                Stream<Path> files = Files.walk(classes.resolve(part))) {
+            for (Path file : files.filter(Files::isRegularFile).toList()) {
+                out.putNextEntry(
+                        new JarEntry(classes.relativize(file).toString().replace(File.separatorChar, '/')));
+                Files.copy(file, out);
+                Files.delete(file);
+            }
+        }
+        return jar;
     }
 
     /** Runs steps that semicolons separate. Returns their failure, not shrunk, or null. */

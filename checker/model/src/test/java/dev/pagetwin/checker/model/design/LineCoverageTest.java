@@ -15,8 +15,6 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.FutureTask;
-import java.util.jar.JarEntry;
-import java.util.jar.JarOutputStream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -77,12 +75,7 @@ class LineCoverageTest {
                         CompiledDesigns.example("CountedBlocks"),
                         "BySlot",
                         CompiledDesigns.example("BySlot")));
-        String library = "org/library/Numbers.class";
-        try (JarOutputStream jar = new JarOutputStream(Files.newOutputStream(classes.resolve("library.jar")))) {
-            jar.putNextEntry(new JarEntry(library));
-            Files.copy(classes.resolve(library), jar);
-        }
-        Files.delete(classes.resolve(library));
+        CompiledDesigns.moveToJar(classes, "org", classes.resolve("library.jar"));
     }
 
     private static UserDesign load(String name) throws DesignException {

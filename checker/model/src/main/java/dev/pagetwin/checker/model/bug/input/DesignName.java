@@ -20,7 +20,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * A serialisable reference to a design (an implementation under test), for remote workers.
  *
  * @param bug the id of the seeded bug that supplies the design, or null
- * @param name the design's name or class name
+ * @param name the design's name, or its class name with any parameters
  * @param classpath the class path of a user-supplied design
  * @param compare how the design is judged
  * @param shipped the contents of the class path, or null if the workers can read it themselves

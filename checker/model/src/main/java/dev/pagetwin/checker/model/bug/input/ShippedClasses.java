@@ -2,12 +2,12 @@ package dev.pagetwin.checker.model.bug.input;
 
 import dev.pagetwin.checker.common.cluster.Cluster;
 import dev.pagetwin.checker.common.result.Output;
+import dev.pagetwin.checker.model.design.ClassPath;
 import dev.pagetwin.checker.model.design.DesignException;
 import dev.pagetwin.checker.model.design.UserDesign;
 import dev.pagetwin.checker.model.twin.Design;
 import java.io.IOException;
 import java.io.Serializable;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
@@ -19,19 +19,19 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * A design's class path, which a cluster sends to each worker once.
  *
  * @param id identifies the shipment in all its serialised copies
- * @param jar fetches the classes
+ * @param archive fetches the classes
  */
-public record ShippedClasses(UUID id, Cluster.Job<byte[]> jar) implements Serializable {
+public record ShippedClasses(UUID id, Cluster.Job<byte[]> archive) implements Serializable {
     private static final long serialVersionUID = 1L;
 
     /** The design of the latest shipment. To load and inspect it takes longer than most tasks. */
     private static final Map<UUID, Design> LOADED = new HashMap<>();
 
-    Design load(String className) throws DesignException {
+    Design load(String name) throws DesignException {
         synchronized (LOADED) {
             Design design = LOADED.get(id);
             if (design == null) {
-                design = UserDesign.load(className, List.of(unpack()));
+                design = UserDesign.load(name, unpack());
                 LOADED.clear();
                 LOADED.put(id, design);
             }
@@ -39,11 +39,9 @@ public record ShippedClasses(UUID id, Cluster.Job<byte[]> jar) implements Serial
         }
     }
 
-    private Path unpack() throws DesignException {
+    private List<Path> unpack() throws DesignException {
         try {
-            Path file = Files.createTempFile("pagetwin-design", ".jar");
-            file.toFile().deleteOnExit();
-            return Files.write(file, jar.run());
+            return ClassPath.unpack(archive.run());
         } catch (IOException e) {
             throw new DesignException("cannot store the design's classes: " + Output.reason(e));
         }

@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.model.design.guard;
 
+import dev.pagetwin.checker.model.twin.Thrown;
 import java.lang.invoke.CallSite;
 import java.lang.invoke.MethodHandle;
 import java.lang.invoke.MethodHandles;
@@ -41,12 +42,14 @@ public final class GuardWriter extends ClassVisitor {
     private final ClassReader original;
     private final GuardFinder guards;
     private final Consumer<String> identityHashes;
+    private final boolean inLibrary;
     private String sourceFile;
     private int lambdas;
 
     private GuardWriter(ClassReader original, ClassWriter to, ClassLoader loader, Consumer<String> identityHashes) {
         super(Opcodes.ASM9, to);
         this.original = original;
+        this.inLibrary = Thrown.LIBRARY_LOADER.equals(loader.getName());
         this.guards = new GuardFinder(loader);
         this.identityHashes = identityHashes;
         this.sourceFile = original.getClassName();
@@ -127,7 +130,7 @@ public final class GuardWriter extends ClassVisitor {
         public void visitMethodInsn(int opcode, String owner, String name, String descriptor, boolean isInterface) {
             Handle method = new Handle(handleKind(opcode), owner, name, descriptor, isInterface);
             OptionalInt guard = guards.find(method);
-            if (guard.isPresent()) {
+            if (guard.isPresent() && !readsLoadTime(method)) {
                 super.visitInvokeDynamicInsn(
                         name, staticDescriptor(method, Type.getObjectType(owner)), LINK, method, guard.getAsInt());
                 return;
@@ -146,6 +149,14 @@ public final class GuardWriter extends ClassVisitor {
                 callGuards("beforeInvoke", "(Ljava/lang/reflect/Method;)V");
             }
             super.visitMethodInsn(opcode, owner, name, descriptor, isInterface);
+        }
+
+        /** A library may note when it was loaded, as Guava does to salt a hash function. That is constant in a process. */
+        private boolean readsLoadTime(Handle method) {
+            return inLibrary
+                    && methodName.equals("<clinit>")
+                    && method.getOwner().equals("java/lang/System")
+                    && method.getName().matches("nanoTime|currentTimeMillis");
         }
 
         private void refuse(String message) {

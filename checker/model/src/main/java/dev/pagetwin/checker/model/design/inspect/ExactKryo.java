@@ -14,6 +14,10 @@ import com.esotericsoftware.kryo.kryo5.util.MapReferenceResolver;
 import dev.pagetwin.impl.arch.DesignHooks;
 import dev.pagetwin.impl.path.TagAccess;
 import java.math.BigInteger;
+import java.util.AbstractCollection;
+import java.util.AbstractMap;
+import java.util.AbstractQueue;
+import java.util.AbstractSet;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -78,6 +82,11 @@ final class ExactKryo extends Kryo {
     private static final Set<Class<?>> UNORDERED =
             Set.of(HashSet.class, HashMap.class, ConcurrentHashMap.class, IdentityHashMap.class);
 
+    /** Libraries build their collections and cached views on these. {@code AbstractMap} has only views, which it makes again. */
+    private static final Set<Class<?>> STATELESS_BASES =
+            Set.of(Object.class, AbstractCollection.class, AbstractSet.class, AbstractQueue.class, AbstractMap.class);
+
+    private final LibraryCollections collections = new LibraryCollections();
     private final EntryOrder order;
     private final ReadWriteLocks readWriteLocks = new ReadWriteLocks();
     private final TagAccess buffers;
@@ -112,6 +121,7 @@ final class ExactKryo extends Kryo {
     public void reset() {
         super.reset();
         order.reset();
+        collections.reset();
         readWriteLocks.reset();
     }
 
@@ -165,7 +175,10 @@ final class ExactKryo extends Kryo {
                 || type.getName().startsWith("java.util.ImmutableCollections$")) {
             return super.getDefaultSerializer(type);
         }
-        if (hasOnlyOwnFields(type)) {
+        if (hasOnlyOwnFields(type) && LibraryCollections.covers(type)) {
+            return collections;
+        }
+        if (hasOnlyOwnFields(type) && !LibraryCollections.watchesModCount(type)) {
             FieldSerializer.FieldSerializerConfig config = new FieldSerializer.FieldSerializerConfig();
             config.setSerializeTransient(true);
             config.setIgnoreSyntheticFields(false);
@@ -181,13 +194,18 @@ final class ExactKryo extends Kryo {
                 });
     }
 
+    /** See {@link LibraryCollections#check}. */
+    int checkCollections() {
+        return collections.check();
+    }
+
     /** Whether no superclass from the JDK hides state. */
     static boolean hasOnlyOwnFields(Class<?> type) {
         Class<?> base = type;
         while (base != null && !ObjectGraph.isJdk(base)) {
             base = base.getSuperclass();
         }
-        return base == Object.class;
+        return base != null && STATELESS_BASES.contains(base);
     }
 
     private static <T extends Object> Serializer<T> serializer(

@@ -85,22 +85,35 @@ final class FieldCopier {
     }
 
     /** @throws Unsupported if a field holds something that cannot be copied exactly */
-    @SuppressWarnings("nullness:argument") // Kryo writes null too
     long[] save() {
-        kryo.reset();
-        out.reset();
-        shared.forEach(kryo.getReferenceResolver()::addWrittenObject);
-        for (Field field : fields) {
-            try {
-                kryo.writeClassAndObject(out, ObjectGraph.read(field, design));
-            } catch (RuntimeException | Error e) {
-                throw uncopyable(field, e);
-            }
+        // Looking into a library's collection may make it cache a view. Equal states are saved alike once all views
+        // exist.
+        int known = 0;
+        for (int collections = write(); collections > known; collections = write()) {
+            known = collections;
         }
         long[] words = new long[(out.position() + Long.BYTES - 1) / Long.BYTES];
         out.writeLong(0);
         ByteBuffer.wrap(out.getBuffer()).asLongBuffer().get(words);
         return words;
+    }
+
+    /** Writes the fields, and returns how many collections of libraries they hold. */
+    @SuppressWarnings("nullness:argument") // Kryo writes null too
+    private int write() {
+        kryo.reset();
+        out.reset();
+        shared.forEach(kryo.getReferenceResolver()::addWrittenObject);
+        int collections = 0;
+        for (Field field : fields) {
+            try {
+                kryo.writeClassAndObject(out, ObjectGraph.read(field, design));
+                collections += kryo.checkCollections();
+            } catch (RuntimeException | Error e) {
+                throw uncopyable(field, e);
+            }
+        }
+        return collections;
     }
 
     void load(long[] words) {
@@ -113,6 +126,7 @@ final class FieldCopier {
         for (Field field : fields) {
             try {
                 field.set(design, kryo.readClassAndObject(in));
+                kryo.checkCollections();
             } catch (IllegalAccessException | RuntimeException | Error e) {
                 throw uncopyable(field, e);
             }

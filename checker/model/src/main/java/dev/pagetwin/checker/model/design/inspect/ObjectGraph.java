@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.model.design.inspect;
 
+import dev.pagetwin.checker.model.twin.Thrown;
 import dev.pagetwin.impl.Geometry;
 import dev.pagetwin.impl.arch.ArchEnv;
 import dev.pagetwin.impl.arch.PageTableEnv;
@@ -84,13 +85,19 @@ final class ObjectGraph {
         return type.getClassLoader() == null || type.getClassLoader() == ClassLoader.getPlatformClassLoader();
     }
 
-    /** Whether the object is the design itself or belongs to the kernel. */
+    static boolean isLibrary(Class<?> type) {
+        ClassLoader loader = type.getClassLoader();
+        return loader != null && Thrown.LIBRARY_LOADER.equals(loader.getName());
+    }
+
+    /** Whether the object is the design itself, belongs to the kernel, or is a logger. */
     static boolean isOutside(Object object, @Nullable Object design) {
         return object == design
                 || object instanceof ArchEnv
                 || object instanceof PageTableEnv
                 || object instanceof TagStorageEnv
-                || object instanceof Geometry;
+                || object instanceof Geometry
+                || Loggers.isLogger(object.getClass());
     }
 
     /** Whether the object can refer to others that a walk does not see. */

@@ -19,7 +19,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Saves a lambda or a JDK comparator that captures only constants, by a name. This covers those that a design makes after
+ * Saves a logger, or a lambda or JDK comparator that captures only constants, by a name. This covers those that a design makes after
  * boot or keeps deep inside a collection. The names are valid only in this process.
  */
 final class StatelessFunctions extends Serializer<Object> {
@@ -37,7 +37,9 @@ final class StatelessFunctions extends Serializer<Object> {
     }
 
     static boolean covers(Class<?> type) {
-        return type.isHidden() || ObjectGraph.isJdk(type) && Comparator.class.isAssignableFrom(type) && !type.isEnum();
+        return type.isHidden()
+                || Loggers.isLogger(type)
+                || ObjectGraph.isJdk(type) && Comparator.class.isAssignableFrom(type) && !type.isEnum();
     }
 
     /** @throws KryoException if the function has state */
@@ -53,7 +55,7 @@ final class StatelessFunctions extends Serializer<Object> {
     public Object read(Kryo kryo, Input in, Class<?> type) {
         Object function = byName.get(in.readString());
         if (function == null) {
-            throw new KryoException("a lambda that another worker has made");
+            throw new KryoException("a lambda or logger that another worker has made");
         }
         return function;
     }
@@ -70,7 +72,9 @@ final class StatelessFunctions extends Serializer<Object> {
             return type.getName() + " " + object;
         }
         List<String> parts = new ArrayList<>();
-        if (!ObjectGraph.isJdk(type)
+        if (Loggers.isLogger(type)) {
+            parts.add(Loggers.name(object));
+        } else if (!ObjectGraph.isJdk(type)
                 && (type.isHidden() || ObjectGraph.fields(type).isEmpty() && ExactKryo.hasOnlyOwnFields(type))) {
             ObjectGraph.fields(type).forEach(field -> parts.add(name(ObjectGraph.read(field, object))));
         } else if (covers(type) && object instanceof Serializable) {

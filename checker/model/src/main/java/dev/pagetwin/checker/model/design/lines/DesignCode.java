@@ -19,21 +19,20 @@ import org.objectweb.asm.tree.ClassNode;
 
 /**
  * The classes that a design's code refers to, directly or not, and whether they are ever loaded or not. Libraries are left
- * out: those classes in jars whose package does not begin like the design's.
+ * out.
  */
 final class DesignCode {
     /** A class file, as it is on disk and parsed. */
     record ClassFile(byte[] bytes, ClassNode type) {}
 
     private final Function<String, @Nullable URL> classpath;
-    private final String ownPackages;
+
     private final Map<String, Optional<ClassFile>> files = new TreeMap<>();
     private final Set<DesignMethod> methods = new LinkedHashSet<>();
     private final Set<String> instantiated = new HashSet<>();
 
-    private DesignCode(String design, Function<String, @Nullable URL> classpath) {
+    private DesignCode(Function<String, @Nullable URL> classpath) {
         this.classpath = classpath;
-        this.ownPackages = organisation(design);
     }
 
     /**
@@ -43,22 +42,20 @@ final class DesignCode {
      * @param classpath finds the file of one of the user's classes, by its full name
      */
     static DesignCode read(String design, Function<String, @Nullable URL> classpath) {
-        DesignCode code = new DesignCode(design, classpath);
+        DesignCode code = new DesignCode(classpath);
         code.instantiate(design);
-        code.declaredIn(design)
-                .filter(method -> method.signature().equals("<init>()V"))
-                .forEach(code::add);
+        code.constructors(design).forEach(code::add);
         return code;
-    }
-
-    /** The first two parts of a class's package, such as {@code com/arm/}. */
-    private static String organisation(String type) {
-        return type.replaceFirst("^((?:[^/]+/){0,2}).*", "$1");
     }
 
     /** The methods that are called somewhere, and the instance methods of each class that has instances. */
     Set<DesignMethod> methods() {
         return methods;
+    }
+
+    /** The public constructors of a class. */
+    List<DesignMethod> constructors(String type) {
+        return declaredIn(type).filter(DesignMethod::isPublicConstructor).toList();
     }
 
     /** The classes of {@link #methods}. */
@@ -134,8 +131,7 @@ final class DesignCode {
 
     private Optional<ClassFile> readFile(String name) {
         URL url = classpath.apply(name.replace('/', '.'));
-        boolean inOwnPackage = ownPackages.isEmpty() ? !name.contains("/") : name.startsWith(ownPackages);
-        if (url == null || !inOwnPackage && url.getProtocol().equals("jar")) {
+        if (url == null) {
             return Optional.empty();
         }
         try (InputStream in = url.openStream()) {

@@ -34,6 +34,10 @@ record DesignMethod(ClassNode owner, MethodNode code) {
         return (code.access & Opcodes.ACC_PRIVATE) != 0;
     }
 
+    boolean isPublicConstructor() {
+        return (code.access & Opcodes.ACC_PUBLIC) != 0 && code.name.equals("<init>");
+    }
+
     boolean isCallableOnInstance() {
         return (code.access & Opcodes.ACC_STATIC) == 0 && !code.name.equals("<init>");
     }

@@ -18,6 +18,7 @@ import org.objectweb.asm.Type;
  * <ul>
  *   <li>{@code canSave}, {@code save} and {@code load}, which are for {@code explore};
  *   <li>static initialisers, {@code savesAtUnmap} and {@code scrubs}, which may run only once, before the test;
+ *   <li>the design's constructors if it has several, since the parameters choose one;
  *   <li>methods of a superclass that the design overrides;
  *   <li>the message of a failed assertion.
  * </ul>
@@ -44,15 +45,16 @@ final class TestableMethods {
                 entries.add(method);
             }
         });
+        List<DesignMethod> constructors = code.constructors(design);
+        if (constructors.size() > 1) {
+            exempt.addAll(constructors);
+            constructors.forEach(constructor -> entries.addAll(lambdasIn(constructor, code)));
+        }
         for (DesignMethod method : code.methods()) {
             List<DesignMethod.Callee> callees = method.callees(method.instructions());
             if (method.signature().equals(DesignMethod.STATIC_INITIALISER)) {
                 exempt.add(method);
-                // A lambda in a constant runs later, like any other code.
-                callees.stream()
-                        .filter(DesignMethod.Callee::deferred)
-                        .flatMap(code::targets)
-                        .forEach(entries::add);
+                entries.addAll(lambdasIn(method, code));
             }
             List<DesignMethod.Callee> passing = method.callees(method.passingInstructions());
             callees.stream()
@@ -66,6 +68,14 @@ final class TestableMethods {
                 .filter(method -> !calledByExempt.contains(method))
                 .forEach(entries::add);
         return withCallees(entries, code);
+    }
+
+    /** A lambda that an initialiser makes runs later, like any other code. */
+    private static List<DesignMethod> lambdasIn(DesignMethod method, DesignCode code) {
+        return method.callees(method.instructions()).stream()
+                .filter(DesignMethod.Callee::deferred)
+                .flatMap(code::targets)
+                .toList();
     }
 
     private static Set<DesignMethod> withCallees(Set<DesignMethod> callers, DesignCode code) {
