@@ -21,12 +21,14 @@ import dev.pagetwin.checker.model.bug.SeededBugs;
 import dev.pagetwin.checker.model.bug.input.LitmusFiles;
 import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.cex.Counterexamples;
+import dev.pagetwin.checker.model.cex.DesignField;
 import dev.pagetwin.checker.model.cex.OpText;
 import dev.pagetwin.checker.model.cex.Printer;
 import dev.pagetwin.checker.model.cex.shrink.SizedRun;
 import dev.pagetwin.checker.model.check.FileCheck;
 import dev.pagetwin.checker.model.check.LitmusDesigns;
 import dev.pagetwin.checker.model.design.CompiledDesigns;
+import dev.pagetwin.checker.model.design.DesignException;
 import dev.pagetwin.checker.model.design.Designs;
 import dev.pagetwin.checker.model.design.UserDesign;
 import dev.pagetwin.checker.model.random.BatchWorkers;
@@ -39,6 +41,7 @@ import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.Run;
 import dev.pagetwin.impl.arch.DesignHooks;
+import dev.pagetwin.impl.arch.mte.MteSwapTags;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.preset.Preset;
@@ -196,6 +199,14 @@ class OneVerdictTest {
         assertThat(replay.code()).isEqualTo(ExitCode.BAD_INPUT);
         assertThat(replay.err()).hasLineCount(1).contains("found design by-address", "--design");
         assertThat(replay.out()).doesNotContain("FAIL");
+    }
+
+    /** A class with the name of a built-in design. */
+    public static final class MteSlab extends MteSwapTags {}
+
+    @Test
+    void aUsersFileNeverNamesABuiltInDesign() throws DesignException {
+        assertThat(DesignField.of(UserDesign.of(MteSlab.class))).isEqualTo("my-mte-slab");
     }
 
     private static void assertAll(Map<String, Verdict> byFrontEnd, Verdict expected) {

@@ -29,7 +29,11 @@ public final class Choices {
         return values.get(index);
     }
 
-    /** Parses a value of a hand-written step, which may be a decimal number as in a call: {@code va=1}, {@code tag=10}. */
+    /**
+     * Parses a value of a hand-written step, which may be a decimal number as in a call: {@code va=1}, {@code tag=10}.
+     *
+     * @throws CexException if the word is no value of the argument
+     */
     public @Nullable Object readHandWritten(Word word) throws CexException {
         if (word.text().matches("0|[1-9][0-9]{0,8}") && arg.type() != MmId.class) {
             int number = Integer.parseInt(word.text());

@@ -3,15 +3,18 @@ package dev.pagetwin.checker.model.cex;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.model.design.DesignParameters;
 import dev.pagetwin.checker.model.design.Designs;
+import dev.pagetwin.checker.model.design.UserDesign;
 import dev.pagetwin.checker.model.twin.Design;
 
 /** The {@code design} field of a counterexample: the design's name and its parameters, such as {@code tag-pool(8,true)}. */
 public final class DesignField {
     private DesignField() {}
 
-    /** The field for a failure of this design. */
+    /** The field for a failure of this design. A user's class never gets the name of a built-in design, on which its file would replay. */
     public static String of(Design design) {
-        return Texts.kebab(DesignParameters.strip(design.name()), Texts.NAME) + DesignParameters.in(design.name());
+        String field =
+                Texts.kebab(DesignParameters.strip(design.name()), Texts.NAME) + DesignParameters.in(design.name());
+        return design instanceof UserDesign && Designs.named(field) != null ? "my-" + field : field;
     }
 
     /**

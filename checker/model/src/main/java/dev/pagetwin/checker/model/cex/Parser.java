@@ -160,7 +160,11 @@ public final class Parser {
         return Math.min(Bounds.MAX_ORDER, 31 - Integer.numberOfLeadingZeros(sizes.get(SIZES.indexOf("pages"))));
     }
 
-    /** Parses the sizes and regions of a bounds line. */
+    /**
+     * Parses the sizes and regions of a bounds line.
+     *
+     * @throws CexException if one is malformed, or they contradict each other
+     */
     public static Bounds bounds(Words words, Profile profile) throws CexException {
         List<Integer> sizes = sizes(words);
         return bounds(sizes, profile).withRegions(regions(words, sizes));
@@ -208,6 +212,7 @@ public final class Parser {
         }
     }
 
+    /** @throws CexException if a setting is missing or malformed */
     public static Profile profile(Words words) throws CexException {
         SaveAt save = Fields.choice(words.value(PROFILE, 0), SaveAt.values(), ValueText::text);
         String slotCache = Fields.choice(words.value(PROFILE, 1), new String[] {"on", "off"}, on -> on);

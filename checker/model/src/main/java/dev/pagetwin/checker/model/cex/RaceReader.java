@@ -16,6 +16,7 @@ public final class RaceReader {
 
     private RaceReader() {}
 
+    /** @throws CexException if the word is no race within the bounds */
     public static PteRace read(Word word, Bounds bounds) throws CexException {
         Matcher parts = FORMAT.matcher(word.text());
         if (!parts.matches()) {

@@ -113,6 +113,7 @@ public final class StepReader {
         return new Step(op, result(words.phrase()));
     }
 
+    /** @throws CexException if the word names no operation */
     public static OpKind kind(Word name) throws CexException {
         OpKind kind = Ops.named(name.text());
         if (kind == null) {
@@ -136,6 +137,7 @@ public final class StepReader {
                 : op;
     }
 
+    /** @throws CexException if the phrase is no result */
     public static Result result(Word phrase) throws CexException {
         Result result = RESULTS.get(phrase.text());
         if (result == null) {
