@@ -8,6 +8,9 @@ public final class Wrap {
     /** The widest line. */
     public static final int WIDTH = 80;
 
+    /** After a prefix that leaves fewer characters than this, such as many columns of a table, the line gets longer. */
+    private static final int MIN_ROOM = 16;
+
     private Wrap() {}
 
     /** Wraps text after a prefix, with a hanging indent. */
@@ -27,7 +30,7 @@ public final class Wrap {
 
     public static List<String> pieces(String prefix, List<String> pieces, String gap, int width) {
         String indent = " ".repeat(prefix.length());
-        int room = width - indent.length();
+        int room = Math.max(MIN_ROOM, width - indent.length());
         List<String> lines = new ArrayList<>();
         StringBuilder line = new StringBuilder();
         for (String piece : pieces) {

@@ -24,4 +24,10 @@ class WrapTest {
         assertThat(lines).allMatch(line -> line.length() <= Wrap.WIDTH);
         assertThat(String.join("", lines).replace(" ", "")).isEqualTo("p" + text.replace(" ", ""));
     }
+
+    @Test
+    void aPrefixMayBeWiderThanTheLine() {
+        String columns = " 1".repeat(Wrap.WIDTH) + " ";
+        assertThat(Wrap.words(columns, "r:tag=7")).containsExactly(columns + "r:tag=7");
+    }
 }

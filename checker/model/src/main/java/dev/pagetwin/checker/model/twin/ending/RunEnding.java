@@ -13,6 +13,7 @@ import dev.pagetwin.spec.op.Load;
 import dev.pagetwin.spec.op.Madvise;
 import dev.pagetwin.spec.op.Mmap;
 import dev.pagetwin.spec.op.Mprotect;
+import dev.pagetwin.spec.op.Munlock;
 import dev.pagetwin.spec.op.Munmap;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.Punch;
@@ -21,10 +22,12 @@ import dev.pagetwin.spec.op.Store;
 import dev.pagetwin.spec.op.Swapoff;
 import dev.pagetwin.spec.op.Swapon;
 import dev.pagetwin.spec.op.Teardown;
+import dev.pagetwin.spec.op.Unpin;
 import dev.pagetwin.spec.state.MmId;
 import dev.pagetwin.spec.state.Offset;
 import dev.pagetwin.spec.state.Pfn;
 import dev.pagetwin.spec.state.Pte;
+import dev.pagetwin.spec.state.SharedFile;
 import dev.pagetwin.spec.state.SwapDeviceId;
 import dev.pagetwin.spec.state.Va;
 import dev.pagetwin.spec.state.Vma;
@@ -78,14 +81,9 @@ public final class RunEnding {
         finishCalls();
         require(!run.machine().mms().any(mm -> mm.call() != null), "finish its calls");
         List<Offset> unread = new ArrayList<>(run.machine().file().entries().keys());
-        for (MmId mm : run.machine().mms().keys()) {
-            for (Va va : run.machine().mm(mm).vmas().keys()) {
-                Offset offset = run.machine().offset(mm, va);
-                if (read(mm, va) && offset != null) {
-                    unread.remove(offset);
-                }
-            }
-        }
+        // The resident pages come first, since they may have to make room for the others.
+        readMappings(/* inSwap= */ false, unread);
+        readMappings(/* inSwap= */ true, unread);
         tearDownUntil(op -> op instanceof Punch);
         readShmemBack(unread);
         tearDown();
@@ -111,12 +109,30 @@ public final class RunEnding {
         }
     }
 
+    /** Reads the pages of all VMAs that are, or are not, in swap. Removes those of shmem from {@code unread}. */
+    private void readMappings(boolean inSwap, List<Offset> unread) {
+        for (MmId mm : run.machine().mms().keys()) {
+            for (Va va : run.machine().mm(mm).vmas().keys()) {
+                if (!run.isOver() && inSwap == (KernelGoals.slotAt(run.machine(), mm, va) != null)) {
+                    Offset offset = run.machine().offset(mm, va);
+                    if (read(mm, va) && offset != null) {
+                        unread.remove(offset);
+                    }
+                }
+            }
+        }
+    }
+
     /** Returns whether a page is mapped at the address in the end. One for which no frame can be freed stays in swap, where its saved tags are judged. */
     private boolean read(MmId mm, Va va) {
         if (run.isOver()) {
             return false;
         }
         readBack(mm, va);
+        if (isOutOfReach(mm, va) && Finishing.isOutOfMemory(run.machine())) {
+            releaseHeldPages();
+            readBack(mm, va);
+        }
         require(!isOutOfReach(mm, va) || lacksMemory(mm, va), "read every page");
         if (run.twin().comparison() == Compare.RESULTS) {
             load(mm, va);
@@ -124,7 +140,24 @@ public final class RunEnding {
         return !run.isOver() && run.machine().mm(mm).mapped(va) != null;
     }
 
-    /** Whether a page cannot get a frame, or the tag storage that it waits for. Pins and offline pages can cause that. */
+    /** Undoes what keeps {@link #discardResidentPages} from freeing a frame: pins, mlock, and the page cache. */
+    private void releaseHeldPages() {
+        for (MmId mm : run.machine().mms().keys()) {
+            run.machine().mm(mm).pins().keys().forEach(va -> call(new Unpin(mm, va)));
+            run.machine().mm(mm).vmas().forEach((va, vma) -> {
+                if (vma.locked()) {
+                    call(new Munlock(mm, va, 1));
+                }
+            });
+        }
+        for (Offset offset : run.machine().file().entries().keys()) {
+            if (run.machine().file().resident(offset) != null) {
+                call(new Punch(offset));
+            }
+        }
+    }
+
+    /** Whether a page cannot get a frame, or the tag storage that it waits for. Offline pages and data in tag storage can cause that. */
     private boolean lacksMemory(MmId mm, Va va) {
         return Finishing.isOutOfMemory(run.machine())
                 || run.machine().mm(mm).ptes().get(va) instanceof Pte.Present entry && entry.waits();
@@ -136,8 +169,15 @@ public final class RunEnding {
         Va va = Va.of(0);
         offsets.sort(Comparator.comparing(offset -> run.machine().file().swapped(offset) != null));
         for (Offset offset : offsets) {
-            if (run.machine().file().entries().has(offset)
-                    && call(new Shmem.Mmap(mm, va, 1, offset, Prot.RW, /* mte= */ true))) {
+            SharedFile file = run.machine().file();
+            if (file.entries().has(offset)
+                    && call(new Shmem.Mmap(
+                            mm,
+                            va,
+                            1,
+                            offset,
+                            Prot.RW,
+                            /* mte= */ !file.ghost().at(offset).tags().isZero()))) {
                 run.reach(goals.access(mm, va, /* write= */ false));
                 read(mm, va);
                 call(new Munmap(mm, va, 1));

@@ -12,9 +12,12 @@ import dev.pagetwin.checker.model.twin.LiveRun;
 import dev.pagetwin.checker.model.twin.NotApplicable;
 import dev.pagetwin.spec.op.Fork;
 import dev.pagetwin.spec.op.Ops;
+import dev.pagetwin.spec.op.Shmem;
 import dev.pagetwin.spec.op.SwapIn;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class RunEndingTest {
     private static final String SHMEM_IN_SWAP =
@@ -59,6 +62,27 @@ class RunEndingTest {
     void opensAPageWithProtNone() throws CexException {
         assertThat(endingOf("mmap mte=yes; fault; mprotect prot=none mte=yes"))
                 .startsWith("mprotect", "mprotect.change-pte");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"mmap va=1; fault va=1; mlock va=1", "mmap va=1; fault va=1; pin va=1", "shmem.add"})
+    void freesTheOnlyFrameForAPageInSwap(String holder) throws CexException {
+        assertThat(endingOf("bounds pages=1 vas=2; " + CompiledDesigns.SWAP_OUT + "; " + holder))
+                .contains("swap-in.map");
+    }
+
+    @Test
+    void readsAResidentPageBeforeItTakesItsFrame() throws CexException {
+        assertThat(endingOf("bounds pages=1 vas=2; " + CompiledDesigns.SWAP_OUT
+                        + "; mmap va=1; fault va=1; mprotect va=1 prot=none"))
+                .containsSubsequence("mprotect.change-pte", "zap", "swap-in.map");
+    }
+
+    @Test
+    void mapsShmemWithoutTagsWithoutMte() throws CexException {
+        LiveRun run = after("shmem.add");
+        RunEnding.end(run);
+        assertThat(run.ops()).anyMatch(op -> op instanceof Shmem.Mmap mmap && !mmap.mte());
     }
 
     @Test
