@@ -35,11 +35,6 @@
       <artifactId>pagetwin-model</artifactId>
     </dependency>
     <dependency>
-      <groupId>dev.pagetwin</groupId>
-      <artifactId>pagetwin-reviews</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
       <groupId>net.jqwik</groupId>
       <artifactId>jqwik</artifactId>
       <scope>compile</scope>

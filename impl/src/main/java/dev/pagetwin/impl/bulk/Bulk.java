@@ -201,6 +201,9 @@ public final class Bulk {
      * from {@code firstPage}.
      */
     public long populate(int mm, @VpnNo int va, int len, @PfnNo int firstPage, int value) {
+        if (va + len > k.geometry.vas() || firstPage + len > k.geometry.frames()) {
+            return ResultCode.rejected(Rejection.OUT_OF_RANGE);
+        }
         boolean batching = canBatch();
         int i = 0;
         while (i < len) {
@@ -214,8 +217,8 @@ public final class Bulk {
                 return answer;
             }
             i++;
-            int max = Math.min(len - i, Math.min(k.geometry.frames() - page, k.geometry.vas() - at) - 1);
-            i += batching ? populateLike(mm, at, page, max, value) : 0;
+
+            i += batching ? populateLike(mm, at, page, len - i, value) : 0;
         }
         return ResultCode.OK;
     }
@@ -233,6 +236,9 @@ public final class Bulk {
 
     /** {@code stg} on each granule of each page of the range. */
     public long setTags(int mm, @VpnNo int va, int len, TagPattern pattern) {
+        if (va + len > k.geometry.vas()) {
+            return ResultCode.rejected(Rejection.OUT_OF_RANGE);
+        }
         int granules = k.geometry.granules();
         boolean batching = canBatch();
         for (int i = 0; i < len; i++) {
@@ -264,6 +270,9 @@ public final class Bulk {
      * remain, the page is skipped with {@code reclaim.putback}.
      */
     public long swapOut(int mm, @VpnNo int va, int len, @SlotNo int firstSlot) {
+        if (va + len > k.geometry.vas()) {
+            return ResultCode.rejected(Rejection.OUT_OF_RANGE);
+        }
         cursor = firstSlot;
         int last = va + len - 1;
         int n;
@@ -336,6 +345,9 @@ public final class Bulk {
      * count is 0.
      */
     public long swapIn(int mm, @VpnNo int va, int len, @PfnNo int firstPage) {
+        if (va + len > k.geometry.vas()) {
+            return ResultCode.rejected(Rejection.OUT_OF_RANGE);
+        }
         cursor = firstPage;
         int last = va + len - 1;
         int n;

@@ -137,7 +137,8 @@ public sealed interface Op
                 LargeReuse,
                 TagHeap,
                 ReplaceFolio,
-                Raced {
+                Raced,
+                Bulk {
 
     /** The first failed precondition, or null if the step is enabled. Arguments must be within the bounds. */
     @Nullable

@@ -91,7 +91,7 @@ public final class OpKind {
 
     /** The possible rejections, in enum order. */
     public Set<Rejection> rejections() {
-        return RejectionTable.of(name);
+        return Bulk.class.isAssignableFrom(type) ? Set.of(Rejection.OUT_OF_RANGE) : RejectionTable.of(name);
     }
 
     /**

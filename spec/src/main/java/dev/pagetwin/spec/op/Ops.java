@@ -6,20 +6,26 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** The registry of operation types. */
 public final class Ops {
     /** In the order in which {@link Op} permits them, in which they are listed and tried. */
     public static final List<OpKind> KINDS = Arrays.stream(Op.class.getPermittedSubclasses())
-            .filter(type -> type != Raced.class)
+            .filter(type -> type != Raced.class && type != Bulk.class)
             .map(type -> new OpKind(type.asSubclass(Op.class)))
             .toList();
 
-    private static final Map<Class<? extends Op>, OpKind> BY_TYPE =
-            KINDS.stream().collect(Collectors.toUnmodifiableMap(OpKind::type, Function.identity()));
-    private static final Map<String, OpKind> BY_NAME =
-            KINDS.stream().collect(Collectors.toUnmodifiableMap(OpKind::name, Function.identity()));
+    /** The {@link Bulk} calls. A file may have them beside the {@link #KINDS}. */
+    public static final List<OpKind> BULK_KINDS = Arrays.stream(Bulk.class.getPermittedSubclasses())
+            .map(type -> new OpKind(type.asSubclass(Op.class)))
+            .toList();
+
+    private static final Map<Class<? extends Op>, OpKind> BY_TYPE = Stream.concat(KINDS.stream(), BULK_KINDS.stream())
+            .collect(Collectors.toUnmodifiableMap(OpKind::type, Function.identity()));
+    private static final Map<String, OpKind> BY_NAME = Stream.concat(KINDS.stream(), BULK_KINDS.stream())
+            .collect(Collectors.toUnmodifiableMap(OpKind::name, Function.identity()));
 
     private Ops() {}
 

@@ -65,10 +65,9 @@ public final class Jqwik {
 
     /** Whether the chain that a property would get for this run fails. */
     public static boolean chainFails(PlannedRun planned) {
-        Scenario scenario = new Scenario(
-                planned.design(), planned.preset(), planned.compare(), op -> true, FailureReport.DEFAULT_DIRECTORY);
+        
         try {
-            new DrawnChain(scenario, planned, Integer.MAX_VALUE, () -> {})
+            chainOf(planned)
                     .value()
                     .run();
             return false;
@@ -76,4 +75,9 @@ public final class Jqwik {
             return true;
         }
     }
+
+static DrawnChain chainOf(PlannedRun planned) {
+Scenario scenario = new Scenario(planned.design(), planned.preset(), planned.compare(), op -> true, FailureReport.DEFAULT_DIRECTORY);
+return new DrawnChain(scenario, planned, Integer.MAX_VALUE, () -> {});
+}
 }

@@ -144,7 +144,8 @@ final class BudgetedSearch {
         return !found.divergence().broken().isEmpty() || found.divergence().failure() == FailureClass.CRASH;
     }
 
-    private boolean isNew(RandomSearch.Found found) {
+    /** Whether a failure is to be reported. A known one is remembered instead. */
+    boolean isNew(RandomSearch.Found found) {
         if (isKnown.test(found)) {
             known.add(Failures.signature(found.divergence()));
             return false;
@@ -169,6 +170,11 @@ final class BudgetedSearch {
         }
         long millis = time.toMillis();
         return millis % 1000 == 0 ? millis / 1000 + " s" : millis + " ms";
+    }
+
+    /** The part of the default budget that has run, at most 1. */
+    double shareOfDefault() {
+        return Math.min(1, (double) search.coverage().steps() / defaultSteps(schedule.design()));
     }
 
     /** The steps past the budget. */

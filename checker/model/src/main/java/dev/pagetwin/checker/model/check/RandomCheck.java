@@ -16,9 +16,9 @@ import dev.pagetwin.checker.model.design.UserDesign;
 import dev.pagetwin.checker.model.explain.Hunt;
 import dev.pagetwin.checker.model.random.BatchWorkers;
 import dev.pagetwin.checker.model.random.KnownScenario;
+import dev.pagetwin.checker.model.random.PlannedRun;
 import dev.pagetwin.checker.model.random.RandomSearch;
 import dev.pagetwin.checker.model.random.RunSchedule;
-import dev.pagetwin.checker.model.random.bulk.BulkCheck;
 import dev.pagetwin.checker.model.random.cluster.ClusterWorkers;
 import dev.pagetwin.checker.model.report.CheckJson;
 import dev.pagetwin.checker.model.report.CheckReport;
@@ -104,19 +104,23 @@ public final class RandomCheck {
         RandomSearch search = new RandomSearch(schedule, workers());
         BudgetedSearch budgeted = new BudgetedSearch(schedule, search, /* ofDesign= */ given != null, isKnown, context);
         RandomSearch.Found found = budgeted.run();
+        CheckReport.Failure diverged = found == null ? null : shrink(design, compare, found);
+        SuiteCheck suite = null;
+        if (given == null && settings.presets().isEmpty() && found == null) {
+            suite = SuiteCheck.run(budgeted.shareOfDefault(), budgeted::isNew, context);
+            diverged = shrink(suite);
+        }
         budgeted.knownFailures()
                 .forEach(signature -> tests.add(ModelVerdicts.judge(new KnownFailure("random test", signature))));
-        CheckReport.Failure diverged = found == null ? null : shrink(found);
-        boolean testsItself = given == null && settings.presets().isEmpty() && found == null;
-        BulkCheck bulk = testsItself ? BulkCheck.run(context.seed(), context.stop(), context.progress()) : null;
+
         CheckReport report = new CheckReport(
                 design.name(),
                 context.seed(),
                 budgeted.limit(),
                 given == null ? files : withScenarios(files, schedule, search),
                 schedule.describeWaves(search.runs()),
-                bulk,
-                notes(asked, budgeted.extraSteps(), search.coverage(), found != null),
+                suite == null ? null : suite.summary(),
+                notes(asked, budgeted.extraSteps(), search.coverage(), diverged != null),
                 search.rows(),
                 search.coverage(),
                 diverged,
@@ -188,13 +192,28 @@ public final class RandomCheck {
         return BatchWorkers.threads(threads == null ? 1 : threads);
     }
 
-    private CheckReport.Failure shrink(RandomSearch.Found found) {
+    private CheckReport.@Nullable Failure shrink(SuiteCheck suite) {
+        PlannedRun planned = suite.failed();
+        RandomSearch.Found found = suite.found();
+        if (planned == null || found == null) {
+            return null;
+        }
+        RandomSearch.Found ofReference = found.onReference();
+        return ofReference == null
+                ? shrink(planned.design(), planned.compare(), found)
+                : shrink(design, compare, ofReference);
+    }
+
+    private CheckReport.Failure shrink(Design failing, Compare comparison, RandomSearch.Found found) {
         context.progress()
                 .at("shrinking a failure of " + Phrases.count(found.ops().size(), "step"), 0, Long.MAX_VALUE);
-        Counterexample cex = new Hunt(context.seed(), context.stop()).design(design, compare, found);
+        Counterexample cex = new Hunt(context.seed(), context.stop()).design(failing, comparison, found);
+        List<String> notes = failing != design && failing instanceof UserDesign hooks
+                ? List.of("replay it with --design " + hooks.fullName())
+                : List.of();
 
         String signature = Failures.signature(found.divergence());
-        tests.add(0, Failures.writer(context).write(cex, design, List.of()).withSignature(signature));
+        tests.add(0, Failures.writer(context).write(cex, failing, notes).withSignature(signature));
 
         return new CheckReport.Failure(found.preset().name(), cex.id() + Counterexamples.ENDING, cex);
     }

@@ -51,4 +51,9 @@ public record PlannedRun(
         Run replay = run.replayFailure(design);
         return new RandomSearch.Found(preset, replay.ops(), replay.failure());
     }
+
+/** Like {@link #execute(LiveRun)}, on a twin of its own. */
+public RandomSearch.@Nullable Found execute() {
+return execute(new LiveRun(boot(Observer.NONE)).limitedTo(maxSteps));
+}
 }

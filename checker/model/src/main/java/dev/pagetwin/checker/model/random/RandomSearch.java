@@ -4,9 +4,11 @@ import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.result.Progress;
 import dev.pagetwin.checker.common.stop.Unsupported;
 import dev.pagetwin.checker.common.text.Phrases;
+import dev.pagetwin.checker.model.design.Designs;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.Divergence;
+import dev.pagetwin.checker.model.twin.Run;
 import dev.pagetwin.checker.model.twin.coverage.Coverage;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.preset.Preset;
@@ -33,7 +35,13 @@ public final class RandomSearch {
     private int failedReplays;
 
     /** A diverging run, before shrinking. */
-    public record Found(Preset preset, List<Op> ops, Divergence divergence) {}
+    public record Found(Preset preset, List<Op> ops, Divergence divergence) {
+        /** The failure of the reference on the same steps, or null. Every design runs on the reference's code, so a bug there is best shown without the design. */
+        public @Nullable Found onReference() {
+            Run run = Run.of(preset.bounds(), Designs.reference(), Compare.STATE, ops);
+            return run.divergence() == null ? null : new Found(preset, run.ops(), run.failure());
+        }
+    }
 
     /**
      * Creates a search of one preset, on the caller's thread.

@@ -24,7 +24,12 @@ public record RunBatch(long seed, long first, int runs, long maxSteps) implement
 
     /** The run with this index in the batch. */
     PlannedRun run(RunSchedule schedule, int index) {
-        return schedule.run(first + index, seed * 1_000_000_007L + first + index);
+        return schedule.run(first + index, seedOfRun(seed, first + index));
+    }
+
+    /** The seed of the run with this number in a search. */
+    public static long seedOfRun(long searchSeed, long number) {
+        return searchSeed * 1_000_000_007L + number;
     }
 
     /** Executes the runs, up to the first failure that is wanted. */

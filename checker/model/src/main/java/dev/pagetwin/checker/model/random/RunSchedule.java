@@ -24,6 +24,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.stream.IntStream;
 
 /**
  * What each run of a random search does. {@code check}, its workers on a cluster and jqwik's tries all follow it. A run
@@ -66,7 +68,21 @@ public final class RunSchedule {
      * @throws BadInput if the preset does not apply to the design
      */
     static RunSchedule ofExactly(Design design, Compare compare, Preset preset) {
-        return new RunSchedule(design, compare, List.of(preset), List.of(), /* exact= */ true);
+        return new RunSchedule(design, compare, List.of(preset), List.of(), /* exact= */ true, /* whole= */ false);
+    }
+
+    /** The whole search, with its short runs only in the presets and scenarios that matter to a design. */
+    public static RunSchedule focused(Design design, Compare compare, Predicate<Preset> matters) {
+        List<KnownScenario> scenarios = KnownScenario.committed().stream()
+                .filter(scenario -> matters.test(scenario.preset()))
+                .toList();
+        return new RunSchedule(
+                design,
+                compare,
+                Presets.DEFAULT.stream().filter(matters).toList(),
+                scenarios,
+                /* exact= */ false,
+                /* whole= */ true);
     }
 
     /**
@@ -76,15 +92,20 @@ public final class RunSchedule {
      * @throws BadInput if no preset applies to the design
      */
     public RunSchedule(Design design, Compare compare, List<Preset> presets, List<KnownScenario> scenarios) {
-        this(design, compare, presets, scenarios, /* exact= */ false);
+        this(design, compare, presets, scenarios, /* exact= */ false, /* whole= */ presets.equals(Presets.DEFAULT));
     }
 
     private RunSchedule(
-            Design design, Compare compare, List<Preset> presets, List<KnownScenario> scenarios, boolean exact) {
+            Design design,
+            Compare compare,
+            List<Preset> presets,
+            List<KnownScenario> scenarios,
+            boolean exact,
+            boolean whole) {
         Function<Preset, List<Preset>> variants =
                 preset -> exact ? List.of(preset) : DesignPresets.forRandomRuns(preset, design);
         this.variesCpu = !exact;
-        boolean whole = presets.equals(Presets.DEFAULT);
+
         this.design = design;
         this.compare = compare;
         this.fresh = DesignPresets.applying(presets, design).stream()
@@ -183,7 +204,11 @@ public final class RunSchedule {
         if (wavesBefore(turn + 1) > waves) {
             return wave(waves, seed);
         }
-        long shortRuns = turn - waves;
+        return shortRun(turn - waves, seed);
+    }
+
+    /** The run that follows so many others, if replays and waves are not counted. */
+    public PlannedRun shortRun(long shortRuns, long seed) {
         if (continued.isEmpty()) {
             return shortRun(PlannedRun.Origin.FRESH, fresh, shortRuns, seed);
         }
@@ -257,6 +282,20 @@ public final class RunSchedule {
         }
         // Neighbours in the lists are alike, so the turns step through them by a prime.
         return starts.get((int) ((design.isStore() ? turn / 2 : turn) * 100_003 % starts.size()));
+    }
+
+    /**
+     * The first wave of one size.
+     *
+     * @param name as in {@link WaveSize#draw}, such as {@code 64k-pages}
+     * @throws NoSuchElementException if the design has no such wave
+     */
+    public PlannedRun wave(String name, long seed) {
+        return IntStream.range(0, waveSizes)
+                .mapToObj(turn -> wave(turn, seed))
+                .filter(wave -> wave.preset().name().equals(WaveSize.PREFIX + name))
+                .findFirst()
+                .orElseThrow();
     }
 
     private PlannedRun wave(long turn, long seed) {

@@ -5,8 +5,6 @@ import dev.pagetwin.checker.common.result.Verdict;
 import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.random.PresetRow;
-import dev.pagetwin.checker.model.random.bulk.BulkCheck;
-import dev.pagetwin.checker.model.random.bulk.BulkFailure;
 import dev.pagetwin.checker.model.twin.coverage.Coverage;
 import dev.pagetwin.checker.model.verdict.ModelEvidence;
 import dev.pagetwin.checker.model.verdict.ModelVerdicts;
@@ -35,7 +33,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * The results and coverage of a random check. {@code limit} describes the budget,
- * {@code realSizes} the waves, and {@code bulk} is the test of the optimised code, if the reference was checked.
+ * {@code realSizes} the waves, and {@code suite} the other parts of the implementation's suite, if the reference was checked.
  * {@code divergence} is the failure that ended the search, and {@code untested} lists gaps in patch coverage.
  */
 public record CheckReport(
@@ -44,7 +42,7 @@ public record CheckReport(
         String limit,
         Replayed replayed,
         String realSizes,
-        @Nullable BulkCheck bulk,
+        @Nullable String suite,
         List<String> notes,
         List<PresetRow> presets,
         Coverage coverage,
@@ -73,13 +71,7 @@ public record CheckReport(
     }
 
     private boolean hasFailed() {
-        return divergence != null
-                || bulkFailure() != null
-                || !replayed.findings().isEmpty();
-    }
-
-    private @Nullable BulkFailure bulkFailure() {
-        return bulk == null ? null : bulk.failure();
+        return divergence != null || !replayed.findings().isEmpty();
     }
 
     /** The number of presets in which a step ran. */
@@ -112,7 +104,7 @@ public record CheckReport(
         List<String> reasons = new ArrayList<>();
         if (divergence != null) {
             Counterexample cex = divergence.counterexample();
-            String where = design + " in " + divergence.preset();
+            String where = (replayed.onTarget() ? design : cex.design()) + " in " + divergence.preset();
             reasons.add(where + " " + cex.divergence().brief() + " in "
                     + Phrases.count(cex.steps().size(), "step") + "; see " + divergence.file());
         }
@@ -125,9 +117,7 @@ public record CheckReport(
                             : Phrases.count(lost, "counterexample")
                                     + (lost == 1 ? " does not reproduce" : " do not reproduce"));
         }
-        if (bulkFailure() != null) {
-            reasons.add("the bulk calls of the reference differ from the specification");
-        }
+
         if (interrupted) {
             reasons.add("interrupted");
         }
@@ -158,9 +148,7 @@ public record CheckReport(
     public List<String> neverReached() {
         List<String> never = new ArrayList<>(neverReached(presets, coverage, replayed.onTarget()));
         coverage.conditionsNeverMet().forEach(name -> never.add("@Sometimes " + name));
-        if (bulk != null && bulk.failure() == null) {
-            never.addAll(bulk.coverage().gaps());
-        }
+
         return never;
     }
 
@@ -254,12 +242,7 @@ public record CheckReport(
                 tests.add(ModelVerdicts.judge(new RandomRuns(row.preset(), row.steps())));
             }
         }
-        BulkFailure failure = bulkFailure();
-        if (failure != null) {
-            tests.add(ModelVerdicts.judge(
-                            new Diverged("bulk calls", failure.divergence().summary()))
-                    .withDetail(String.join("\n", failure.lines()).indent(4)));
-        }
+
         if (divergence == null) {
             tests.add(ModelVerdicts.judge(gaps()));
         }

@@ -4,7 +4,6 @@ import dev.pagetwin.checker.common.report.Colours;
 import dev.pagetwin.checker.common.report.Table;
 import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.common.text.Wrap;
-import dev.pagetwin.checker.model.random.bulk.BulkCheck;
 import dev.pagetwin.checker.model.twin.coverage.Coverage;
 import dev.pagetwin.checker.model.twin.coverage.RaceCoverage;
 import dev.pagetwin.spec.monitor.BlockChange;
@@ -70,9 +69,9 @@ public final class CheckText {
                     "on both sides: data and tags read, pages, PTEs, swap slots, and "
                             + CheckReport.properties().count() + " properties");
             addSection("real sizes", report.realSizes());
-            BulkCheck bulk = report.bulk();
-            if (bulk != null) {
-                addSection("bulk calls", bulk.coverage().summary());
+            String suite = report.suite();
+            if (suite != null) {
+                addSection("also tested", suite);
             }
         }
         report.notes().forEach(note -> addSection("note", note));

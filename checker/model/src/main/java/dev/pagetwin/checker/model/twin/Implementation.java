@@ -8,6 +8,7 @@ import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.Result;
 import dev.pagetwin.spec.monitor.HardwareEvent;
+import dev.pagetwin.spec.op.Bulk;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.PteRace;
 import dev.pagetwin.spec.op.Raced;
@@ -27,6 +28,7 @@ public final class Implementation {
     private final ReferenceCounts counted;
     private final OwnProperties ownProperties;
     private final EventLog log;
+    private final BulkCalls bulkCalls;
     private List<HardwareEvent> events = List.of();
     private @Nullable Machine countedState;
     private @Nullable LivenessCheck<Snapshot> liveness;
@@ -45,6 +47,7 @@ public final class Implementation {
         this.counted = new ReferenceCounts(bounds);
         this.ownProperties = kernel.designState() instanceof OwnProperties properties ? properties : OwnProperties.NONE;
         this.log = new EventLog(bounds, abstraction);
+        this.bulkCalls = new BulkCalls(kernel);
         kernel.setListener(log);
     }
 
@@ -54,7 +57,7 @@ public final class Implementation {
     public Result run(Op op) {
         events = List.of();
         log.stepListener.stepBegins();
-        long resultCode = call(Binding.of(op), op);
+        long resultCode = op instanceof Bulk bulk ? callBulk(bulk) : call(Binding.of(op), op);
         log.stepListener.stepEnds();
         return decode(resultCode);
     }
@@ -72,6 +75,17 @@ public final class Implementation {
         long resultCode = other.raceWith(() -> binding.ask(kernel, op));
         overlapped = other.overlapped();
         return resultCode;
+    }
+
+    /** A listener would switch the fast loops off, and the monitors judge single steps. So a bulk call has no events. */
+    private long callBulk(Bulk call) {
+        kernel.setListener(null);
+        try {
+            return bulkCalls.run(call);
+        } finally {
+            kernel.setListener(log);
+            log.clear();
+        }
     }
 
     /** Decodes the result of the last {@link #call}, and its {@link #events}. */

@@ -13,6 +13,7 @@ import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.IntPredicate;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
@@ -37,6 +38,8 @@ public final class LiveRun {
     private long maxSteps = Long.MAX_VALUE;
     private Consumer<Op> afterEachStep = op -> {};
     private BiFunction<Op, Machine, Op> races = (op, before) -> op;
+
+    private Supplier<@Nullable Op> inserted = () -> null;
 
     private boolean takesShortcuts;
     private IntPredicate comparesAtStep = number -> true;
@@ -92,6 +95,12 @@ public final class LiveRun {
         return this;
     }
 
+    /** Takes a step without effect before each chosen one, whenever the number of steps so far matches. */
+    public LiveRun inserting(Op idleStep, IntPredicate afterSteps) {
+        inserted = () -> afterSteps.test(ops.size()) ? idleStep : null;
+        return this;
+    }
+
     /** Judges the invariants only once the design has made a choice of its own. */
     public LiveRun withShortcuts() {
         takesShortcuts = true;
@@ -125,7 +134,11 @@ public final class LiveRun {
         if (isOver() || !allows(chosen)) {
             return false;
         }
-        Op op = races.apply(chosen, machine());
+        Op idleStep = inserted.get();
+        return (idleStep == null || step(idleStep)) && step(races.apply(chosen, machine()));
+    }
+
+    private boolean step(Op op) {
         ops.add(op);
         opsAndProbes.add(op);
         comparisonIsDue = !comparesAtStep.test(ops.size());

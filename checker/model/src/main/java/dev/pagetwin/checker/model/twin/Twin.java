@@ -5,6 +5,7 @@ import dev.pagetwin.impl.Kernel;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.Result;
+import dev.pagetwin.spec.op.Bulk;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.Raced;
 import org.apiguardian.api.API;
@@ -107,10 +108,10 @@ public final class Twin {
         return reportState(advance(taken, shortcuts.stepQuickly(taken, machine, steps)));
     }
 
-    /** See {@link RunShortcuts#stepBriefly}. The order of a race, and a design's use of tag storage, show only in the whole state. */
+    /** See {@link RunShortcuts#stepBriefly}. A bulk call, the order of a race, and a design's use of tag storage, show only in the whole state. */
     @Nullable
     Divergence stepBriefly(Op op) {
-        if (op instanceof Raced || !ModelSize.hasBriefSteps(machine.bounds())) {
+        if (op instanceof Raced || op instanceof Bulk || !ModelSize.hasBriefSteps(machine.bounds())) {
             return stepQuickly(op);
         }
         Op taken = begin(op);
@@ -130,6 +131,7 @@ public final class Twin {
         }
         steps++;
         boolean races = op instanceof Raced raced
+                && !(raced.alone() instanceof Bulk)
                 && compare != Compare.RESULTS
                 && raced.race().isPossible(machine)
                 && op.guard(machine) == null;

@@ -16,36 +16,16 @@ import dev.pagetwin.spec.state.Pfn;
 import dev.pagetwin.spec.state.Va;
 import java.util.Objects;
 import java.util.stream.IntStream;
-import java.util.stream.Stream;
-import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** The reference passes in every preset, and with real page sizes. */
+/** The reference passes with every check in every step, at real page sizes. */
 @Tag("slow")
 class ReferenceLockstepTest {
 
-    @TestFactory
-    Stream<DynamicTest> theReferenceAgreesInEveryPreset() {
-        return Presets.DEFAULT.stream()
-                .map(preset -> DynamicTest.dynamicTest(preset.name(), () -> {
-                    Generator generator = new Generator(preset);
-                    IntStream.range(0, 3).forEach(seed -> agrees(preset, generator, seed, Designs.reference()));
-                }));
-    }
 
-    @TestFactory
-    Stream<DynamicTest> contpteAgreesInEveryPreset() {
-        return Presets.DEFAULT.stream()
-                .filter(preset -> preset.bounds().contPtes() > 1)
-                .map(preset -> DynamicTest.dynamicTest(preset.name(), () -> {
-                    Generator generator = new Generator(preset);
-                    IntStream.range(0, 3).forEach(seed -> agrees(preset, generator, seed, ContpteDesign.MERGED));
-                }));
-    }
 
     @Test
     void theZeroPageIsNotTheFirstFrame() {

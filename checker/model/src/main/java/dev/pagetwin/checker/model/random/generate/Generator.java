@@ -148,7 +148,7 @@ public final class Generator {
         }
 
         /** @param testsRejections whether the implementation must also show that it rejects what the specification does */
-        void take(LiveRun run, int steps, boolean testsRejections) {
+        public void take(LiveRun run, int steps, boolean testsRejections) {
             for (int step = 0; step < steps && !run.isOver(); step++) {
                 if (testsRejections) {
                     boolean inCall = run.machine().mms().any(mm -> mm.call() != null);

@@ -11,6 +11,7 @@ import dev.pagetwin.spec.monitor.BlockChange;
 import dev.pagetwin.spec.monitor.HardwareRules;
 import dev.pagetwin.spec.monitor.Monitor;
 import dev.pagetwin.spec.monitor.Monitors;
+import dev.pagetwin.spec.op.Bulk;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.OpKind;
 import dev.pagetwin.spec.op.Ops;
@@ -80,7 +81,7 @@ public final class Coverage implements Observer, Serializable {
     public void stepped(Machine before, Op op, Result result) {
         steps++;
         Counts counts = counts(Ops.kindOf(op).name());
-        if (!(result instanceof Result.Rejected) && !ModelSize.isLarge(before.bounds())) {
+        if (!(result instanceof Result.Rejected) && !(op instanceof Bulk) && !ModelSize.isLarge(before.bounds())) {
             races.count(before, Ops.kindOf(op));
         }
         if (result instanceof Result.Rejected r) {

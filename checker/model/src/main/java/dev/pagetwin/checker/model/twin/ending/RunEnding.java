@@ -61,7 +61,12 @@ public final class RunEnding {
      * @throws IllegalStateException as {@link #append} does
      */
     public static void end(LiveRun run) {
-        new RunEnding(run, new KernelGoals(run.machine().bounds(), run::allows)).append();
+        of(run).append();
+    }
+
+    /** The ending that makes no random choice. */
+    public static RunEnding of(LiveRun run) {
+        return new RunEnding(run, new KernelGoals(run.machine().bounds(), run::allows));
     }
 
     /** Names the calls, pages and slots that an ending would still have to finish or free. */

@@ -1,4 +1,4 @@
-package dev.pagetwin.checker.model.random.bulk;
+package dev.pagetwin.checker.model.random.suite;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -35,7 +35,7 @@ final class SeededBulkLoader extends URLClassLoader {
         return new SeededBulkLoader(
                 directory.toUri().toURL(),
                 locationOf(Bulk.class),
-                locationOf(BulkCheck.class),
+                locationOf(SuitePart.class),
                 locationOf(SeededBulkLoader.class));
     }
 

@@ -1,0 +1,84 @@
+package dev.pagetwin.checker.model.random.suite;
+
+import dev.pagetwin.impl.arch.Always;
+import dev.pagetwin.impl.arch.mte.Mte;
+import dev.pagetwin.impl.page.NibbleTags;
+import dev.pagetwin.spec.Machine;
+import dev.pagetwin.spec.state.Folio;
+import dev.pagetwin.spec.state.Pfn;
+import java.util.BitSet;
+import java.util.HashMap;
+import java.util.Map;
+
+/** Tag hooks as a user writes them, with the services that the reference does not need: kernel buffers, and a tag lock of its own. */
+public final class BufferHooks extends Mte {
+    private final Map<Integer, byte[]> buffers = new HashMap<>();
+    private final BitSet locked = new BitSet();
+
+    @Override
+    public void clearTags(int pfn) {
+        locked.set(pfn);
+        if (!env().tagged(pfn)) {
+            env().zeroTags(pfn);
+            env().setTagged(pfn);
+        }
+        locked.clear(pfn);
+    }
+
+    @Override
+    public boolean prepareToSwap(int pfn, int slot) {
+        if (!env().tagged(pfn)) {
+            return true;
+        }
+        byte[] buffer = env().allocateTagStorage();
+        if (buffer != null) {
+            env().readTags(pfn, buffer);
+            swapInvalidatePage(slot);
+            buffers.put(slot, buffer);
+        }
+        return buffer != null;
+    }
+
+    @Override
+    public void swapRestore(int slot, int pfn) {
+        env().ownLockTaken();
+        byte[] buffer = buffers.get(slot);
+        if (buffer != null && !env().tagged(pfn)) {
+            env().writeTags(pfn, buffer);
+            env().setTagged(pfn);
+        }
+    }
+
+    @Override
+    public void swapInvalidatePage(int slot) {
+        byte[] buffer = buffers.remove(slot);
+        if (buffer != null) {
+            env().freeTagStorage(buffer);
+        }
+    }
+
+    @Override
+    public void swapInvalidateArea(int type) {}
+
+    @Override
+    public boolean expectedTags(int mm, int va, int slot, byte[] out) {
+        byte[] buffer = buffers.get(slot);
+        if (buffer != null) {
+            NibbleTags.unpack(buffer, out);
+        }
+        return buffer != null;
+    }
+
+    /** What the services tell a design about a page is what the specification says. */
+    @Always
+    boolean servicesDescribeEachPage(Machine spec) {
+        for (Pfn head : spec.folios().keys()) {
+            Folio folio = spec.folio(head);
+            int last = head.index() + folio.pages() - 1;
+            if (env().folioHead(last) != head.index() || env().folioPages(last) != folio.pages()) {
+                return false;
+            }
+        }
+        return true;
+    }
+}

@@ -1,0 +1,115 @@
+package dev.pagetwin.checker.model.random.suite;
+
+import dev.pagetwin.checker.model.random.generate.RandomNumbers;
+import dev.pagetwin.spec.Bounds;
+import dev.pagetwin.spec.Profile;
+import dev.pagetwin.spec.id.Prot;
+import dev.pagetwin.spec.op.Bulk;
+import dev.pagetwin.spec.op.Mmap;
+import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.op.Swapon;
+import dev.pagetwin.spec.state.MmId;
+import dev.pagetwin.spec.state.Pfn;
+import dev.pagetwin.spec.state.SlotId;
+import dev.pagetwin.spec.state.Va;
+import java.util.Collections;
+import java.util.List;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+/** Draws bulk calls, and the single steps that make room for more of them. */
+record BulkDraws(Bounds bounds, Places places, RandomNumbers random) {
+    /** The processes that call, and the numbers at which ranges begin and end. A value may be listed twice to make it likelier. */
+    record Places(List<MmId> mms, List<Integer> addresses, List<Integer> frames, List<Integer> slots) {
+        /** Every place, with a preference for the first. */
+        static Places anywhere(Bounds bounds) {
+            return new Places(
+                    mostlyFirst(bounds.mms()).stream().map(MmId::of).toList(),
+                    mostlyFirst(bounds.vas()),
+                    mostlyFirst(bounds.pages()),
+                    mostlyFirst(bounds.slots()));
+        }
+
+        private static List<Integer> mostlyFirst(int count) {
+            return IntStream.range(-count / 2 - 1, count)
+                    .mapToObj(index -> Math.max(0, index))
+                    .toList();
+        }
+    }
+
+    private enum Kind {
+        FORK(3),
+        EXIT(1),
+        MMAP(2),
+        MUNMAP(2),
+        MPROTECT(4),
+        MREMAP(5),
+        POPULATE(4),
+        SET_TAGS(2),
+        SWAP_OUT(7),
+        SWAP_IN(7),
+        SWAPOFF(3),
+        SWAPON(2);
+
+        /** Each kind as many times as its weight. */
+        static final List<Kind> WEIGHTED = Stream.of(values())
+                .flatMap(kind -> Collections.nCopies(kind.weight, kind).stream())
+                .toList();
+
+        private final int weight;
+
+        Kind(int weight) {
+            this.weight = weight;
+        }
+    }
+
+    /** Any kind of swap. */
+    static Profile profile(RandomNumbers random) {
+        return new Profile(
+                random.oneIn(5) ? Profile.SaveAt.UNMAP : Profile.SaveAt.WRITEBACK,
+                /* slotCache= */ random.nextBoolean(),
+                random.pick(List.of(Profile.Device.values())));
+    }
+
+    Op call() {
+        MmId mm = random.pick(places.mms);
+        int from = random.pick(places.addresses);
+        int to = random.pick(places.addresses);
+        Va va = Va.of(Math.min(from, to));
+        int len = Math.min(bounds.vas(), Math.max(1, Math.abs(to - from) + random.nextInt(2)));
+        Pfn page = Pfn.of(random.pick(places.frames));
+        return switch (random.pick(Kind.WEIGHTED)) {
+            case FORK ->
+                new Bulk.Fork(
+                        mm,
+                        random.pick(places.mms.stream()
+                                .filter(child -> !child.equals(mm))
+                                .toList()));
+            case EXIT ->
+                new Bulk.Exit(random.pick(places.mms.stream().distinct().toList()));
+            case MMAP -> new Mmap(mm, va, len, Prot.RW, /* mte= */ random.nextBoolean());
+            case MUNMAP -> new Bulk.Munmap(mm, va, len);
+            case MPROTECT ->
+                new Bulk.Mprotect(
+                        mm,
+                        va,
+                        len,
+                        random.pick(List.of(Prot.RW, Prot.RW, Prot.RO, Prot.NONE)),
+                        /* mte= */ random.nextBoolean());
+            // Long ranges nearly always overlap.
+            case MREMAP -> random.nextBoolean() ? mremap(mm, va, len) : mremap(mm, Va.of(from), 1 + random.nextInt(4));
+            case POPULATE -> new Bulk.Populate(mm, va, len, page, random.nextInt(bounds.data()));
+            case SET_TAGS ->
+                new Bulk.SetTags(mm, va, len, random.ofAnyScale(bounds.granules()), random.nextInt(bounds.tags()));
+            case SWAP_OUT -> new Bulk.SwapOut(mm, va, len, SlotId.of(random.pick(places.slots) % bounds.slots()));
+            case SWAP_IN -> new Bulk.SwapIn(mm, va, len, page);
+            case SWAPOFF -> new Bulk.Swapoff(random.pick(bounds.deviceIds()), page);
+            case SWAPON -> new Swapon(random.pick(bounds.deviceIds()));
+        };
+    }
+
+    private Op mremap(MmId mm, Va va, int len) {
+        int size = Math.min(bounds.vas(), Math.max(1, len - 1 + random.nextInt(3)));
+        return new Bulk.Mremap(mm, va, len, size, random.oneIn(6) ? null : Va.of(random.pick(places.addresses)));
+    }
+}

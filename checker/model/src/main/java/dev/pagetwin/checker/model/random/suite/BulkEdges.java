@@ -1,0 +1,110 @@
+package dev.pagetwin.checker.model.random.suite;
+
+import dev.pagetwin.checker.model.random.generate.RandomNumbers;
+import dev.pagetwin.checker.model.twin.LiveRun;
+import dev.pagetwin.impl.mm.PageTables;
+import dev.pagetwin.spec.Bounds;
+import dev.pagetwin.spec.id.Prot;
+import dev.pagetwin.spec.op.Bulk;
+import dev.pagetwin.spec.op.Fork;
+import dev.pagetwin.spec.op.Large;
+import dev.pagetwin.spec.op.Mlock;
+import dev.pagetwin.spec.op.Mmap;
+import dev.pagetwin.spec.op.Mprotect;
+import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.op.Pin;
+import dev.pagetwin.spec.op.ZeroPage;
+import dev.pagetwin.spec.state.MmId;
+import dev.pagetwin.spec.state.Pfn;
+import dev.pagetwin.spec.state.SlotId;
+import dev.pagetwin.spec.state.Va;
+import java.util.List;
+
+/** Bulk calls whose ranges lie at the edges of page table blocks, of words of 64 slots and of swap devices. */
+final class BulkEdges {
+    private static final int RANDOM_CALLS = 10;
+
+    // All address spaces share one array of PTEs. With 42 pages each, a block starts at page 8 of mm 12 and at page 16
+    // of mm 24. So the specification stays small, and fork's source and destination have different edges.
+    private static final int VAS = 42;
+    private static final MmId PARENT = MmId.of(PageTables.BLOCK / VAS);
+    private static final MmId CHILD = MmId.of(2 * PageTables.BLOCK / VAS);
+    private static final int EDGE = PageTables.BLOCK % VAS;
+    private static final int MAPPED_PAGES = 2 * EDGE + 2;
+    private static final int FRAMES = Long.SIZE + 8;
+    private static final int GRANULES = 3;
+
+    private static final BulkDraws.Places PLACES = new BulkDraws.Places(
+            List.of(PARENT, PARENT, PARENT, PARENT, PARENT, CHILD),
+            List.of(
+                    0,
+                    EDGE - 3,
+                    EDGE - 1,
+                    EDGE,
+                    EDGE,
+                    EDGE + 1,
+                    2 * EDGE - 1,
+                    2 * EDGE,
+                    MAPPED_PAGES,
+                    VAS - MAPPED_PAGES),
+            List.of(0, MAPPED_PAGES, 2 * MAPPED_PAGES, Long.SIZE - 2),
+            List.of(0, Long.SIZE - EDGE, Long.SIZE - 3, Long.SIZE - 1, Long.SIZE));
+
+    private BulkEdges() {}
+
+    /** A machine with two devices of {@link #EDGE} slots, or with one that has a second word of slots. */
+    static Bounds machine(RandomNumbers random) {
+        Bounds bounds = new Bounds(
+                        CHILD.index() + 1, VAS, FRAMES, Long.SIZE + 8, GRANULES, 16, 16, BulkDraws.profile(random))
+                .withOrder(1);
+        return random.nextBoolean()
+                ? bounds
+                : bounds.withSizes(bounds.mms(), VAS, 2 * EDGE).withDevices(2);
+    }
+
+    static void run(LiveRun run, RandomNumbers random) {
+        fill(run, random);
+        BulkDraws draws = new BulkDraws(run.machine().bounds(), PLACES, random);
+        for (int i = 0; i < RANDOM_CALLS; i++) {
+            run.take(random.oneIn(RANDOM_CALLS) ? obstacle(random) : draws.call());
+        }
+    }
+
+    /** Maps the parent's pages. Most stay untagged, as the fast loops of swap require. */
+    private static void fill(LiveRun run, RandomNumbers random) {
+        int firstTagged = random.pick(List.of(MAPPED_PAGES, MAPPED_PAGES, MAPPED_PAGES, EDGE + 2, 0));
+        run.take(new Fork(MmId.of(0), PARENT));
+        run.take(new Mmap(PARENT, Va.of(0), MAPPED_PAGES + 1, Prot.RW, /* mte= */ false));
+        run.take(new Mprotect(PARENT, Va.of(firstTagged), MAPPED_PAGES + 1 - firstTagged, Prot.RW, /* mte= */ true));
+        int va = random.oneIn(4) ? EDGE : 0;
+        int end = random.pick(List.of(MAPPED_PAGES, MAPPED_PAGES, MAPPED_PAGES, 2 * EDGE, EDGE));
+        int firstWithTags = Math.max(va, firstTagged);
+        while (va < end) {
+            // Each piece has data of its own, so that a page in the wrong place shows.
+            int len = Math.min(end - va, 1 + random.nextInt(MAPPED_PAGES));
+            run.take(new Bulk.Populate(PARENT, Va.of(va), len, Pfn.of(va), 1 + va % 15));
+            va += len;
+            if (va < end && random.oneIn(6)) {
+                run.take(new ZeroPage.Fault(PARENT, Va.of(va++)));
+            }
+        }
+        if (firstWithTags < end) {
+            run.take(new Bulk.SetTags(PARENT, Va.of(firstWithTags), end - firstWithTags, GRANULES, 15));
+        }
+        int swappedPages = random.pick(List.of(0, 0, EDGE, MAPPED_PAGES, MAPPED_PAGES));
+        if (swappedPages > 0) {
+            SlotId beforeEdge = SlotId.of(run.machine().bounds().devices() == 1 ? Long.SIZE - EDGE : 0);
+            run.take(new Bulk.SwapOut(PARENT, Va.of(0), swappedPages, beforeEdge));
+        }
+    }
+
+    /** A step that creates a PTE, page or VMA at which a fast loop must stop. */
+    private static Op obstacle(RandomNumbers random) {
+        Va va = Va.of(random.pick(PLACES.addresses()));
+        return random.pick(List.<Op>of(
+                new Mlock(PARENT, va, 2),
+                new Pin(PARENT, va, /* write= */ true),
+                new ZeroPage.Fault(PARENT, va),
+                new Large.Fault(PARENT, va, 1, Pfn.of(Long.SIZE))));
+    }
+}

@@ -1,0 +1,77 @@
+package dev.pagetwin.checker.model.random.suite;
+
+import dev.pagetwin.checker.model.random.generate.Generator;
+import dev.pagetwin.checker.model.random.generate.RandomNumbers;
+import dev.pagetwin.checker.model.twin.LiveRun;
+import dev.pagetwin.checker.model.twin.ModelSize;
+import dev.pagetwin.checker.model.twin.ending.RunEnding;
+import dev.pagetwin.spec.Bounds;
+import dev.pagetwin.spec.id.Prot;
+import dev.pagetwin.spec.op.Bulk;
+import dev.pagetwin.spec.op.Large;
+import dev.pagetwin.spec.op.Mmap;
+import dev.pagetwin.spec.op.Shmem;
+import dev.pagetwin.spec.state.MmId;
+import dev.pagetwin.spec.state.Offset;
+import dev.pagetwin.spec.state.Pfn;
+import dev.pagetwin.spec.state.Va;
+import dev.pagetwin.spec.tagstorage.Region;
+import java.util.List;
+
+/** Bulk calls between random steps of every kind, so that they meet shmem, pins, large folios, locked pages and calls in progress. */
+final class BulkMix {
+    private static final int ROUNDS = 12;
+    private static final int MMS = 2;
+    private static final int VAS = 8;
+    private static final int FRAMES = 12;
+    private static final int SLOTS = 8;
+
+    private static final int ROUNDS_PER_SNAPSHOT = 6;
+
+    private BulkMix() {}
+
+    /** A small machine with shmem and large folios. */
+    static Bounds machine(RandomNumbers random) {
+        return new Bounds(MMS, VAS, FRAMES, SLOTS, 3, 16, 16, BulkDraws.profile(random))
+                .withOffsets(2)
+                .withOrder(random.nextInt(3))
+                .withDevices(1 + random.nextInt(2));
+    }
+
+    static Bounds withContpte(RandomNumbers random) {
+        return machine(random).withOrder(2).withCont(random.pick(List.of(2, 4)));
+    }
+
+    static Bounds withTagStorage(RandomNumbers random) {
+        return machine(random)
+                .withPages(FRAMES + FRAMES / 4)
+                .withRegions(List.of(new Region(0, FRAMES, FRAMES, FRAMES / 4, 1, 4)));
+    }
+
+    static void run(LiveRun run, RandomNumbers random) {
+        // The steps stay in a corner of a larger machine, or they would never meet.
+        Bounds whole = run.machine().bounds();
+        Bounds bounds =
+                ModelSize.isLarge(whole) ? whole.withSizes(MMS, VAS, SLOTS).withPages(FRAMES) : whole;
+        BulkDraws draws = new BulkDraws(bounds, BulkDraws.Places.anywhere(bounds), random);
+        Generator.RandomRun steps = new Generator(SuiteRuns.preset("bulk-mix", bounds)).randomRun(random.nextLong());
+        RunEnding ending = RunEnding.of(run);
+        MmId mm = MmId.of(0);
+        int mapped = bounds.vas() - random.nextInt(3);
+        run.take(new Mmap(mm, Va.of(0), mapped, Prot.RW, /* mte= */ random.nextBoolean()));
+        if (bounds.order() > 0 && random.nextBoolean()) {
+            run.take(new Large.Fault(mm, Va.of(0), bounds.order(), Pfn.of(1 << bounds.order())));
+        } else {
+            run.take(new Bulk.Populate(mm, Va.of(0), 1 + random.nextInt(mapped), Pfn.of(0), 1));
+        }
+        run.takeIfEnabled(new Shmem.Mmap(mm, Va.of(bounds.vas() - 1), 1, Offset.of(0), Prot.RW, /* mte= */ true));
+        for (int round = 0; round < ROUNDS; round++) {
+            steps.take(run, random.nextInt(6), /* testsRejections= */ false);
+            if (random.nextBoolean()) {
+                ending.finishCalls();
+            }
+            run.take(draws.call());
+            run.take(round % ROUNDS_PER_SNAPSHOT == 0 ? new Bulk.Snapshot() : draws.call());
+        }
+    }
+}

@@ -1,0 +1,72 @@
+package dev.pagetwin.checker.model.random.suite;
+
+import dev.pagetwin.checker.model.random.generate.RandomNumbers;
+import dev.pagetwin.checker.model.twin.LiveRun;
+import dev.pagetwin.impl.SparseIntArray;
+import dev.pagetwin.impl.mm.PageTables;
+import dev.pagetwin.impl.page.TagMemory;
+import dev.pagetwin.spec.Bounds;
+import dev.pagetwin.spec.id.Prot;
+import dev.pagetwin.spec.op.Bulk;
+import dev.pagetwin.spec.op.Cow;
+import dev.pagetwin.spec.op.Exit;
+import dev.pagetwin.spec.op.Fork;
+import dev.pagetwin.spec.op.Mmap;
+import dev.pagetwin.spec.op.Pin;
+import dev.pagetwin.spec.op.Shmem;
+import dev.pagetwin.spec.state.MmId;
+import dev.pagetwin.spec.state.Offset;
+import dev.pagetwin.spec.state.Pfn;
+import dev.pagetwin.spec.state.SlotId;
+import dev.pagetwin.spec.state.SwapDeviceId;
+import dev.pagetwin.spec.state.Va;
+import java.util.List;
+
+/** Machines just above the sizes at which a data structure of the implementation takes another form. All others lie below them. */
+final class LargeForms {
+    static final int GRANULES_64K = 4096;
+
+    /** With so many 64K pages, tag memory is a slab. With all of them tagged, it has a second chunk. */
+    static final int FRAMES_FOR_SLAB = TagMemory.FLAT / (GRANULES_64K / 2) + 4;
+
+    private LargeForms() {}
+
+    static Bounds slabOfTags(RandomNumbers random) {
+        return BulkMix.machine(random).withGranules(GRANULES_64K).withPages(FRAMES_FOR_SLAB);
+    }
+
+    /** Pins and shmem offsets are in hash tables, and the last process has its PTEs in a second group of page table blocks. */
+    static Bounds manyPtes(RandomNumbers random) {
+        return new Bounds(SparseIntArray.DENSE / Va.MAX + 1, Va.MAX, 8, 8, 1, 16, 16, BulkDraws.profile(random))
+                .withOffsets(4);
+    }
+
+    /** Takes shmem VMAs and pins at both ends of an address space through fork, a snapshot and exit. */
+    static void shareAndPin(LiveRun run, RandomNumbers random) {
+        Bounds bounds = run.machine().bounds();
+        MmId parent = MmId.of(1 + random.nextInt(bounds.mms() - 2));
+        MmId last = MmId.of(bounds.mms() - 1);
+        MmId neighbour = MmId.of(parent.index() - 1);
+        Va top = Va.of(bounds.vas() - 1);
+        Va inner = Va.of(PageTables.BLOCK * (1 + random.nextInt(4)) - 1);
+        List.of(
+                        new Bulk.Snapshot(),
+                        new Fork(MmId.of(0), parent),
+                        new Exit(MmId.of(0)),
+                        new Shmem.Mmap(parent, Va.of(0), 2, Offset.of(1), Prot.RW, /* mte= */ true),
+                        new Shmem.Mmap(parent, top, 1, Offset.of(3), Prot.RW, /* mte= */ false),
+                        new Mmap(parent, inner, 3, Prot.RW, /* mte= */ true),
+                        new Bulk.Populate(parent, inner, 3, Pfn.of(0), 1),
+                        new Bulk.SwapOut(parent, inner, 2, SlotId.of(0)),
+                        new Bulk.Fork(parent, neighbour),
+                        new Bulk.Fork(neighbour, last),
+                        new Bulk.Exit(neighbour),
+                        new Bulk.Snapshot(),
+                        new Bulk.Exit(parent),
+                        new Cow.Reuse(last, inner.plus(2)),
+                        new Pin(last, inner.plus(2), /* write= */ true),
+                        new Bulk.Snapshot(),
+                        new Bulk.Swapoff(SwapDeviceId.FIRST, Pfn.of(0)))
+                .forEach(run::take);
+    }
+}

@@ -1,0 +1,168 @@
+package dev.pagetwin.checker.model.random.suite;
+
+import dev.pagetwin.checker.common.result.Output;
+import dev.pagetwin.checker.model.design.AdiDesign;
+import dev.pagetwin.checker.model.design.ContpteDesign;
+import dev.pagetwin.checker.model.design.DesignException;
+import dev.pagetwin.checker.model.design.Mte2020Design;
+import dev.pagetwin.checker.model.design.Reference;
+import dev.pagetwin.checker.model.design.StoreDesign;
+import dev.pagetwin.checker.model.design.UserDesign;
+import dev.pagetwin.checker.model.random.KnownScenario;
+import dev.pagetwin.checker.model.random.PlannedRun;
+import dev.pagetwin.checker.model.random.RunSchedule;
+import dev.pagetwin.checker.model.twin.Compare;
+import dev.pagetwin.checker.model.twin.Design;
+import dev.pagetwin.impl.arch.DesignHooks;
+import dev.pagetwin.spec.Bounds;
+import dev.pagetwin.spec.Profile;
+import dev.pagetwin.spec.Profile.Claim;
+import dev.pagetwin.spec.preset.Preset;
+import dev.pagetwin.spec.preset.Presets;
+import dev.pagetwin.spec.tagstorage.Region;
+import java.util.List;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+
+/**
+ * The runs that verify the reference implementation, in parts. Each part is one property of {@code ImplementationTest}. A default {@code
+ * check} runs them too, and mutation analysis measures them.
+ */
+public enum SuitePart {
+    /** The search of {@code check}, as far as one wave of each size. */
+    CORE_MM(SuitePart::coreMm),
+    TAG_STORES(SuitePart::tagStores),
+    CONTPTE(SuitePart::contpte),
+    TAG_STORAGE(SuitePart::tagStorage),
+    HOOK_ADAPTERS(SuitePart::hookAdapters),
+    BULK_CALLS(SuitePart::bulkCalls),
+    SNAPSHOTS(SuitePart::snapshots),
+    SIZE_THRESHOLDS(SuitePart::sizeThresholds);
+
+    /** The seed of the properties and of mutation analysis. {@code check} has another by default, and so tests other runs. */
+public static final long SEED = 1;
+
+private static final Predicate<Preset> SWAPS = Preset::swapsOut;
+    private static final Predicate<Preset> FOLDS = preset -> preset.bounds().cont() > 1;
+    private static final Predicate<Preset> HAS_TAG_STORAGE =
+            preset -> !preset.bounds().regions().isEmpty();
+    private static final Predicate<Preset> IS_SPARC = preset -> preset.name().contains("adi");
+    private static final List<Design> STORES = List.of(StoreDesign.SLAB, StoreDesign.COMPRESSED, StoreDesign.SPILLED);
+
+    private final Consumer<SuiteRuns> plan;
+
+    SuitePart(Consumer<SuiteRuns> plan) {
+        this.plan = plan;
+    }
+
+    /** The part's runs. They depend only on the seed. */
+    public List<PlannedRun> runs(long seed) {
+        SuiteRuns runs = new SuiteRuns(seed);
+        plan.accept(runs);
+        return runs.list();
+    }
+
+    /** The part's name in reports, such as "bulk calls". */
+    public String text() {
+        return Output.lower(this).replace('_', ' ');
+    }
+
+    private static void coreMm(SuiteRuns runs) {
+        runs.search(new RunSchedule(Reference.MTE, Compare.STATE, Presets.DEFAULT, KnownScenario.committed()), 4_000);
+    }
+
+    private static void tagStores(SuiteRuns runs) {
+        for (Design store : STORES) {
+            runs.sample(strictly(store, SWAPS), 40, "slots", "64k-pages", "devices");
+        }
+        for (Design design : List.of(StoreDesign.WITH_DATA, StoreDesign.INLINE, Mte2020Design.CACHED)) {
+            runs.sample(RunSchedule.focused(design, Compare.REFINEMENT, SWAPS), 30);
+        }
+        runs.sample(RunSchedule.focused(AdiDesign.REPAIRED, Compare.REFINEMENT, IS_SPARC), 200);
+        // The series of 2020 is correct for the kernel of its time, which frees a swap slot only after it has set the
+        // PTE.
+        List<Preset> of2020 = Stream.of("tiny-swap", "swap+fork+migration@linux-5.10", "swapoff+shmem")
+                .map(Presets::get)
+                .toList();
+        runs.search(new RunSchedule(Mte2020Design.FIXED, Compare.REFINEMENT, of2020, List.of()), 40);
+    }
+
+    private static void contpte(SuiteRuns runs) {
+        runs.sample(strictly(ContpteDesign.MERGED, FOLDS), 300, "contpte", "contpte-folios");
+        runs.sample(strictly(ContpteDesign.BBML3, FOLDS), 75);
+        runs.sample(strictly(ContpteDesign.PER_PAGE, FOLDS), 60);
+    }
+
+    /** A region that begins at 2, blocks of three pages, folios that lie in two regions, and each policy. */
+    private static void tagStorage(SuiteRuns runs) {
+        List<Preset> layouts = List.of(
+                layout(Claim.ON_DEMAND, new Region(2, 8, 10, 2, 1, 4)),
+                layout(Claim.ON_DEMAND, new Region(1, 12, 14, 6, 3, 2)),
+                layout(Claim.ON_DEMAND, new Region(0, 6, 12, 2, 2, 4), new Region(6, 6, 14, 2, 1, 4)),
+                layout(Claim.WHEN_TAGGED, new Region(0, 12, 12, 4, 2, 4)),
+                layout(Claim.ALWAYS, new Region(0, 12, 12, 4, 2, 4)));
+        runs.search(new RunSchedule(Reference.MTE, Compare.STATE, layouts, List.of()), 100);
+    }
+
+    private static Preset layout(Claim claim, Region... regions) {
+        Bounds bounds = new Bounds(2, 6, 20, 6, 1, 3, 2, Profile.DEFAULT.withClaim(claim));
+        return SuiteRuns.preset("tag-layout", bounds.withOrder(2).withOffsets(2).withRegions(List.of(regions)));
+    }
+
+    private static void hookAdapters(SuiteRuns runs) {
+        Design buffers = loaded(BufferHooks.class);
+        runs.sample(RunSchedule.focused(buffers, Compare.REFINEMENT, preset -> true), 40);
+        runs.scripted("bulk-mix", buffers, 30, BulkMix::machine, BulkMix::run);
+        runs.sample(RunSchedule.focused(loaded(FoldingHooks.class), Compare.REFINEMENT, FOLDS), 75);
+        runs.withSnapshots(RunSchedule.focused(loaded(LazyBlockHooks.class), Compare.REFINEMENT, HAS_TAG_STORAGE), 80);
+    }
+
+    private static void bulkCalls(SuiteRuns runs) {
+        runs.scripted("bulk-mix", Reference.MTE, 200, BulkMix::machine, BulkMix::run);
+        runs.scripted("bulk-mix", Reference.MTE, 20, BulkMix::withTagStorage, BulkMix::run);
+        runs.scripted("bulk-mix", ContpteDesign.MERGED, 20, BulkMix::withContpte, BulkMix::run);
+        runs.scripted("bulk-mix", AdiDesign.REPAIRED, 40, BulkMix::machine, BulkMix::run);
+        runs.scripted("bulk-edges", Reference.MTE, 120, BulkEdges::machine, BulkEdges::run);
+        for (Design store : STORES) {
+            runs.scripted("bulk-edges", store, 30, BulkEdges::machine, BulkEdges::run);
+            // A slab's chunk holds the tags of 4 pages of 64K, 16 of 16K or 64 of 4K. The fifth chunk enlarges its
+            // table.
+            runs.scripted("bulk-wave", store, 1, BulkWave.machine(20, 4096), BulkWave::run);
+            runs.scripted("bulk-wave", store, 1, BulkWave.machine(36, 1024), BulkWave::run);
+            runs.scripted("bulk-wave", store, 1, BulkWave.machine(80, 256), BulkWave::run);
+        }
+    }
+
+    private static void snapshots(SuiteRuns runs) {
+        runs.withSnapshots(strictly(Reference.MTE, preset -> true), 350);
+        for (Design store : STORES) {
+            runs.scripted("bulk-mix", store, 15, BulkMix::machine, BulkMix::run);
+        }
+        runs.withSnapshots(strictly(ContpteDesign.MERGED, FOLDS), 30);
+        runs.withSnapshots(RunSchedule.focused(AdiDesign.REPAIRED, Compare.REFINEMENT, IS_SPARC), 60);
+    }
+
+    private static void sizeThresholds(SuiteRuns runs) {
+        runs.scripted("slab-of-tags", Reference.MTE, 8, LargeForms::slabOfTags, BulkMix::run);
+        runs.scripted(
+                "slab-of-tags",
+                Reference.MTE,
+                1,
+                BulkWave.machine(LargeForms.FRAMES_FOR_SLAB, LargeForms.GRANULES_64K),
+                BulkWave::run);
+        runs.scripted("many-ptes", Reference.MTE, 1, LargeForms::manyPtes, LargeForms::shareAndPin);
+    }
+
+    private static RunSchedule strictly(Design design, Predicate<Preset> matters) {
+        return RunSchedule.focused(design, Compare.STATE, matters);
+    }
+
+    private static Design loaded(Class<? extends DesignHooks> hooks) {
+        try {
+            return UserDesign.load(hooks.getName(), List.of());
+        } catch (DesignException e) {
+            throw new IllegalStateException(e);
+        }
+    }
+}

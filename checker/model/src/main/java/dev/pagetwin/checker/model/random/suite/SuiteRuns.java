@@ -1,0 +1,103 @@
+package dev.pagetwin.checker.model.random.suite;
+
+import dev.pagetwin.checker.model.design.DesignPresets;
+import dev.pagetwin.checker.model.design.UserDesign;
+import dev.pagetwin.checker.model.random.PlannedRun;
+import dev.pagetwin.checker.model.random.RunBatch;
+import dev.pagetwin.checker.model.random.RunSchedule;
+import dev.pagetwin.checker.model.random.generate.RandomNumbers;
+import dev.pagetwin.checker.model.twin.Compare;
+import dev.pagetwin.checker.model.twin.Design;
+import dev.pagetwin.checker.model.twin.LiveRun;
+import dev.pagetwin.checker.model.twin.ModelSize;
+import dev.pagetwin.checker.model.twin.ending.RunEnding;
+import dev.pagetwin.spec.Bounds;
+import dev.pagetwin.spec.op.Bulk;
+import dev.pagetwin.spec.preset.Preset;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.function.BiConsumer;
+import java.util.function.Function;
+
+/** Collects the runs of one {@link SuitePart}. Each gets its seed from the suite's seed and its own number. */
+final class SuiteRuns {
+    private static final int MAX_STEPS = 5_000;
+    private static final int STEPS_PER_SNAPSHOT = 3;
+
+    /** A turn of the short runs by which the race sweeps are over. Those replay their steps without a twin. */
+    private static final int AFTER_SWEEPS = 1_000;
+
+    private final long seed;
+    private final List<PlannedRun> runs = new ArrayList<>();
+
+    SuiteRuns(long seed) {
+        this.seed = seed;
+    }
+
+    List<PlannedRun> list() {
+        return List.copyOf(runs);
+    }
+
+    /** A machine with every operation. */
+    static Preset preset(String name, Bounds bounds) {
+        return new Preset(name, "a machine of the suite", bounds, Preset.MORE, Set.of());
+    }
+
+    /** The first runs of a search. */
+    void search(RunSchedule schedule, int count) {
+        for (int number = 0; number < count; number++) {
+            runs.add(schedule.run(number, nextSeed()));
+        }
+    }
+
+    /** The replays of a search, so many of its short runs, and the waves with these names. */
+    void sample(RunSchedule schedule, int shortRuns, String... waves) {
+        search(schedule, schedule.replays());
+        for (int turn = 0; turn < shortRuns; turn++) {
+            runs.add(schedule.shortRun(turn, nextSeed()));
+        }
+        for (String wave : waves) {
+            runs.add(schedule.wave(wave, nextSeed()));
+        }
+    }
+
+    /** The first runs of a search, in which the state goes through a snapshot at boot and after every few steps. */
+    void withSnapshots(RunSchedule schedule, int count) {
+        for (int number = 0; number < count; number++) {
+            PlannedRun plain = number < schedule.replays()
+                    ? schedule.run(number, nextSeed())
+                    : schedule.shortRun(AFTER_SWEEPS + number, nextSeed());
+            int phase = number % STEPS_PER_SNAPSHOT;
+            runs.add(new PlannedRun(plain.origin(), plain.design(), plain.compare(), plain.preset(), MAX_STEPS, run -> {
+                run.take(new Bulk.Snapshot());
+                plain.script().accept(run.inserting(new Bulk.Snapshot(), steps -> steps % STEPS_PER_SNAPSHOT == phase));
+            }));
+        }
+    }
+
+    /** Runs of a script, each on a machine of its own, with the ending. */
+    void scripted(
+            String name,
+            Design design,
+            int count,
+            Function<RandomNumbers, Bounds> machine,
+            BiConsumer<LiveRun, RandomNumbers> script) {
+        for (int number = 0; number < count; number++) {
+            long runSeed = nextSeed();
+            Preset preset = DesignPresets.fitting(preset(name, machine.apply(RandomNumbers.of(~runSeed))), design);
+            Compare compare = design instanceof UserDesign ? Compare.REFINEMENT : Compare.STATE;
+            runs.add(new PlannedRun(PlannedRun.Origin.FRESH, design, compare, preset, MAX_STEPS, run -> {
+                if (ModelSize.isLarge(preset.bounds())) {
+                    run.compareEvery(ModelSize.stepsPerComparison(preset.bounds()));
+                }
+                script.accept(run, RandomNumbers.of(runSeed));
+                RunEnding.end(run);
+            }));
+        }
+    }
+
+    private long nextSeed() {
+        return RunBatch.seedOfRun(seed, runs.size());
+    }
+}

@@ -1,0 +1,94 @@
+package dev.pagetwin.checker.model.twin;
+
+import dev.pagetwin.checker.common.stop.Unsupported;
+import dev.pagetwin.impl.Kernel;
+import dev.pagetwin.impl.RepError;
+import dev.pagetwin.impl.ResultCode;
+import dev.pagetwin.impl.Snapshot;
+import dev.pagetwin.spec.op.Bulk;
+import java.util.List;
+import java.util.stream.IntStream;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/** Runs the {@link Bulk} steps on one kernel. */
+final class BulkCalls {
+    private final Kernel kernel;
+    private @Nullable Snapshot previous;
+
+    BulkCalls(Kernel kernel) {
+        this.kernel = kernel;
+    }
+
+    /** Returns the {@code ResultCode}. */
+    long run(Bulk step) {
+        HangDetector.begin(kernel.geometry());
+        var bulk = kernel.bulk();
+        if (step instanceof Bulk.Fork call) {
+            return bulk.fork(call.mm().index(), call.child().index());
+        } else if (step instanceof Bulk.Exit call) {
+            return bulk.exit(call.mm().index());
+        } else if (step instanceof Bulk.Munmap call) {
+            return bulk.munmap(call.mm().index(), call.va().index(), call.len());
+        } else if (step instanceof Bulk.Mprotect call) {
+            return bulk.mprotect(call.mm().index(), call.va().index(), call.len(), call.prot(), call.mte());
+        } else if (step instanceof Bulk.Mremap call) {
+            return bulk.mremap(call.mm().index(), call.va().index(), call.len(), call.size(), Binding.index(call.to()));
+        } else if (step instanceof Bulk.Populate call) {
+            return bulk.populate(
+                    call.mm().index(),
+                    call.va().index(),
+                    call.len(),
+                    call.page().index(),
+                    call.data());
+        } else if (step instanceof Bulk.SetTags call) {
+            List<byte[]> tags = IntStream.range(0, call.len())
+                    .mapToObj(page -> call.tagsOf(page, kernel.geometry().granules()))
+                    .toList();
+            return bulk.setTags(
+                    call.mm().index(), call.va().index(), call.len(), (page, granule) -> tags.get(page)[granule]);
+        } else if (step instanceof Bulk.SwapOut call) {
+            return bulk.swapOut(
+                    call.mm().index(),
+                    call.va().index(),
+                    call.len(),
+                    call.slot().index());
+        } else if (step instanceof Bulk.SwapIn call) {
+            return bulk.swapIn(
+                    call.mm().index(),
+                    call.va().index(),
+                    call.len(),
+                    call.page().index());
+        } else if (step instanceof Bulk.Swapoff call) {
+            return bulk.swapoff(call.device().index(), call.page().index());
+        }
+        saveAndRestore();
+        return ResultCode.OK;
+    }
+
+    /** Uses a snapshot in each way that the exhaustive search does. */
+    private void saveAndRestore() {
+        Snapshot saved;
+        try {
+            saved = kernel.snapshot();
+        } catch (UnsupportedOperationException e) {
+            throw new Unsupported("bulk.snapshot: " + e.getMessage());
+        }
+        long[] packed = new long[1 + saved.packedWords()];
+        saved.pack(packed, 1);
+        Snapshot earlier = previous;
+        if (earlier != null) {
+            kernel.restore(earlier);
+            kernel.checkCounts();
+            require(kernel.isAt(earlier) && kernel.isAt(saved) == saved.equals(earlier));
+        }
+        kernel.restore(Snapshot.unpacked(packed, 1, saved.packedWords()));
+        require(kernel.snapshot().equals(saved));
+        previous = saved;
+    }
+
+    private static void require(boolean isRestored) {
+        if (!isRestored) {
+            throw new RepError("the state differs from the snapshot that was just restored");
+        }
+    }
+}

@@ -1,0 +1,97 @@
+package dev.pagetwin.checker.model.random.suite;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.pagetwin.checker.common.stop.Stop;
+import dev.pagetwin.checker.model.cex.CexException;
+import dev.pagetwin.checker.model.cex.Counterexample;
+import dev.pagetwin.checker.model.cex.Counterexamples;
+import dev.pagetwin.checker.model.cex.TargetReplay;
+import dev.pagetwin.checker.model.design.Designs;
+import dev.pagetwin.checker.model.explain.Hunt;
+import dev.pagetwin.checker.model.random.PlannedRun;
+import dev.pagetwin.checker.model.twin.Compare;
+import dev.pagetwin.checker.model.twin.LiveRun;
+import dev.pagetwin.checker.model.twin.Observer;
+import dev.pagetwin.checker.model.twin.Twin;
+import dev.pagetwin.impl.Kernel;
+import dev.pagetwin.impl.bulk.FastLoop;
+import dev.pagetwin.spec.op.Bulk;
+import java.nio.file.Path;
+import java.util.EnumSet;
+import java.util.Iterator;
+import java.util.Set;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Seeds bugs in the fast loops and the slab that no mutation operator makes. The bulk calls of the suite must find each. */
+@Tag("slow")
+class BulkSeededBugsTest {
+@TempDir
+private Path directory;
+
+@ParameterizedTest
+@CsvSource(delimiter = '|', textBlock = """
+            bulk/MapRuns | room(to, room(from, max)) | room(from, max)
+            bulk/MapRuns | widenPfnBounds(mm, page, i) | widenPfnBounds(mm, page, i - 1)
+            bulk/ChangeRuns | k.mms.vmaRunLength(mm, va, room(at, max)) | room(at, max)
+            bulk/ChangeRuns | room(to, room(from, max)) | room(from, max)
+            bulk/ZapRuns | room(at, max) | max
+            bulk/SwapOutRuns | Math.min(max, slots) | Math.min(max, k.geometry.slots() - slot)
+            bulk/SwapInRuns | k.mms.vmaRunLength(mm, va, room(at, max)) | room(at, max)
+            bulk/PteRuns | Math.min(PageTables.BLOCK - | Math.min(PageTables.BLOCK + 1 -
+            bulk/Bulk | granule = 0; granule < granules; | granule = 0; granule < granules - 1;
+            arch/mte/store/Slab | chunks[object >>> shift] | chunks[0]
+            arch/mte/store/Slab | Arrays.copyOf(chunks, | Arrays.copyOf(new byte[0][],
+            arch/mte/store/Slab | INT.get(chunk(object), | INT.get(chunk(0),
+            arch/mte/store/SlabTagStore | slab.free(object); | ''
+            arch/mte/store/CompressedTagStore | begin + slab.objectBytes(), (byte) 0 | begin + size, (byte) 0
+            """)
+void findsTheBug(String sourceFile, String correct, String wrong) throws Exception {
+try (SeededBulkLoader loader = SeededBulkLoader.compile(directory, sourceFile, correct, wrong)) {
+assertThat(loader.loadClass(WithBug.class.getName()).getMethod("firstFailingRun").invoke(null)).isNotNull();
+}
+}
+
+@Test
+void aFailureIsKeptAsAShortFileThatPassesAfterTheFix() throws Exception {
+String text;
+try (SeededBulkLoader loader = SeededBulkLoader.compile(directory, "bulk/ChangeRuns", "k.mms.vmaRunLength(mm, va, room(at, max))", "room(at, max)")) {
+text = (String) loader.loadClass(WithBug.class.getName()).getMethod("counterexample").invoke(null);
+}
+Counterexample cex = Counterexamples.parse("found.cex", text);
+assertThat(cex.ops()).hasSizeLessThanOrEqualTo(6).last().isInstanceOf(Bulk.Mprotect.class);
+assertThat(TargetReplay.of(cex, Designs.reference(), Compare.STATE)).isEqualTo(new TargetReplay(null, null, null));
+}
+
+@Test
+void theBulkCallsEnterEveryFastLoop() {
+Set<FastLoop> missing = EnumSet.allOf(FastLoop.class);
+for (Iterator<PlannedRun> runs = SuitePart.BULK_CALLS.runs(SuitePart.SEED).iterator(); runs.hasNext() && !missing.isEmpty(); ) {
+PlannedRun planned = runs.next();
+Kernel kernel = planned.design().boot(planned.preset().bounds());
+planned.execute(new LiveRun(new Twin(planned.preset().bounds(), kernel, planned.compare(), Observer.NONE)));
+missing.removeIf(loop -> kernel.bulk().batchedPtes(loop) > 0);
+}
+assertThat(missing).isEmpty();
+}
+
+/** Runs inside a {@link SeededBulkLoader}. */
+public static final class WithBug {
+private WithBug() {}
+
+public static PlannedRun firstFailingRun() {
+return SuitePart.BULK_CALLS.runs(SuitePart.SEED).stream().filter(planned -> planned.execute() != null).findFirst().orElse(null);
+}
+
+public static String counterexample() throws CexException {
+PlannedRun planned = firstFailingRun();
+String text = Counterexamples.print(new Hunt(0, Stop.NEVER).design(planned.design(), planned.compare(), planned.execute()));
+assertThat(TargetReplay.of(Counterexamples.parse("found.cex", text), planned.design(), planned.compare()).failure()).isNotNull();
+return text;
+}
+}
+}
