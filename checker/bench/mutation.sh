@@ -1,17 +1,22 @@
 #!/bin/bash
-# mutation.sh [COUNT [SEED]]: draws mutants of impl, and tests each with a default jqwik property and a default check.
-#   COUNT: default 60. SEED: of the draw, default 11. If CLASSPATH is set, it replaces this checkout's classes.
-# Prints a row of TSV for each mutant, and on stderr the shares found, with 95 % intervals.
-# Exits with 1 if the unmutated code does not pass, or if one of the two tests finds no mutant.
+# mutation.sh TARGET [OPTION...]: mutation analysis, with the line and branch coverage of the same tests.
+#   TARGET           impl, judged by lockstep runs; or spec, the package spec.op judged by the invariants alone
+#   --sample COUNT   draws so many mutants; default all. With 0, only the unmutated code is tested
+#   --seed SEED      of the draw; default 11
+#   --only NAME,...  mutates only these packages or classes, such as bulk,page.Frames
+#   --runs COUNT     the most tests that a mutant gets from each group; default 40
+#   --floor PERCENT  the lowest score that passes
+# If CLASSPATH is set, it replaces this checkout's classes.
+# Prints a row of TSV for each mutant. Progress, uncovered lines, survivors and the summary by package go to stderr.
+# Exits with 1 if a test fails without a mutant, or if the score is below the floor.
 set -euo pipefail
-count=${1:-60} seed=${2:-11}
-if [[ $# -gt 2 || ! "$count $seed" =~ ^[1-9][0-9]{0,8}\ [0-9]{1,18}$ ]]; then
-  echo "mutation.sh: found '$*', expected a positive number of mutants and a seed" >&2
-  exit 2
-fi
 root=$(cd "$(dirname "$0")/../.." && pwd)
 classes=${CLASSPATH:-$("$root/checker/bench/classpath.sh")}
+package=dev.pagetwin.checker.bench.mutation
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
-java -XX:TieredStopAtLevel=1 "-Dpagetwin.root=$root" -cp "$classes" dev.pagetwin.checker.bench.mutation.MutationRun \
-  "$count" "$seed" "$work"
+printf 'Premain-Class: %s\nCan-Redefine-Classes: true\n' "$package.HotSwap" >"$work/manifest"
+jar --create --file "$work/agent.jar" --manifest "$work/manifest"
+# Each mutant discards compiled code, so the optimising compiler would not pay.
+java -XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=300m -XX:+UseSerialGC -Xms700m -Xmx2g "-javaagent:$work/agent.jar" \
+  "-Dpagetwin.root=$root" -cp "$classes" "$package.MutationRun" "$@"

@@ -35,21 +35,12 @@
       <artifactId>pagetwin-linux</artifactId>
     </dependency>
     <dependency>
-      <groupId>dev.pagetwin</groupId>
-      <artifactId>pagetwin-jqwik</artifactId>
+      <groupId>info.picocli</groupId>
+      <artifactId>picocli</artifactId>
     </dependency>
     <dependency>
-      <groupId>dev.pagetwin</groupId>
-      <artifactId>pagetwin-cli</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>net.jqwik</groupId>
-      <artifactId>jqwik</artifactId>
-      <scope>compile</scope>
-    </dependency>
-    <dependency>
-      <groupId>org.junit.platform</groupId>
-      <artifactId>junit-platform-launcher</artifactId>
+      <groupId>org.jacoco</groupId>
+      <artifactId>org.jacoco.core</artifactId>
     </dependency>
     <dependency>
       <groupId>org.ow2.asm</groupId>

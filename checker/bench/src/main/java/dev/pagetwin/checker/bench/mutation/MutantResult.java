@@ -1,21 +1,52 @@
 package dev.pagetwin.checker.bench.mutation;
 
-/** What one detector made of one mutant. */
-enum MutantResult {
-    /** The specification and the implementation diverged, or an invariant broke. */
-    FAIL,
-    /** A committed counterexample no longer reproduces as recorded, which also makes {@code check} fail. */
-    FAIL_IN_REPLAY,
-    /** An exception ended the run without a verdict. */
-    EXCEPTION,
-    /** The run stopped making progress, or ran out of memory. */
-    HANG,
-    INCONCLUSIVE,
-    PASS,
-    /** The unmutated run never executes the mutated instruction, so the mutant would pass. */
-    NOT_EXECUTED;
+import java.util.Locale;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
-    boolean isFound() {
-        return this == FAIL || this == FAIL_IN_REPLAY || this == EXCEPTION;
+/**
+ * The verdict on a mutant.
+ *
+ * @param runs the number of tests that the mutant got
+ * @param evidence the test that failed, and how; empty for a survivor
+ */
+record MutantResult(Mutant mutant, Status status, int runs, String evidence) {
+    static final String TSV_HEADER = "number\tfile\tline\tmutation\tstatus\truns\tevidence";
+
+    enum Status {
+        KILLED,
+        THREW,
+        /** The mutant took far more work or memory than the original. */
+        RAN_AWAY,
+        /** No test executes the instruction. */
+        NOT_RUN,
+        /** The tests execute the instruction only with values for which the mutant does the same. */
+        NO_DIFFERENCE,
+        SURVIVED;
+
+        boolean isCrash() {
+            return this == THREW || this == RAN_AWAY;
+        }
+
+        boolean isSurvivor() {
+            return this != KILLED && !isCrash();
+        }
+
+        String text() {
+            return name().toLowerCase(Locale.ROOT).replace('_', ' ');
+        }
+    }
+
+    String tsv() {
+        return Stream.of(
+                        mutant.number(),
+                        mutant.file(),
+                        mutant.line(),
+                        mutant.description(),
+                        status.text(),
+                        runs,
+                        evidence)
+                .map(String::valueOf)
+                .collect(Collectors.joining("\t"));
     }
 }

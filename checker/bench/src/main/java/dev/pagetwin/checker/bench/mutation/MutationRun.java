@@ -1,146 +1,144 @@
 package dev.pagetwin.checker.bench.mutation;
 
+import dev.pagetwin.checker.common.result.BadInput;
 import java.io.IOException;
-import java.io.Writer;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.EnumMap;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.List;
-import java.util.Locale;
-import java.util.Map;
-import java.util.concurrent.Executors;
-import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.TimeUnit;
-import java.util.stream.Stream;
-import org.pitest.mutationtest.engine.MutationDetails;
+import java.util.Random;
+import java.util.concurrent.Callable;
+import org.jacoco.core.analysis.IBundleCoverage;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
 
-/** Draws mutants of the implementation, and tests each with every {@link MutantDetector}. See mutation.sh. */
-public final class MutationRun {
-    private final Mutants mutants = new Mutants();
-    private final Map<MutantDetector, List<MutantResult>> results = new EnumMap<>(MutantDetector.class);
-    private final Path scratch;
-    private Process worker;
-    private volatile String activity = "drawing mutants";
+/** The command line of {@code mutation.sh}, which describes the options. */
+@Command(name = "mutation.sh")
+public final class MutationRun implements Callable<Integer> {
+    private static final int MUTANTS_PER_PROGRESS_LINE = 100;
 
-    /** A worker's reply. {@code executed} has the indices of the probes that ran. */
-    private record Reply(MutantResult result, List<Integer> executed) {}
+    @Parameters(paramLabel = "TARGET")
+    private String targetName;
 
-    private MutationRun(Path scratch) throws IOException {
-        this.scratch = scratch;
-        this.worker = startWorker();
+    @Option(names = "--sample")
+    private int sample = Integer.MAX_VALUE;
+
+    @Option(names = "--seed")
+    private long seed = 11;
+
+    @Option(names = "--only", split = ",")
+    private List<String> only = new ArrayList<>();
+
+    @Option(names = "--runs")
+    private int maxRuns = 40;
+
+    @Option(names = "--floor")
+    private double floor;
+
+    private MutationRun() {}
+
+    public static void main(String[] args) {
+        System.exit(new CommandLine(new MutationRun())
+                .setParameterExceptionHandler((e, arguments) -> exit(2, e.getMessage()))
+                .execute(args));
     }
 
     /**
-     * Takes the number of mutants, the seed and an empty directory.
+     * Runs the analysis, and returns the exit code.
      *
-     * @throws IOException if the directory cannot be written, or the worker dies of another cause than a hang
-     * @throws InterruptedException if interrupted while waiting for the worker
-     * @throws IllegalStateException if the unmutated implementation does not pass
+     * @throws IOException if JaCoCo cannot read a class
+     * @throws ClassNotFoundException if a class has left the class path
      */
-    public static void main(String[] args) throws IOException, InterruptedException {
-        MutationRun run = new MutationRun(Path.of(args[2]));
-        ScheduledExecutorService clock = Executors.newSingleThreadScheduledExecutor();
-        clock.scheduleWithFixedDelay(() -> log(run.activity), 5, 5, TimeUnit.SECONDS);
+    @Override
+    public Integer call() throws IOException, ClassNotFoundException {
         try {
-            run.testSample(run.draw(Integer.parseInt(args[0]), Long.parseLong(args[1])));
-        } finally {
-            clock.shutdown();
-            run.worker.destroyForcibly().waitFor();
+            require(sample >= 0, "--sample", sample, "0 or more");
+            require(maxRuns > 0, "--runs", maxRuns, "1 or more");
+            require(floor >= 0 && floor <= 100, "--floor", floor, "0 to 100");
+            double score = analyse(target()).score();
+            return floor == 0 || score >= floor
+                    ? 0
+                    : exit(
+                            1,
+                            "the score of " + MutationReport.percent(score) + " % is below the floor of " + floor
+                                    + " %");
+        } catch (BadInput e) {
+            return exit(2, e.getMessage());
+        } catch (RecordedTest.FailsUnmutated e) {
+            return exit(1, e.getMessage());
         }
-        boolean eachFoundOne = true;
-        for (MutantDetector detector : MutantDetector.values()) {
-            MutationScore score = MutationScore.of(run.results.getOrDefault(detector, List.of()));
-            log(detector.name().toLowerCase(Locale.ROOT) + " " + score.text());
-            eachFoundOne &= score.found() > 0;
-        }
-        System.exit(eachFoundOne ? 0 : 1);
     }
 
-    private static void log(String message) {
-        System.err.println("mutation: " + message);
+    private Target target() {
+        return switch (targetName) {
+            case "impl" -> new ImplTarget();
+            default -> throw new BadInput("TARGET: found '" + targetName + "', expected impl or spec");
+        };
     }
 
-    private List<MutationDetails> draw(int count, long seed) throws IOException {
-        List<MutationDetails> population = mutants.shuffled(seed);
-        log("impl has " + population.size() + " mutants");
-        return population.stream().limit(count).toList();
-    }
+    private MutationReport analyse(Target target) throws IOException, ClassNotFoundException {
+        Mutants mutants = Mutants.ofPackage(target.packageName());
+        List<Mutant> chosen = choose(mutants.all());
+        say("chose " + chosen.size() + " of " + mutants.all().size() + " mutants");
+        MutationAnalysis analysis = new MutationAnalysis(mutants, HotSwap::redefine);
+        IBundleCoverage coverage = analysis.recordTests(target::groups, MutationRun::say);
+        long recordingMillis = cpuMillis();
 
-    private void testSample(List<MutationDetails> sample) throws IOException, InterruptedException {
-        activity = "testing the unmutated implementation";
-        Map<MutantDetector, List<Integer>> executed = new EnumMap<>(MutantDetector.class);
-        for (MutantDetector detector : MutantDetector.values()) {
-            Reply control = test(detector, mutants.withProbes(sample));
-            if (control.result() != MutantResult.PASS) {
-                throw new IllegalStateException(
-                        detector + ": found " + control.result() + " without a mutation, expected PASS");
+        List<MutantResult> results = new ArrayList<>();
+        System.out.println(MutantResult.TSV_HEADER);
+        analysis.judge(chosen, maxRuns, result -> {
+            System.out.println(result.tsv());
+            results.add(result);
+            if (results.size() % MUTANTS_PER_PROGRESS_LINE == 0) {
+                say("judged " + results.size() + " of " + chosen.size() + " mutants");
             }
-            executed.put(detector, control.executed());
-            results.put(detector, new ArrayList<>());
+        });
+        MutationReport report = new MutationReport(results, coverage, target.crashesKill());
+        report.print(System.err);
+        String perMutant = chosen.isEmpty()
+                ? ""
+                : ", then " + (cpuMillis() - recordingMillis) / chosen.size() + " ms for a mutant";
+        System.err.println("CPU: " + recordingMillis / 1000 + " s to record the tests" + perMutant + ".");
+        return report;
+    }
+
+    private List<Mutant> choose(List<Mutant> mutants) {
+        for (String name : only) {
+            require(
+                    mutants.stream().anyMatch(mutant -> mutant.isIn(name)),
+                    "--only",
+                    name,
+                    "a package or class with mutants");
         }
-        System.out.println("method\tline\tmutation\tproperty\tcheck");
-        for (int index = 0; index < sample.size(); index++) {
-            activity = "mutant " + (index + 1) + " of " + sample.size();
-            MutationDetails mutant = sample.get(index);
-            StringBuilder row = new StringBuilder(describe(mutant));
-            for (MutantDetector detector : MutantDetector.values()) {
-                MutantResult result = executed.get(detector).contains(index)
-                        ? test(detector, mutants.mutated(mutant)).result()
-                        : MutantResult.NOT_EXECUTED;
-                results.get(detector).add(result);
-                row.append('\t').append(result);
-            }
-            System.out.println(row);
+        List<Mutant> candidates = new ArrayList<>(mutants);
+        if (!only.isEmpty()) {
+            candidates.removeIf(mutant -> only.stream().noneMatch(mutant::isIn));
+        }
+        Collections.shuffle(candidates, new Random(seed));
+        return candidates.stream()
+                .limit(sample)
+                .sorted(Comparator.comparingInt(Mutant::number))
+                .toList();
+    }
+
+    private static void require(boolean isValid, String option, Object found, String expected) {
+        if (!isValid) {
+            throw new BadInput(option + ": found '" + found + "', expected " + expected);
         }
     }
 
-    private static String describe(MutationDetails mutant) {
-        String method = mutant.getClassName().asJavaName() + "." + mutant.getMethod();
-        return (method + "\t" + mutant.getLineNumber() + "\t" + mutant.getDescription())
-                .replaceAll("dev.pagetwin.impl.", "");
+    private static int exit(int code, String message) {
+        say(message);
+        return code;
     }
 
-    private Reply test(MutantDetector detector, Map<String, byte[]> classes) throws IOException, InterruptedException {
-        Path directory = Files.createTempDirectory(scratch, "classes");
-        for (Map.Entry<String, byte[]> replacement : classes.entrySet()) {
-            Files.write(directory.resolve(replacement.getKey()), replacement.getValue());
-        }
-        Writer requests = worker.outputWriter(StandardCharsets.UTF_8);
-        requests.write(detector + " " + directory + "\n");
-        requests.flush();
-        String reply = worker.inputReader(StandardCharsets.UTF_8).readLine();
-        if (reply != null) {
-            String[] words = reply.split(" ");
-            return new Reply(
-                    MutantResult.valueOf(words[0]),
-                    Stream.of(words).skip(1).map(Integer::valueOf).toList());
-        }
-        if (worker.waitFor() != MutantWorker.HUNG) {
-            throw new IOException("the worker ended with exit code " + worker.exitValue());
-        }
-        worker = startWorker();
-        return new Reply(MutantResult.HANG, List.of());
+    private static void say(String message) {
+        System.err.println("mutation.sh: " + message);
     }
 
-    private static Process startWorker() throws IOException {
-        return new ProcessBuilder(
-                        Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                        "-Xms2g",
-                        "-Xmx2g",
-                        "-XX:+UseSerialGC",
-                        "-XX:TieredStopAtLevel=1",
-                        // Each mutant's classes are compiled anew, and soft references would keep the old ones loaded.
-                        "-XX:ReservedCodeCacheSize=512m",
-                        "-XX:SoftRefLRUPolicyMSPerMB=0",
-                        "-XX:+ExitOnOutOfMemoryError",
-                        "-XX:+DisplayVMOutputToStderr",
-                        "-Dpagetwin.root=" + System.getProperty("pagetwin.root"),
-                        "-classpath",
-                        System.getProperty("java.class.path"),
-                        MutantWorker.class.getName())
-                .redirectError(ProcessBuilder.Redirect.INHERIT)
-                .start();
+    private static long cpuMillis() {
+        return ProcessHandle.current().info().totalCpuDuration().orElseThrow().toMillis();
     }
 }

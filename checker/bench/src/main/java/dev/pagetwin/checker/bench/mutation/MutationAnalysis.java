@@ -1,0 +1,118 @@
+package dev.pagetwin.checker.bench.mutation;
+
+import dev.pagetwin.checker.bench.mutation.MutantResult.Status;
+import java.io.IOException;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.Iterator;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import org.jacoco.core.analysis.IBundleCoverage;
+
+/** Records the tests once, and then judges mutants by them. */
+final class MutationAnalysis {
+    private final Mutants mutants;
+    private final Consumer<Map<String, byte[]>> redefine;
+    private final List<RecordedGroup> groups = new ArrayList<>();
+
+    /** @param redefine replaces the code of classes, by name */
+    MutationAnalysis(Mutants mutants, Consumer<Map<String, byte[]>> redefine) {
+        this.mutants = mutants;
+        this.redefine = redefine;
+    }
+
+    /** Runs each test on the original code, and returns the coverage. All mutants get probes, so that no verdict depends on the sample. */
+    IBundleCoverage recordTests(Supplier<List<Target.Group>> plan, Consumer<String> progress)
+            throws IOException, ClassNotFoundException {
+        CodeCoverage coverage = new CodeCoverage();
+        Map<String, byte[]> probed = new HashMap<>();
+        for (String name : mutants.classNames()) {
+            probed.put(
+                    name,
+                    coverage.instrument(name, ProbeWriter.instrument(mutants.original(name), mutants.ofClass(name))));
+        }
+        Probes.startRecording(mutants.all().size());
+        redefine.accept(probed);
+        for (Target.Group group : plan.get()) {
+            progress.accept("recording the " + group.tests().size() + " tests of " + group.name());
+            List<RecordedTest> recorded = new ArrayList<>();
+            for (Target.Test test : group.tests()) {
+                recorded.add(RecordedTest.of(
+                        group.name() + " #" + recorded.size(),
+                        test,
+                        mutants.all().size()));
+            }
+            groups.add(new RecordedGroup(recorded));
+        }
+        restore(mutants.classNames());
+        // A class that was first initialised under a mutant would keep its wrong constants.
+        for (String name : mutants.classNames()) {
+            Class.forName(name);
+        }
+        return coverage.result();
+    }
+
+    /** Judges mutants, class by class. Each gets at most {@code maxRuns} tests of each group. */
+    void judge(List<Mutant> chosen, int maxRuns, Consumer<MutantResult> results) {
+        Map<String, List<Mutant>> byClass =
+                chosen.stream().collect(Collectors.groupingBy(Mutant::className, TreeMap::new, Collectors.toList()));
+        byClass.forEach((className, ofClass) -> {
+            Set<RecordedTest> failedTests = new LinkedHashSet<>();
+            for (Mutant mutant : ofClass) {
+                results.accept(judge(mutant, testsFor(mutant, maxRuns), failedTests));
+            }
+            restore(List.of(className));
+            // Had a mutant spoilt static state, these tests would have failed for later mutants without cause.
+            for (RecordedTest test : failedTests) {
+                RecordedTest.requirePass("after the mutants of " + className + ", " + test.name(), test.test());
+            }
+        });
+    }
+
+    private MutantResult judge(Mutant mutant, List<RecordedTest> tests, Set<RecordedTest> failedTests) {
+        if (tests.isEmpty()) {
+            boolean isReached = groups.stream().anyMatch(group -> group.reaches(mutant));
+            return new MutantResult(mutant, isReached ? Status.NO_DIFFERENCE : Status.NOT_RUN, 0, "");
+        }
+        redefine.accept(Map.of(mutant.className(), ProbeWriter.instrument(mutants.mutated(mutant), List.of())));
+        int runs = 0;
+        for (RecordedTest test : tests) {
+            MutantResult result = test.judge(mutant, ++runs);
+            if (!result.status().isSurvivor()) {
+                failedTests.add(test);
+                return result;
+            }
+        }
+        return new MutantResult(mutant, Status.SURVIVED, runs, "");
+    }
+
+    /** The groups take turns, since a mutant that a group kills at all mostly dies in its first tests. */
+    private List<RecordedTest> testsFor(Mutant mutant, int maxRuns) {
+        Deque<Iterator<RecordedTest>> turns = new ArrayDeque<>();
+        groups.forEach(group -> turns.add(group.testsFor(mutant, maxRuns).iterator()));
+        List<RecordedTest> tests = new ArrayList<>();
+        while (!turns.isEmpty()) {
+            Iterator<RecordedTest> group = turns.remove();
+            if (group.hasNext()) {
+                tests.add(group.next());
+                turns.add(group);
+            }
+        }
+        return tests;
+    }
+
+    /** The original classes still count their cost, since a mutant can make another class run away. */
+    private void restore(List<String> classNames) {
+        redefine.accept(classNames.stream()
+                .collect(Collectors.toMap(
+                        name -> name, name -> ProbeWriter.instrument(mutants.original(name), List.of()))));
+    }
+}

@@ -1,0 +1,127 @@
+package dev.pagetwin.checker.bench.mutation;
+
+import dev.pagetwin.checker.bench.mutation.MutantResult.Status;
+import java.io.PrintStream;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Locale;
+import java.util.function.Predicate;
+import org.jacoco.core.analysis.IBundleCoverage;
+import org.jacoco.core.analysis.ICounter;
+import org.jacoco.core.analysis.ICoverageNode;
+import org.jacoco.core.analysis.IPackageCoverage;
+import org.jacoco.core.analysis.ISourceFileCoverage;
+
+/**
+ * The uncovered lines, the survivors, and the summary by package.
+ *
+ * @param crashesKill see {@link Target#crashesKill}
+ */
+record MutationReport(List<MutantResult> results, IBundleCoverage coverage, boolean crashesKill) {
+    private static final String ROW = "%-22s %6s %7s %10s %8s %7s %8s %8s %14s %9s %8s%n";
+
+    /** The per cent of mutants killed; NaN if none counts. */
+    double score() {
+        return score(results);
+    }
+
+    private double score(List<MutantResult> rows) {
+        long killed = count(rows, status -> status == Status.KILLED || crashesKill && status.isCrash());
+        return 100.0 * killed / (killed + count(rows, Status::isSurvivor));
+    }
+
+    void print(PrintStream out) {
+        List<IPackageCoverage> packages = sortedByName(coverage.getPackages());
+        out.println("Uncovered lines; in parentheses, lines with an uncovered branch:");
+        for (IPackageCoverage pack : packages) {
+            sortedByName(pack.getSourceFiles()).forEach(file -> printUncovered(file, out));
+        }
+        out.println("\nSurvivors:");
+        results.stream()
+                .filter(result -> result.status().isSurvivor())
+                .sorted(Comparator.comparing(
+                        MutantResult::mutant, Comparator.comparing(Mutant::file).thenComparing(Mutant::line)))
+                .forEach(result -> out.printf(
+                        "%s:%s: %s: %s%n",
+                        shortName(result.mutant().file()),
+                        result.mutant().line(),
+                        result.status().text(),
+                        result.mutant().description()));
+        out.println();
+        out.printf(
+                ROW,
+                "package",
+                "lines",
+                "lines %",
+                "branches %",
+                "mutants",
+                "killed",
+                "crashed",
+                "not run",
+                "no difference",
+                "survived",
+                "score %");
+        for (IPackageCoverage pack : packages) {
+            String name = pack.getName().replace('/', '.');
+            printRow(
+                    pack,
+                    results.stream()
+                            .filter(result -> result.mutant().packageName().equals(name))
+                            .toList(),
+                    out);
+        }
+        printRow(coverage, results, out);
+        out.println("Mutants that crashed, by an exception or a runaway, "
+                + (crashesKill ? "count as killed." : "are left out of the score."));
+    }
+
+    private static void printUncovered(ISourceFileCoverage file, PrintStream out) {
+        List<String> lines = new ArrayList<>();
+        for (int line = file.getFirstLine(); line <= file.getLastLine(); line++) {
+            if (file.getLine(line).getStatus() == ICounter.NOT_COVERED) {
+                lines.add(String.valueOf(line));
+            } else if (file.getLine(line).getBranchCounter().getMissedCount() > 0) {
+                lines.add("(" + line + ")");
+            }
+        }
+        if (!lines.isEmpty()) {
+            out.println(shortName(file.getPackageName()) + "/" + file.getName() + ": " + String.join(" ", lines));
+        }
+    }
+
+    private void printRow(ICoverageNode code, List<MutantResult> rows, PrintStream out) {
+        out.printf(
+                ROW,
+                shortName(code.getName()),
+                code.getLineCounter().getTotalCount(),
+                percent(100 * code.getLineCounter().getCoveredRatio()),
+                percent(100 * code.getBranchCounter().getCoveredRatio()),
+                rows.size(),
+                count(rows, Status.KILLED::equals),
+                count(rows, Status::isCrash),
+                count(rows, Status.NOT_RUN::equals),
+                count(rows, Status.NO_DIFFERENCE::equals),
+                count(rows, Status.SURVIVED::equals),
+                percent(score(rows)));
+    }
+
+    static String percent(double value) {
+        return Double.isNaN(value) ? "-" : String.format(Locale.ROOT, "%.1f", value);
+    }
+
+    private static long count(List<MutantResult> rows, Predicate<Status> counts) {
+        return rows.stream().map(MutantResult::status).filter(counts).count();
+    }
+
+    private static String shortName(String path) {
+        return path.replace("dev/pagetwin/", "");
+    }
+
+    private static <T extends ICoverageNode> List<T> sortedByName(Collection<T> nodes) {
+        return nodes.stream()
+                .sorted(Comparator.comparing(ICoverageNode::getName))
+                .toList();
+    }
+}

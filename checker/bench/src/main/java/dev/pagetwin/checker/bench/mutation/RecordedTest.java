@@ -1,0 +1,53 @@
+package dev.pagetwin.checker.bench.mutation;
+
+import dev.pagetwin.checker.bench.mutation.MutantResult.Status;
+import dev.pagetwin.checker.bench.mutation.Probes.Cost;
+import java.util.BitSet;
+
+/** A test that passes without a mutant, with what the {@link Probes} saw of it. */
+record RecordedTest(String name, Target.Test test, BitSet reached, BitSet differing, Cost cost) {
+    /** A test has failed on the original code, so it can judge no mutant. */
+    static final class FailsUnmutated extends RuntimeException {
+        private static final long serialVersionUID = 1;
+
+        FailsUnmutated(String message) {
+            super(message);
+        }
+    }
+
+    static RecordedTest of(String name, Target.Test test, int mutants) {
+        Probes.startRecording(mutants);
+        requirePass(name, test);
+        return new RecordedTest(name, test, Probes.reached(), Probes.differing(), Probes.spentOf(Cost.UNLIMITED));
+    }
+
+    static void requirePass(String name, Target.Test test) {
+        Probes.limitTo(Cost.UNLIMITED);
+        String failure = test.run();
+        if (failure != null) {
+            throw new FailsUnmutated(name + " fails without a mutant: " + failure);
+        }
+    }
+
+    /** Runs the test on the mutant that is swapped in. */
+    MutantResult judge(Mutant mutant, int runNumber) {
+        Probes.limitTo(cost.limit());
+        Status status;
+        String failure;
+        try {
+            failure = test.run();
+            status = failure == null ? Status.SURVIVED : Status.KILLED;
+        } catch (StackOverflowError | OutOfMemoryError e) {
+            failure = e.getClass().getSimpleName();
+            status = Status.RAN_AWAY;
+        } catch (RuntimeException | AssertionError | LinkageError e) {
+            failure = e.getClass().getSimpleName();
+            status = Status.THREW;
+        }
+        // The test may have caught the error with which a probe stopped the mutant.
+        if (Probes.exceededLimit()) {
+            return new MutantResult(mutant, Status.RAN_AWAY, runNumber, name);
+        }
+        return new MutantResult(mutant, status, runNumber, failure == null ? "" : name + ": " + failure);
+    }
+}

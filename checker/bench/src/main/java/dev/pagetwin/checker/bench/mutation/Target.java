@@ -1,0 +1,25 @@
+package dev.pagetwin.checker.bench.mutation;
+
+import java.util.List;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/** The code to mutate, and the tests that judge its mutants. */
+interface Target {
+    /** The package to mutate, with those below it. */
+    String packageName();
+
+    /** Plans the tests. Each group has its own share of the runs that a mutant gets. */
+    List<Group> groups();
+
+    /** Whether a mutant that throws or runs away is killed. Otherwise it is left out of the score. */
+    boolean crashesKill();
+
+    record Group(String name, List<Test> tests) {}
+
+    /** A test that does the same each time, on the calling thread. */
+    interface Test {
+        /** Runs the test. Returns its failure in a few words, or null. */
+        @Nullable
+        String run();
+    }
+}
