@@ -87,7 +87,7 @@ public final class CounterexampleHook implements AroundPropertyHook {
                     ? FailureReport.write(cex, s.design(), s.reports(), name)
                     : notRepeated(error);
         } catch (ReferenceBug e) {
-return ofReference(error, e, name, seed);
+            return ofReference(error, e, name, seed);
         } catch (DesignException | RuntimeException e) {
             // The divergence matters more than its file.
             return new AssertionError(error.getMessage() + "; no counterexample was written: " + e, e);
@@ -103,18 +103,19 @@ return ofReference(error, e, name, seed);
     }
 
     /** Reports a bug of the reference as such, with a counterexample that needs no other design. */
-private static AssertionError ofReference(DivergenceError error, ReferenceBug bug, String name, long seed) {
-Scenario s = error.scenario;
-RandomSearch.Found found = new RandomSearch.Found(s.preset(), error.ops, error.divergence).onReference();
-if (found == null) {
-return new AssertionError(bug.getMessage(), bug);
-}
-Scenario reference = new Scenario(Designs.reference(), s.preset(), Compare.STATE, s.allowed(), s.reports());
-AssertionError report = finish(new DivergenceError(reference, found.ops(), found.divergence()), name, seed);
-return new AssertionError("this is a bug of pagetwin, and not of " + s.design().name() + ": " + report.getMessage());
-}
+    private static AssertionError ofReference(DivergenceError error, ReferenceBug bug, String name, long seed) {
+        Scenario s = error.scenario;
+        RandomSearch.Found found = new RandomSearch.Found(s.preset(), error.ops, error.divergence).onReference();
+        if (found == null) {
+            return new AssertionError(bug.getMessage(), bug);
+        }
+        Scenario reference = new Scenario(Designs.reference(), s.preset(), Compare.STATE, s.allowed(), s.reports());
+        AssertionError report = finish(new DivergenceError(reference, found.ops(), found.divergence()), name, seed);
+        return new AssertionError(
+                "this is a bug of pagetwin, and not of " + s.design().name() + ": " + report.getMessage());
+    }
 
-private static AssertionError notRepeated(DivergenceError error) {
+    private static AssertionError notRepeated(DivergenceError error) {
         return new AssertionError(
                 error.getMessage() + "; no counterexample was written, since the same steps do not fail so again."
                         + " Does the design have static state, or does the property step the twin itself?",

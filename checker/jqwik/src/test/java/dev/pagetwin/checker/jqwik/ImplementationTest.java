@@ -30,81 +30,87 @@ import net.jqwik.api.statistics.StatisticsReport;
  */
 @StatisticsReport(onFailureOnly = true)
 class ImplementationTest {
-/** Every operation, in every preset and on machines of real size. */
-@Property
-@SuiteChains(SuitePart.CORE_MM)
-void coreMm(@ForAll("chains") ActionChain<Twin> chain) {
-chain.run();
-}
+    /** Every operation, in every preset and on machines of real size. */
+    @Property
+    @SuiteChains(SuitePart.CORE_MM)
+    void coreMm(@ForAll("chains") ActionChain<Twin> chain) {
+        chain.run();
+    }
 
-/** The other correct stores of saved tags, and the repaired patch series. */
-@Property
-@SuiteChains(SuitePart.TAG_STORES)
-void tagStores(@ForAll("chains") ActionChain<Twin> chain) {
-chain.run();
-}
+    /** The other correct stores of saved tags, and the repaired patch series. */
+    @Property
+    @SuiteChains(SuitePart.TAG_STORES)
+    void tagStores(@ForAll("chains") ActionChain<Twin> chain) {
+        chain.run();
+    }
 
-/** Each kind of contpte, with racing hardware. */
-@Property
-@SuiteChains(SuitePart.CONTPTE)
-void contpte(@ForAll("chains") ActionChain<Twin> chain) {
-chain.run();
-}
+    /** Each kind of contpte, with racing hardware. */
+    @Property
+    @SuiteChains(SuitePart.CONTPTE)
+    void contpte(@ForAll("chains") ActionChain<Twin> chain) {
+        chain.run();
+    }
 
-/** Unusual layouts of dynamic tag storage. */
-@Property
-@SuiteChains(SuitePart.TAG_STORAGE)
-void tagStorage(@ForAll("chains") ActionChain<Twin> chain) {
-chain.run();
-}
+    /** Unusual layouts of dynamic tag storage. */
+    @Property
+    @SuiteChains(SuitePart.TAG_STORAGE)
+    void tagStorage(@ForAll("chains") ActionChain<Twin> chain) {
+        chain.run();
+    }
 
-/** The code between core mm and a user's design. */
-@Property
-@SuiteChains(SuitePart.HOOK_ADAPTERS)
-void hookAdapters(@ForAll("chains") ActionChain<Twin> chain) {
-chain.run();
-}
+    /** The code between core mm and a user's design. */
+    @Property
+    @SuiteChains(SuitePart.HOOK_ADAPTERS)
+    void hookAdapters(@ForAll("chains") ActionChain<Twin> chain) {
+        chain.run();
+    }
 
-/** The fast loops at their edges, and bulk calls with shmem, contpte and tag storage. */
-@Property
-@SuiteChains(SuitePart.BULK_CALLS)
-void bulkCalls(@ForAll("chains") ActionChain<Twin> chain) {
-chain.run();
-}
+    /** The fast loops at their edges, and bulk calls with shmem, contpte and tag storage. */
+    @Property
+    @SuiteChains(SuitePart.BULK_CALLS)
+    void bulkCalls(@ForAll("chains") ActionChain<Twin> chain) {
+        chain.run();
+    }
 
-/** States that were saved and restored, as in an exhaustive search. */
-@Property
-@SuiteChains(SuitePart.SNAPSHOTS)
-void snapshots(@ForAll("chains") ActionChain<Twin> chain) {
-chain.run();
-}
+    /** States that were saved and restored, as in an exhaustive search. */
+    @Property
+    @SuiteChains(SuitePart.SNAPSHOTS)
+    void snapshots(@ForAll("chains") ActionChain<Twin> chain) {
+        chain.run();
+    }
 
-/** The forms that data structures take on large machines. */
-@Property
-@SuiteChains(SuitePart.SIZE_THRESHOLDS)
-void sizeThresholds(@ForAll("chains") ActionChain<Twin> chain) {
-chain.run();
-}
+    /** The forms that data structures take on large machines. */
+    @Property
+    @SuiteChains(SuitePart.SIZE_THRESHOLDS)
+    void sizeThresholds(@ForAll("chains") ActionChain<Twin> chain) {
+        chain.run();
+    }
 
-/** The implementation also models buggy designs, and must show their bugs as recorded. */
-@Property(generation = GenerationMode.EXHAUSTIVE)
-void seededBugs(@ForAll("bugs") String id) throws IOException, CexException {
-SeededBug bug = SeededBugs.named(id);
-assertThat(new Replay(Run::of).reproduces(Counterexamples.load(bug.file()), bug.design(), Designs.reference())).as("pagetwin replay %s", id).isTrue();
-}
+    /** The implementation also models buggy designs, and must show their bugs as recorded. */
+    @Property(generation = GenerationMode.EXHAUSTIVE)
+    void seededBugs(@ForAll("bugs") String id) throws IOException, CexException {
+        SeededBug bug = SeededBugs.named(id);
+        assertThat(new Replay(Run::of).reproduces(Counterexamples.load(bug.file()), bug.design(), Designs.reference()))
+                .as("pagetwin replay %s", id)
+                .isTrue();
+    }
 
-@Example
-void eachPartHasAProperty() {
-assertThat(Stream.of(getClass().getDeclaredMethods()).map(method -> method.getAnnotation(SuiteChains.class)).filter(Objects::nonNull).map(SuiteChains::value)).containsExactlyInAnyOrder(SuitePart.values());
-}
+    @Example
+    void eachPartHasAProperty() {
+        assertThat(Stream.of(getClass().getDeclaredMethods())
+                        .map(method -> method.getAnnotation(SuiteChains.class))
+                        .filter(Objects::nonNull)
+                        .map(SuiteChains::value))
+                .containsExactlyInAnyOrder(SuitePart.values());
+    }
 
-@Provide
-Arbitrary<ActionChain<Twin>> chains() {
-return SuiteChains.Hook.chains();
-}
+    @Provide
+    Arbitrary<ActionChain<Twin>> chains() {
+        return SuiteChains.Hook.chains();
+    }
 
-@Provide
-Arbitrary<String> bugs() {
-return Arbitraries.of(SeededBugs.ALL).map(SeededBug::id);
-}
+    @Provide
+    Arbitrary<String> bugs() {
+        return Arbitraries.of(SeededBugs.ALL).map(SeededBug::id);
+    }
 }

@@ -65,19 +65,18 @@ public final class Jqwik {
 
     /** Whether the chain that a property would get for this run fails. */
     public static boolean chainFails(PlannedRun planned) {
-        
+
         try {
-            chainOf(planned)
-                    .value()
-                    .run();
+            chainOf(planned).value().run();
             return false;
         } catch (DivergenceError e) {
             return true;
         }
     }
 
-static DrawnChain chainOf(PlannedRun planned) {
-Scenario scenario = new Scenario(planned.design(), planned.preset(), planned.compare(), op -> true, FailureReport.DEFAULT_DIRECTORY);
-return new DrawnChain(scenario, planned, Integer.MAX_VALUE, () -> {});
-}
+    static DrawnChain chainOf(PlannedRun planned) {
+        Scenario scenario = new Scenario(
+                planned.design(), planned.preset(), planned.compare(), op -> true, FailureReport.DEFAULT_DIRECTORY);
+        return new DrawnChain(scenario, planned, Integer.MAX_VALUE, () -> {});
+    }
 }

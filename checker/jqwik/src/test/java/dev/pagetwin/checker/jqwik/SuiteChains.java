@@ -24,33 +24,33 @@ import net.jqwik.api.state.ActionChain;
 @Retention(RetentionPolicy.RUNTIME)
 @AddLifecycleHook(SuiteChains.Hook.class)
 @interface SuiteChains {
-SuitePart value();
+    SuitePart value();
 
-final class Hook implements AroundPropertyHook {
-private static final ThreadLocal<Iterator<PlannedRun>> RUNS = new ThreadLocal<>();
-private static final ThreadLocal<SuitePart> PART = new ThreadLocal<>();
+    final class Hook implements AroundPropertyHook {
+        private static final ThreadLocal<Iterator<PlannedRun>> RUNS = new ThreadLocal<>();
+        private static final ThreadLocal<SuitePart> PART = new ThreadLocal<>();
 
-@Override
-public PropertyExecutionResult aroundProperty(PropertyLifecycleContext context, PropertyExecutor property) {
-PropertyAttributes attributes = context.attributes();
-String seed = attributes.seed().orElse(String.valueOf(SuitePart.SEED));
-PART.set(context.findAnnotation(SuiteChains.class).orElseThrow().value());
-List<PlannedRun> runs = PART.get().runs(Long.parseLong(seed));
-attributes.setSeed(seed);
-attributes.setTries(runs.size());
-// The same runs find the same failure again, and jqwik need not recreate it.
-attributes.setAfterFailure(AfterFailureMode.PREVIOUS_SEED);
-RUNS.set(runs.iterator());
-return property.executeAndFinally(RUNS::remove);
-}
+        @Override
+        public PropertyExecutionResult aroundProperty(PropertyLifecycleContext context, PropertyExecutor property) {
+            PropertyAttributes attributes = context.attributes();
+            String seed = attributes.seed().orElse(String.valueOf(SuitePart.SEED));
+            PART.set(context.findAnnotation(SuiteChains.class).orElseThrow().value());
+            List<PlannedRun> runs = PART.get().runs(Long.parseLong(seed));
+            attributes.setSeed(seed);
+            attributes.setTries(runs.size());
+            // The same runs find the same failure again, and jqwik need not recreate it.
+            attributes.setAfterFailure(AfterFailureMode.PREVIOUS_SEED);
+            RUNS.set(runs.iterator());
+            return property.executeAndFinally(RUNS::remove);
+        }
 
-/** The chains of the property that this thread runs. */
-static Arbitrary<ActionChain<Twin>> chains() {
-if (PART.get() == SuitePart.CORE_MM) {
-ChainStatistics.CURRENT.get().require(Presets.DEFAULT, Ops.KINDS);
-}
-Iterator<PlannedRun> runs = RUNS.get();
-return Arbitraries.fromGenerator(random -> Jqwik.chainOf(runs.next()));
-}
-}
+        /** The chains of the property that this thread runs. */
+        static Arbitrary<ActionChain<Twin>> chains() {
+            if (PART.get() == SuitePart.CORE_MM) {
+                ChainStatistics.CURRENT.get().require(Presets.DEFAULT, Ops.KINDS);
+            }
+            Iterator<PlannedRun> runs = RUNS.get();
+            return Arbitraries.fromGenerator(random -> Jqwik.chainOf(runs.next()));
+        }
+    }
 }

@@ -1,21 +1,23 @@
 package dev.pagetwin.checker.bench.mutation;
 
+import dev.pagetwin.checker.model.bug.SeededBug;
+import dev.pagetwin.checker.model.bug.SeededBugs;
+import dev.pagetwin.checker.model.bug.input.CexFiles;
+import dev.pagetwin.checker.model.cex.Counterexample;
+import dev.pagetwin.checker.model.cex.Replay;
 import dev.pagetwin.checker.model.design.Designs;
-import dev.pagetwin.checker.model.random.KnownScenario;
 import dev.pagetwin.checker.model.random.PlannedRun;
-import dev.pagetwin.checker.model.random.RunSchedule;
-import dev.pagetwin.checker.model.twin.Design;
+import dev.pagetwin.checker.model.random.suite.SuitePart;
 import dev.pagetwin.checker.model.twin.LiveRun;
 import dev.pagetwin.checker.model.twin.Observer;
+import dev.pagetwin.checker.model.twin.Run;
 import dev.pagetwin.impl.Kernel;
-import dev.pagetwin.spec.preset.Presets;
+import java.util.ArrayList;
 import java.util.List;
-import java.util.stream.IntStream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** The implementation, judged by lockstep runs. */
+/** The implementation, judged by the tries of the properties in {@code ImplementationTest}. */
 final class ImplTarget implements Target {
-    private static final int RUNS = 4_000;
 
     @Override
     public String packageName() {
@@ -29,14 +31,18 @@ final class ImplTarget implements Target {
 
     @Override
     public List<Group> groups() {
-        Design design = Designs.reference();
-        RunSchedule schedule =
-                new RunSchedule(design, Designs.compare(design), Presets.DEFAULT, KnownScenario.committed());
-        return List.of(group(
-                design.name(),
-                IntStream.range(0, RUNS)
-                        .mapToObj(number -> schedule.run(number, number))
-                        .toList()));
+        List<Group> groups = new ArrayList<>();
+        for (SuitePart part : SuitePart.values()) {
+            groups.add(group(part.text(), part.runs(SuitePart.SEED)));
+        }
+        groups.add(new Group(
+                "seeded bugs", SeededBugs.ALL.stream().map(ImplTarget::replayOf).toList()));
+        return groups;
+    }
+
+    private static Test replayOf(SeededBug bug) {
+        Counterexample cex = CexFiles.read(bug.file()).counterexample();
+        return () -> new Replay(Run::of).reproduces(cex, bug.design(), Designs.reference()) ? null : bug.id();
     }
 
     private static Group group(String name, List<PlannedRun> plans) {

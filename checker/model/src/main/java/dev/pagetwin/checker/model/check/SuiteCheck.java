@@ -33,8 +33,7 @@ record SuiteCheck(String summary, @Nullable PlannedRun failed, RandomSearch.@Nul
             int done = 0;
             while (done < wanted && !context.stop().requested()) {
                 PlannedRun planned = runs.get(done++ * runs.size() / wanted);
-                RandomSearch.Found found =
-                        planned.execute();
+                RandomSearch.Found found = planned.execute();
                 if (found != null && isNew.test(found)) {
                     return new SuiteCheck(summary.toString(), planned, found);
                 }

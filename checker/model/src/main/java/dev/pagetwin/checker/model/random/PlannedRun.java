@@ -52,8 +52,8 @@ public record PlannedRun(
         return new RandomSearch.Found(preset, replay.ops(), replay.failure());
     }
 
-/** Like {@link #execute(LiveRun)}, on a twin of its own. */
-public RandomSearch.@Nullable Found execute() {
-return execute(new LiveRun(boot(Observer.NONE)).limitedTo(maxSteps));
-}
+    /** Like {@link #execute(LiveRun)}, on a twin of its own. */
+    public RandomSearch.@Nullable Found execute() {
+        return execute(new LiveRun(boot(Observer.NONE)).limitedTo(maxSteps));
+    }
 }

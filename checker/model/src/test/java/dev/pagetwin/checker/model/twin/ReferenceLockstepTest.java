@@ -25,8 +25,6 @@ import org.junit.jupiter.params.provider.CsvSource;
 @Tag("slow")
 class ReferenceLockstepTest {
 
-
-
     @Test
     void theZeroPageIsNotTheFirstFrame() {
         Preset small = Objects.requireNonNull(Presets.named("small-mix"));

@@ -41,9 +41,9 @@ public enum SuitePart {
     SIZE_THRESHOLDS(SuitePart::sizeThresholds);
 
     /** The seed of the properties and of mutation analysis. {@code check} has another by default, and so tests other runs. */
-public static final long SEED = 1;
+    public static final long SEED = 1;
 
-private static final Predicate<Preset> SWAPS = Preset::swapsOut;
+    private static final Predicate<Preset> SWAPS = Preset::swapsOut;
     private static final Predicate<Preset> FOLDS = preset -> preset.bounds().cont() > 1;
     private static final Predicate<Preset> HAS_TAG_STORAGE =
             preset -> !preset.bounds().regions().isEmpty();

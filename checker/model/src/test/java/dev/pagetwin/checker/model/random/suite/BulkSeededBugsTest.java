@@ -30,11 +30,11 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** Seeds bugs in the fast loops and the slab that no mutation operator makes. The bulk calls of the suite must find each. */
 @Tag("slow")
 class BulkSeededBugsTest {
-@TempDir
-private Path directory;
+    @TempDir
+    private Path directory;
 
-@ParameterizedTest
-@CsvSource(delimiter = '|', textBlock = """
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
             bulk/MapRuns | room(to, room(from, max)) | room(from, max)
             bulk/MapRuns | widenPfnBounds(mm, page, i) | widenPfnBounds(mm, page, i - 1)
             bulk/ChangeRuns | k.mms.vmaRunLength(mm, va, room(at, max)) | room(at, max)
@@ -50,48 +50,63 @@ private Path directory;
             arch/mte/store/SlabTagStore | slab.free(object); | ''
             arch/mte/store/CompressedTagStore | begin + slab.objectBytes(), (byte) 0 | begin + size, (byte) 0
             """)
-void findsTheBug(String sourceFile, String correct, String wrong) throws Exception {
-try (SeededBulkLoader loader = SeededBulkLoader.compile(directory, sourceFile, correct, wrong)) {
-assertThat(loader.loadClass(WithBug.class.getName()).getMethod("firstFailingRun").invoke(null)).isNotNull();
-}
-}
+    void findsTheBug(String sourceFile, String correct, String wrong) throws Exception {
+        try (SeededBulkLoader loader = SeededBulkLoader.compile(directory, sourceFile, correct, wrong)) {
+            assertThat(loader.loadClass(WithBug.class.getName())
+                            .getMethod("firstFailingRun")
+                            .invoke(null))
+                    .isNotNull();
+        }
+    }
 
-@Test
-void aFailureIsKeptAsAShortFileThatPassesAfterTheFix() throws Exception {
-String text;
-try (SeededBulkLoader loader = SeededBulkLoader.compile(directory, "bulk/ChangeRuns", "k.mms.vmaRunLength(mm, va, room(at, max))", "room(at, max)")) {
-text = (String) loader.loadClass(WithBug.class.getName()).getMethod("counterexample").invoke(null);
-}
-Counterexample cex = Counterexamples.parse("found.cex", text);
-assertThat(cex.ops()).hasSizeLessThanOrEqualTo(6).last().isInstanceOf(Bulk.Mprotect.class);
-assertThat(TargetReplay.of(cex, Designs.reference(), Compare.STATE)).isEqualTo(new TargetReplay(null, null, null));
-}
+    @Test
+    void aFailureIsKeptAsAShortFileThatPassesAfterTheFix() throws Exception {
+        String text;
+        try (SeededBulkLoader loader = SeededBulkLoader.compile(
+                directory, "bulk/ChangeRuns", "k.mms.vmaRunLength(mm, va, room(at, max))", "room(at, max)")) {
+            text = (String) loader.loadClass(WithBug.class.getName())
+                    .getMethod("counterexample")
+                    .invoke(null);
+        }
+        Counterexample cex = Counterexamples.parse("found.cex", text);
+        assertThat(cex.ops()).hasSizeLessThanOrEqualTo(6).last().isInstanceOf(Bulk.Mprotect.class);
+        assertThat(TargetReplay.of(cex, Designs.reference(), Compare.STATE))
+                .isEqualTo(new TargetReplay(null, null, null));
+    }
 
-@Test
-void theBulkCallsEnterEveryFastLoop() {
-Set<FastLoop> missing = EnumSet.allOf(FastLoop.class);
-for (Iterator<PlannedRun> runs = SuitePart.BULK_CALLS.runs(SuitePart.SEED).iterator(); runs.hasNext() && !missing.isEmpty(); ) {
-PlannedRun planned = runs.next();
-Kernel kernel = planned.design().boot(planned.preset().bounds());
-planned.execute(new LiveRun(new Twin(planned.preset().bounds(), kernel, planned.compare(), Observer.NONE)));
-missing.removeIf(loop -> kernel.bulk().batchedPtes(loop) > 0);
-}
-assertThat(missing).isEmpty();
-}
+    @Test
+    void theBulkCallsEnterEveryFastLoop() {
+        Set<FastLoop> missing = EnumSet.allOf(FastLoop.class);
+        for (Iterator<PlannedRun> runs =
+                        SuitePart.BULK_CALLS.runs(SuitePart.SEED).iterator();
+                runs.hasNext() && !missing.isEmpty(); ) {
+            PlannedRun planned = runs.next();
+            Kernel kernel = planned.design().boot(planned.preset().bounds());
+            planned.execute(new LiveRun(new Twin(planned.preset().bounds(), kernel, planned.compare(), Observer.NONE)));
+            missing.removeIf(loop -> kernel.bulk().batchedPtes(loop) > 0);
+        }
+        assertThat(missing).isEmpty();
+    }
 
-/** Runs inside a {@link SeededBulkLoader}. */
-public static final class WithBug {
-private WithBug() {}
+    /** Runs inside a {@link SeededBulkLoader}. */
+    public static final class WithBug {
+        private WithBug() {}
 
-public static PlannedRun firstFailingRun() {
-return SuitePart.BULK_CALLS.runs(SuitePart.SEED).stream().filter(planned -> planned.execute() != null).findFirst().orElse(null);
-}
+        public static PlannedRun firstFailingRun() {
+            return SuitePart.BULK_CALLS.runs(SuitePart.SEED).stream()
+                    .filter(planned -> planned.execute() != null)
+                    .findFirst()
+                    .orElse(null);
+        }
 
-public static String counterexample() throws CexException {
-PlannedRun planned = firstFailingRun();
-String text = Counterexamples.print(new Hunt(0, Stop.NEVER).design(planned.design(), planned.compare(), planned.execute()));
-assertThat(TargetReplay.of(Counterexamples.parse("found.cex", text), planned.design(), planned.compare()).failure()).isNotNull();
-return text;
-}
-}
+        public static String counterexample() throws CexException {
+            PlannedRun planned = firstFailingRun();
+            String text = Counterexamples.print(
+                    new Hunt(0, Stop.NEVER).design(planned.design(), planned.compare(), planned.execute()));
+            assertThat(TargetReplay.of(Counterexamples.parse("found.cex", text), planned.design(), planned.compare())
+                            .failure())
+                    .isNotNull();
+            return text;
+        }
+    }
 }
