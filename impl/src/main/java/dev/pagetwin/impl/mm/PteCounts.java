@@ -4,7 +4,7 @@ import java.util.Arrays;
 import org.checkerframework.checker.nullness.qual.MonotonicNonNull;
 
 /**
- * Counts PTEs by kind, per block of 512 PTEs and per group of 512 blocks, so that scans skip empty ranges.
+ * Counts PTEs by kind, per block of 512 PTEs and per group of 128 blocks, so that scans skip empty ranges.
  * {@link PageTables} reports every write; {@code RepCheck} recounts.
  */
 final class PteCounts {
@@ -24,7 +24,7 @@ final class PteCounts {
     /** log2 of the PTEs per block. */
     static final int BLOCK = 9;
 
-    private static final int GROUP = 18;
+    private static final int GROUP = 16;
     private static final int KINDS = 2;
 
     private final short[] blocks;

@@ -2,6 +2,7 @@ package dev.pagetwin.checker.model.random.suite;
 
 import dev.pagetwin.checker.model.random.generate.RandomNumbers;
 import dev.pagetwin.spec.Bounds;
+import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.Profile;
 import dev.pagetwin.spec.id.Prot;
 import dev.pagetwin.spec.op.Bulk;
@@ -19,7 +20,9 @@ import java.util.stream.Stream;
 
 /** Draws bulk calls, and the single steps that make room for more of them. */
 record BulkDraws(Bounds bounds, Places places, RandomNumbers random) {
-    /** The processes that call, and the numbers at which ranges begin and end. A value may be listed twice to make it likelier. */
+private static final int REDRAWS = 12;
+
+/** The processes that call, and the numbers at which ranges begin and end. A value may be listed twice to make it likelier. */
     record Places(List<MmId> mms, List<Integer> addresses, List<Integer> frames, List<Integer> slots) {
         /** Every place, with a preference for the first. */
         static Places anywhere(Bounds bounds) {
@@ -68,17 +71,27 @@ record BulkDraws(Bounds bounds, Places places, RandomNumbers random) {
         return new Profile(
                 random.oneIn(5) ? Profile.SaveAt.UNMAP : Profile.SaveAt.WRITEBACK,
                 /* slotCache= */ random.nextBoolean(),
-                random.pick(List.of(Profile.Device.values())));
+                random.pick(List.of(Profile.Device.values())), /* scrub= */ random.oneIn(8));
     }
 
-    Op call() {
-        MmId mm = random.pick(places.mms);
+    /** A call of a random kind. Most arguments would leave it without effect in this state, so it mostly gets several draws of them. */
+Op call(Machine m) {
+Kind kind = random.pick(Kind.WEIGHTED);
+Op call = call(kind);
+for (int draws = random.oneIn(6) ? 0 : REDRAWS; draws > 0 && call.apply(m).machine() == m; draws--) {
+call = call(kind);
+}
+return call;
+}
+
+private Op call(Kind kind) {
+MmId mm = random.pick(places.mms);
         int from = random.pick(places.addresses);
         int to = random.pick(places.addresses);
         Va va = Va.of(Math.min(from, to));
         int len = Math.min(bounds.vas(), Math.max(1, Math.abs(to - from) + random.nextInt(2)));
         Pfn page = Pfn.of(random.pick(places.frames));
-        return switch (random.pick(Kind.WEIGHTED)) {
+        return switch (kind) {
             case FORK ->
                 new Bulk.Fork(
                         mm,
@@ -109,7 +122,7 @@ record BulkDraws(Bounds bounds, Places places, RandomNumbers random) {
     }
 
     private Op mremap(MmId mm, Va va, int len) {
-        int size = Math.min(bounds.vas(), Math.max(1, len - 1 + random.nextInt(3)));
+        int size = Math.min(bounds.vas(), random.oneIn(3) ? 1 + random.nextInt(len) : len + random.nextInt(2));
         return new Bulk.Mremap(mm, va, len, size, random.oneIn(6) ? null : Va.of(random.pick(places.addresses)));
     }
 }

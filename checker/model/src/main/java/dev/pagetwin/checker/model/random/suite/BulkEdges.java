@@ -66,7 +66,7 @@ final class BulkEdges {
         fill(run, random);
         BulkDraws draws = new BulkDraws(run.machine().bounds(), PLACES, random);
         for (int i = 0; i < RANDOM_CALLS; i++) {
-            run.take(random.oneIn(RANDOM_CALLS) ? obstacle(random) : draws.call());
+            run.take(random.oneIn(RANDOM_CALLS) ? obstacle(random) : draws.call(run.machine()));
         }
     }
 

@@ -6,6 +6,7 @@ import dev.pagetwin.checker.model.twin.LiveRun;
 import dev.pagetwin.checker.model.twin.ModelSize;
 import dev.pagetwin.checker.model.twin.ending.RunEnding;
 import dev.pagetwin.spec.Bounds;
+import dev.pagetwin.spec.Profile;
 import dev.pagetwin.spec.id.Prot;
 import dev.pagetwin.spec.op.Bulk;
 import dev.pagetwin.spec.op.Large;
@@ -43,8 +44,7 @@ final class BulkMix {
     }
 
     static Bounds withTagStorage(RandomNumbers random) {
-        return machine(random)
-                .withPages(FRAMES + FRAMES / 4)
+        return machine(random).withProfile(Profile.DEFAULT).withPages(FRAMES + FRAMES / 4)
                 .withRegions(List.of(new Region(0, FRAMES, FRAMES, FRAMES / 4, 1, 4)));
     }
 
@@ -57,12 +57,18 @@ final class BulkMix {
         Generator.RandomRun steps = new Generator(SuiteRuns.preset("bulk-mix", bounds)).randomRun(random.nextLong());
         RunEnding ending = RunEnding.of(run);
         MmId mm = MmId.of(0);
-        int mapped = bounds.vas() - random.nextInt(3);
+        // Frames that are used again hold the tags of their last owner.
+run.take(new Mmap(mm, Va.of(0), VAS, Prot.RW, /* mte= */ true));
+run.take(new Bulk.Populate(mm, Va.of(0), VAS, Pfn.of(0), 2));
+run.take(new Bulk.SetTags(mm, Va.of(0), VAS, random.pick(List.of(1, bounds.granules())), 15));
+run.take(new Bulk.Munmap(mm, Va.of(0), VAS));
+int mapped = bounds.vas() - random.nextInt(3);
         run.take(new Mmap(mm, Va.of(0), mapped, Prot.RW, /* mte= */ random.nextBoolean()));
         if (bounds.order() > 0 && random.nextBoolean()) {
             run.take(new Large.Fault(mm, Va.of(0), bounds.order(), Pfn.of(1 << bounds.order())));
         } else {
             run.take(new Bulk.Populate(mm, Va.of(0), 1 + random.nextInt(mapped), Pfn.of(0), 1));
+run.take(new Bulk.SetTags(mm, Va.of(0), mapped, bounds.granules(), 14));
         }
         run.takeIfEnabled(new Shmem.Mmap(mm, Va.of(bounds.vas() - 1), 1, Offset.of(0), Prot.RW, /* mte= */ true));
         for (int round = 0; round < ROUNDS; round++) {
@@ -70,8 +76,8 @@ final class BulkMix {
             if (random.nextBoolean()) {
                 ending.finishCalls();
             }
-            run.take(draws.call());
-            run.take(round % ROUNDS_PER_SNAPSHOT == 0 ? new Bulk.Snapshot() : draws.call());
+            run.take(draws.call(run.machine()));
+            run.take(round % ROUNDS_PER_SNAPSHOT == 0 ? new Bulk.Snapshot() : draws.call(run.machine()));
         }
     }
 }

@@ -6,14 +6,19 @@ import dev.pagetwin.impl.SparseIntArray;
 import dev.pagetwin.impl.mm.PageTables;
 import dev.pagetwin.impl.page.TagMemory;
 import dev.pagetwin.spec.Bounds;
+import dev.pagetwin.spec.Profile;
 import dev.pagetwin.spec.id.Prot;
 import dev.pagetwin.spec.op.Bulk;
 import dev.pagetwin.spec.op.Cow;
 import dev.pagetwin.spec.op.Exit;
 import dev.pagetwin.spec.op.Fork;
+import dev.pagetwin.spec.op.Large;
 import dev.pagetwin.spec.op.Mmap;
+import dev.pagetwin.spec.op.Munmap;
+import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.Pin;
 import dev.pagetwin.spec.op.Shmem;
+import dev.pagetwin.spec.op.Zap;
 import dev.pagetwin.spec.state.MmId;
 import dev.pagetwin.spec.state.Offset;
 import dev.pagetwin.spec.state.Pfn;
@@ -29,7 +34,9 @@ final class LargeForms {
     /** With so many 64K pages, tag memory is a slab. With all of them tagged, it has a second chunk. */
     static final int FRAMES_FOR_SLAB = TagMemory.FLAT / (GRANULES_64K / 2) + 4;
 
-    private LargeForms() {}
+    private static final int WIDE_ORDER = 7;
+
+private LargeForms() {}
 
     static Bounds slabOfTags(RandomNumbers random) {
         return BulkMix.machine(random).withGranules(GRANULES_64K).withPages(FRAMES_FOR_SLAB);
@@ -69,4 +76,29 @@ final class LargeForms {
                         new Bulk.Swapoff(SwapDeviceId.FIRST, Pfn.of(0)))
                 .forEach(run::take);
     }
+
+/** Room for two folios of 128 pages. */
+static Bounds wideCounts(RandomNumbers random) {
+return new Bounds(3, 2 << WIDE_ORDER, 2 << WIDE_ORDER, 1, 1, 16, 16, Profile.DEFAULT).withOrder(WIDE_ORDER);
+}
+
+/** Shares a folio until its reference count outgrows a byte, and unmaps it again, with snapshots on both sides of that limit. */
+static void shareWidely(LiveRun run, RandomNumbers random) {
+MmId mm = MmId.of(0);
+int pages = 1 << WIDE_ORDER;
+Va va = Va.of(pages);
+List<Op> calls = List.of(
+new Mmap(mm, va, pages, Prot.RW, /* mte= */ true),
+new Large.Fault(mm, va, WIDE_ORDER, Pfn.of(pages)),
+new Bulk.Fork(mm, MmId.of(1)),
+new Bulk.Munmap(mm, va, 1),
+new Munmap(mm, va.plus(1), 1),
+new Zap(mm),
+new Bulk.Fork(mm, MmId.of(2)),
+new Bulk.Exit(MmId.of(random.nextInt(3))));
+for (Op call : calls) {
+run.take(call);
+run.take(new Bulk.Snapshot());
+}
+}
 }

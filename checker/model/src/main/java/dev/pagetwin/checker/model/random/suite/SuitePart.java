@@ -91,7 +91,7 @@ public enum SuitePart {
     private static void contpte(SuiteRuns runs) {
         runs.sample(strictly(ContpteDesign.MERGED, FOLDS), 300, "contpte", "contpte-folios");
         runs.sample(strictly(ContpteDesign.BBML3, FOLDS), 75);
-        runs.sample(strictly(ContpteDesign.PER_PAGE, FOLDS), 60);
+        runs.sample(strictly(ContpteDesign.PER_PAGE, FOLDS), 36);
     }
 
     /** A region that begins at 2, blocks of three pages, folios that lie in two regions, and each policy. */
@@ -114,15 +114,18 @@ public enum SuitePart {
         Design buffers = loaded(BufferHooks.class);
         runs.sample(RunSchedule.focused(buffers, Compare.REFINEMENT, preset -> true), 40);
         runs.scripted("bulk-mix", buffers, 30, BulkMix::machine, BulkMix::run);
-        runs.sample(RunSchedule.focused(loaded(FoldingHooks.class), Compare.REFINEMENT, FOLDS), 75);
-        runs.withSnapshots(RunSchedule.focused(loaded(LazyBlockHooks.class), Compare.REFINEMENT, HAS_TAG_STORAGE), 80);
+        runs.sample(RunSchedule.focused(loaded(FoldingHooks.class), Compare.REFINEMENT, FOLDS), 60);
+        Design lazyBlocks = loaded(LazyBlockHooks.class);
+runs.withSnapshots(RunSchedule.focused(lazyBlocks, Compare.REFINEMENT, HAS_TAG_STORAGE), 80);
+// Only the progress check reclaims all idle blocks at once.
+runs.search(RunSchedule.focused(lazyBlocks, Compare.PROGRESS, HAS_TAG_STORAGE), 4);
     }
 
     private static void bulkCalls(SuiteRuns runs) {
-        runs.scripted("bulk-mix", Reference.MTE, 200, BulkMix::machine, BulkMix::run);
+        runs.scripted("bulk-mix", Reference.MTE, 300, BulkMix::machine, BulkMix::run);
         runs.scripted("bulk-mix", Reference.MTE, 20, BulkMix::withTagStorage, BulkMix::run);
         runs.scripted("bulk-mix", ContpteDesign.MERGED, 20, BulkMix::withContpte, BulkMix::run);
-        runs.scripted("bulk-mix", AdiDesign.REPAIRED, 40, BulkMix::machine, BulkMix::run);
+        runs.scripted("bulk-mix", AdiDesign.REPAIRED, 80, BulkMix::machine, BulkMix::run);
         runs.scripted("bulk-edges", Reference.MTE, 120, BulkEdges::machine, BulkEdges::run);
         for (Design store : STORES) {
             runs.scripted("bulk-edges", store, 30, BulkEdges::machine, BulkEdges::run);
@@ -139,7 +142,8 @@ public enum SuitePart {
         for (Design store : STORES) {
             runs.scripted("bulk-mix", store, 15, BulkMix::machine, BulkMix::run);
         }
-        runs.withSnapshots(strictly(ContpteDesign.MERGED, FOLDS), 30);
+        runs.withSnapshots(RunSchedule.focused(Mte2020Design.CACHED, Compare.REFINEMENT, SWAPS), 60);
+runs.withSnapshots(strictly(ContpteDesign.MERGED, FOLDS), 30);
         runs.withSnapshots(RunSchedule.focused(AdiDesign.REPAIRED, Compare.REFINEMENT, IS_SPARC), 60);
     }
 
@@ -152,6 +156,7 @@ public enum SuitePart {
                 BulkWave.machine(LargeForms.FRAMES_FOR_SLAB, LargeForms.GRANULES_64K),
                 BulkWave::run);
         runs.scripted("many-ptes", Reference.MTE, 1, LargeForms::manyPtes, LargeForms::shareAndPin);
+runs.scripted("wide-counts", Reference.MTE, 1, LargeForms::wideCounts, LargeForms::shareWidely);
     }
 
     private static RunSchedule strictly(Design design, Predicate<Preset> matters) {
