@@ -3,7 +3,7 @@ package dev.pagetwin.impl;
 import dev.pagetwin.spec.id.PfnNo;
 import dev.pagetwin.spec.id.VpnNo;
 
-/** Observes page frame and contpte events within an operation, in the order that other CPUs could see them. */
+/** Observes page frame, page table and cache events within an operation, in the order that other CPUs could see them. */
 public interface HardwareListener {
     /** The frame was allocated; its tag memory is stale. */
     void allocated(@PfnNo int pfn);
@@ -17,19 +17,23 @@ public interface HardwareListener {
     /** Tags of the page were written though no tag storage is reserved for it. */
     default void tagsWrittenWithoutStorage(@PfnNo int pfn) {}
 
-    /**
-     * Tags may now be written to a tag storage block, identified by its first PFN.
-     *
-     * @param dirtyData whether the block has dirty data cache lines
-     */
-    default void blockReserved(@PfnNo int block, boolean dirtyData) {}
+    /** Some or all tags of a page with reserved tag storage were written, through the cache. */
+    default void tagsWrittenInStorage(@PfnNo int pfn) {}
 
-    /**
-     * A tag storage block went back to the page allocator.
-     *
-     * @param dirtyPage a page with dirty tag cache lines in the block, or {@link Ids#NO_PFN}
-     */
-    default void blockReleased(@PfnNo int block, @PfnNo int dirtyPage) {}
+    /** Data was written to the frame, through the cache. Reported only with dynamic tag storage. */
+    default void dataWritten(@PfnNo int frame) {}
+
+    /** The data cache lines of a tag storage block, identified by its first PFN, were cleaned and invalidated. */
+    default void dataCleaned(@PfnNo int block) {}
+
+    /** The tag cache lines of the page were cleaned and invalidated. */
+    default void tagsCleaned(@PfnNo int pfn) {}
+
+    /** Tags may now be written to a tag storage block. */
+    default void blockReserved(@PfnNo int block) {}
+
+    /** A tag storage block went back to the page allocator. */
+    default void blockReleased(@PfnNo int block) {}
 
     /**
      * {@code might_sleep}.
@@ -38,8 +42,11 @@ public interface HardwareListener {
      */
     default void mightSleep(boolean atomic) {}
 
-    /** A PTE was written. Reported only if contpte is enabled. */
+    /** A PTE was written. */
     default void pteWritten(int mm, @VpnNo int va, long was, long now) {}
+
+    /** The PMD of the pages from {@code va} was written. Its values are encoded as the PTE of the first page. */
+    default void pmdWritten(int mm, @VpnNo int va, long was, long now) {}
 
     /**
      * The TLB was flushed for these pages, and so for all pages that share a TLB entry with them.
@@ -59,4 +66,10 @@ public interface HardwareListener {
 
     /** A lockless reader returned this PTE. */
     default void readLockless(@VpnNo int va, long pte) {}
+
+    /** Adds the hardware state that outlasts a step, such as dirty cache lines, to a snapshot of the kernel. */
+    default void save(Snapshot.Writer out) {}
+
+    /** Reads what {@link #save} wrote. */
+    default void load(Snapshot.Reader in) {}
 }

@@ -9,7 +9,6 @@ import dev.pagetwin.impl.path.Paths;
 import dev.pagetwin.impl.path.TagAccess;
 import dev.pagetwin.impl.rep.RepCheck;
 import dev.pagetwin.spec.id.RacingAccess;
-import java.util.List;
 import java.util.function.Consumer;
 import org.checkerframework.checker.nullness.qual.MonotonicNonNull;
 import org.checkerframework.checker.nullness.qual.Nullable;
@@ -133,21 +132,6 @@ public final class Kernel extends KernelPaths {
                 && (long) g.mms() * g.vas() <= MAX_SAVED;
     }
 
-    /** Heap usage per data structure. */
-    public Footprint footprint() {
-        return new Footprint(
-                core.geometry.frames(),
-                List.of(
-                        new Footprint.Part("frames", core.frames.bytes(), /* tags= */ false),
-                        new Footprint.Part(
-                                "tag memory, fixed", core.frames.tagMemory().bytesOfFrames(), /* tags= */ false),
-                        new Footprint.Part("page tables", core.mms.tables().bytes(), /* tags= */ false),
-                        new Footprint.Part("VMAs and pins", core.mms.bytes(), /* tags= */ false),
-                        new Footprint.Part("swap map", core.swap.bytes(), /* tags= */ false),
-                        new Footprint.Part("page cache", core.cache.bytes(), /* tags= */ false),
-                        new Footprint.Part("tag bytes", core.frames.tagMemory().bytesOfTags(), /* tags= */ true)));
-    }
-
     /**
      * Captures the exact state, including that of the arch hooks.
      *
@@ -194,7 +178,7 @@ public final class Kernel extends KernelPaths {
         writer.put(design);
     }
 
-    /** Restores a snapshot of this kernel, or of one with the same geometry and arch hooks. */
+    /** Restores a snapshot of this kernel, or of one with the same geometry, arch hooks and kind of listener. */
     public void restore(Snapshot snapshot) {
         Snapshot.Reader reader = new Snapshot.Reader(snapshot);
         core.frames.load(reader);

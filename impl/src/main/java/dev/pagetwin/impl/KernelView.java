@@ -77,23 +77,9 @@ public final class KernelView {
         return k.mms.pte(mm, va);
     }
 
-    /** Whether the PTE maps a refcounted page, even with {@code PROT_NONE}. */
-    public boolean ptePresent(int mm, @VpnNo int va) {
-        return PteCodec.isPresent(k.mms.pte(mm, va));
-    }
-
     /** Whether the PTE is a swap entry. */
     public boolean pteSwap(int mm, @VpnNo int va) {
         return PteCodec.isSwap(k.mms.pte(mm, va));
-    }
-
-    public @PfnNo int ptePfn(int mm, @VpnNo int va) {
-        return PteCodec.pfn(k.mms.pte(mm, va));
-    }
-
-    /** The protection of a present PTE. */
-    public Prot pteProt(int mm, @VpnNo int va) {
-        return PteCodec.prot(k.mms.pte(mm, va));
     }
 
     /** Whether contpte is enabled, so that a PTE's dirty bit may apply to its whole block. */
@@ -117,11 +103,6 @@ public final class KernelView {
     /** Whether a PMD mapping begins at the page ({@code pmd_leaf}). */
     public boolean pteHuge(int mm, @VpnNo int va) {
         return k.mms.leaf(mm, va) && k.mms.leafStart(va) == va;
-    }
-
-    /** Whether the page of a swap entry was exclusive. */
-    public boolean pteSwapExclusive(int mm, @VpnNo int va) {
-        return PteCodec.swapExclusive(k.mms.pte(mm, va));
     }
 
     /** The page that was pinned at this address, or -1. */
@@ -222,11 +203,6 @@ public final class KernelView {
         return k.frames.anonExclusive(pfn);
     }
 
-    /** The folio's pin count. */
-    public int pincount(@PfnNo int pfn) {
-        return k.frames.pincount(pfn);
-    }
-
     public int data(@PfnNo int pfn) {
         return k.frames.data(pfn);
     }
@@ -234,13 +210,6 @@ public final class KernelView {
     /** The state of the page's tag flags. A page whose tags are saved by PFN, pending tag storage, counts as tagged. */
     public TagState tagState(@PfnNo int pfn) {
         return k.storage.isParked(pfn) ? TagState.TAGGED : k.frames.tagState(pfn);
-    }
-
-    /** A granule's tag, from tag memory or saved by PFN, regardless of {@code PG_mte_tagged}. */
-    public int tag(@PfnNo int pfn, int granule) {
-        byte[] packed = new byte[k.geometry.tagBytes()];
-        k.tagAccess.readTags(pfn, packed);
-        return NibbleTags.get(packed, 0, granule);
     }
 
     /**

@@ -115,11 +115,6 @@ public final class SparseIntArray {
         others = map.size();
     }
 
-    /** Approximate heap usage in bytes. */
-    public long bytes() {
-        return 4L * dense.length + 16L * map.size();
-    }
-
     // ---- snapshots
 
     public void save(Snapshot.Writer out) {

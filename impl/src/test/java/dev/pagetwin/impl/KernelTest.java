@@ -175,7 +175,7 @@ class KernelTest {
         k.fault.fault(0, 0, /* write= */ true, 0);
         k.stg.stg(0, 0, 0, 9);
         assertThat(snapshotAfterUnmap(k)).isNotEqualTo(before);
-        assertThat(k.view().tag(0, 0)).isEqualTo(9);
+        assertThat(k.view().tagMemory(0, 0)).isEqualTo(9);
     }
 
     private static Snapshot snapshotAfterUnmap(Kernel k) {
@@ -235,5 +235,15 @@ class KernelTest {
             assertThat(k.mmap.mmap(0, 1, len, Prot.RW, true)).isEqualTo(ResultCode.rejected(Rejection.OUT_OF_RANGE));
             assertThat(k.munmap.munmap(0, 1, len)).isEqualTo(ResultCode.rejected(Rejection.OUT_OF_RANGE));
         }
+    }
+
+    @Test
+    void snapshotRejectsAHugeKernel() {
+        Geometry large = new Geometry(1, 1, 1 << 20, 1, 256);
+        Kernel k = new Kernel(large, new Tuning(/* slotCache= */ false, /* syncDevice= */ false), new MteSwapTags());
+        assertThat(k.canSnapshot()).isFalse();
+        assertThatThrownBy(k::snapshot)
+                .isInstanceOf(UnsupportedOperationException.class)
+                .hasMessageContaining("large");
     }
 }

@@ -10,7 +10,7 @@ import org.apiguardian.api.API;
  * <p>After each call that writes, core mm flushes the TLB for the PTEs that it named. Any other flush is the design's. Hardware
  * may record an access to a block in any of its PTEs, and between any two accesses of a hook.
  * The model itself does {@code clear_young_dirty_ptes}, in place and for whole blocks,
- * and replaces PTEs by a PMD mapping.
+ * and writes PMD mappings.
  */
 @API(status = API.Status.MAINTAINED, since = "1.1")
 public interface PageTableHooks extends DesignHooks {

@@ -200,12 +200,21 @@ public final class AddressSpaces {
         return tables.get(mm, Ids.vpn(Objects.checkIndex(va, vas)));
     }
 
+    /** {@code set_pte_at}. Not for a PMD mapping. */
     public void setPte(int mm, @VpnNo int va, long pte) {
-        if (leaf(mm, va)) {
-            tables.setHuge(mm, va, pte);
-        } else {
-            tables.set(mm, va, pte);
-        }
+        tables.set(mm, va, pte);
+    }
+
+    /** {@code set_pmd_at}, for an empty or PMD-mapped range. A PMD is encoded as the PTE of its first page. */
+    public void setPmd(int mm, @VpnNo int first, long pmd) {
+        tables.setPmd(mm, first, 1 << order, pmd);
+        setLeaf(mm, first, true);
+    }
+
+    /** {@code pmdp_huge_clear_flush}: leaves the range with empty PTEs. */
+    public void clearPmd(int mm, @VpnNo int first) {
+        tables.setPmd(mm, first, 1 << order, PteCodec.NONE);
+        setLeaf(mm, first, false);
     }
 
     /** {@code ptep_clear_flush}. Only its result has the flags that hardware has set since the PTE was read. Not for a PMD mapping. */
@@ -216,7 +225,7 @@ public final class AddressSpaces {
     /** {@code ptep_set_access_flags} or its PMD equivalent: upgrades access to the same page. */
     public void setAccessFlags(int mm, @VpnNo int va, long pte) {
         if (leaf(mm, va)) {
-            setMarks(mm, va, pte);
+            setPmd(mm, leafStart(va), PteCodec.advance(pte, leafStart(va) - va));
         } else {
             tables.setAccessFlags(mm, va, pte);
         }
@@ -236,7 +245,7 @@ public final class AddressSpaces {
     /** A hardware read: marks the PTE or PMD young. */
     public void markYoung(int mm, @VpnNo int va) {
         if (leaf(mm, va)) {
-            setMarks(mm, va, PteCodec.mkYoung(tables.get(mm, va)));
+            tables.hardwareMarkPmd(mm, leafStart(va), 1 << order, /* write= */ false);
         } else if (tables.cpu().managesDirty()) {
             tables.hardwareYoung(mm, va);
         } else {
@@ -247,7 +256,7 @@ public final class AddressSpaces {
     /** A hardware write: marks the PTE or PMD young and dirty. */
     public void markDirty(int mm, @VpnNo int va) {
         if (leaf(mm, va)) {
-            setMarks(mm, va, PteCodec.mkYoung(PteCodec.mkDirty(tables.get(mm, va))));
+            tables.hardwareMarkPmd(mm, leafStart(va), 1 << order, /* write= */ true);
         } else if (tables.cpu().managesDirty()) {
             tables.hardwareDirty(mm, va);
         } else {
@@ -271,14 +280,6 @@ public final class AddressSpaces {
         return permits(mm, va, write);
     }
 
-    /** Applies the flags of {@code pte} to every page of its PMD mapping. */
-    private void setMarks(int mm, @VpnNo int va, long pte) {
-        @VpnNo int first = leafStart(va);
-        for (int i = 0; i < 1 << order; i++) {
-            tables.setHuge(mm, Ids.vpn(first + i), PteCodec.advance(pte, first + i - va));
-        }
-    }
-
     /** The PTE-level accessors. Not for PMD-mapped ranges. */
     public PageTables tables() {
         return tables;
@@ -294,9 +295,6 @@ public final class AddressSpaces {
     public void setLeaf(int mm, int va, boolean value) {
         int at = mm * leafBytes + (va >> order >> 3);
         int bit = 1 << (va >> order & 7);
-        if (value) {
-            tables.onPmdMapped(mm, leafStart(Ids.vpn(va)), 1 << order);
-        }
         leafCount += (value ? 1 : 0) - ((leaves[at] & bit) != 0 ? 1 : 0);
         leaves[at] = (byte) (value ? leaves[at] | bit : leaves[at] & ~bit);
     }
@@ -470,16 +468,5 @@ public final class AddressSpaces {
         return leafCount == countLeaves(0, leaves.length)
                 ? tables.miscounted()
                 : "page tables: count " + leafCount + " PMD mappings, have " + countLeaves(0, leaves.length);
-    }
-
-    /** Heap usage of VMAs and pins in bytes. */
-    public long bytes() {
-        return alive.length
-                + vmas.length
-                + offsets.bytes()
-                + pins.bytes()
-                + pinFlags.bytes()
-                + leaves.length
-                + 4L * tagged.length;
     }
 }

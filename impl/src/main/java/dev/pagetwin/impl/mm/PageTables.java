@@ -138,12 +138,17 @@ public class PageTables {
         } while (compareAndExchange(mm, va, was, change.applyAsLong(was)) != was);
     }
 
-    private long store(int mm, int va, long word) {
+    private long replace(int mm, int va, long word) {
         int at = mm * vas + va;
         long was = words[at];
         words[at] = word;
         widenPfnBounds(mm, word);
         counts.changed(at, was, word);
+        return was;
+    }
+
+    private long store(int mm, int va, long word) {
+        long was = replace(mm, va, word);
         if (listener != null) {
             listener.pteWritten(mm, Ids.vpn(va), was, word);
         }
@@ -178,9 +183,9 @@ public class PageTables {
         }
     }
 
-    /** Sets the listener for PTE writes and TLB flushes. Has no effect without contpte. */
+    /** Sets the listener for page table writes and TLB flushes. */
     public final void setListener(@Nullable HardwareListener value) {
-        listener = block > 1 ? value : null;
+        listener = value;
     }
 
     private void widenPfnBounds(int mm, long word) {
@@ -322,20 +327,27 @@ public class PageTables {
         words[at(mm, va)] = PteCodec.mkYoung(words[at(mm, va)]);
     }
 
-    /** Sets the value for one page of a PMD mapping, bypassing the PTE accessors. */
-    public final void setHuge(int mm, @VpnNo int va, long pte) {
-        if (otherCpu != null) {
-            otherCpu.beforePmdWrite(mm, va);
+    /** {@code set_pmd_at} or {@code pmd_clear}, including the caller's flush. Bypasses the PTE accessors. */
+    final void setPmd(int mm, @VpnNo int va, int pages, long pmd) {
+        long was = words[at(mm, va)];
+        for (int i = 0; i < pages; i++) {
+            if (otherCpu != null) {
+                otherCpu.beforePmdWrite(mm, va + i);
+            }
+            replace(mm, va + i, PteCodec.ofPmd(pmd, i));
         }
-        int at = at(mm, va);
-        long was = words[at];
-        words[at] = PteCodec.withoutCont(pte);
-        widenPfnBounds(mm, pte);
-        counts.changed(at, was, pte);
+        if (listener != null) {
+            listener.pmdWritten(mm, va, was, pmd);
+        }
+        flushed(mm, va, pages);
     }
 
-    /** Called when a PMD mapping replaces the PTE table of these pages. */
-    public void onPmdMapped(int mm, @VpnNo int va, int count) {}
+    /** The hardware update of a PMD mapping on an access. */
+    final void hardwareMarkPmd(int mm, @VpnNo int va, int pages, boolean write) {
+        for (int at = at(mm, va); at < at(mm, va + pages); at++) {
+            words[at] = PteCodec.mkYoung(write ? PteCodec.mkDirty(words[at]) : words[at]);
+        }
+    }
 
     /** Clears all page tables of an address space. */
     public final void remove(int mm) {
@@ -396,11 +408,6 @@ public class PageTables {
         counts.recount(words);
         Arrays.fill(lowest, 0);
         Arrays.fill(highest, Integer.MAX_VALUE);
-    }
-
-    /** Heap usage of the PTEs and counters in bytes. */
-    public final long bytes() {
-        return 8L * words.length + counts.bytes();
     }
 
     /** Describes an inconsistent PTE counter or PFN bound, or returns an empty string. */

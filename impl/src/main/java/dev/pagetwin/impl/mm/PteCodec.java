@@ -248,6 +248,14 @@ public final class PteCodec {
         return pte + ((long) frames << PFN_SHIFT);
     }
 
+    /** The PTE for the page at {@code index} in a PMD that is present, a migration entry or empty. */
+    public static long ofPmd(long pmd, int index) {
+        if (isMigration(pmd)) {
+            return pmd + ((long) index << OFFSET_SHIFT);
+        }
+        return pmd == NONE ? NONE : advance(pmd, index);
+    }
+
     /** The PTE without young, dirty and {@code PTE_CONT}, for comparison within a contpte block. */
     public static long common(long pte) {
         return (withoutCont(pte) & ~(DIRTY | AF)) | RDONLY;

@@ -111,10 +111,6 @@ final class PteCounts {
                 || ((kinds & MIGRATION_ONES) != 0 && migration != 0);
     }
 
-    long bytes() {
-        return 2L * blocks.length + 4L * groups.length;
-    }
-
     /** Describes an inconsistent counter, or returns an empty string. */
     String malformed(long[] words) {
         PteCounts own = recounted == null ? new PteCounts(words.length) : recounted;

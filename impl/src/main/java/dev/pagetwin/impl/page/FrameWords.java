@@ -153,10 +153,6 @@ final class FrameWords {
         words[i] &= kept;
     }
 
-    long bytes() {
-        return 8L * words.length + 8L * (references.size() + mappings.size());
-    }
-
     // ---- snapshots: the packed words, then the overflow counts in PFN order
 
     void save(Snapshot.Writer out) {

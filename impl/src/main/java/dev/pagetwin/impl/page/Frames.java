@@ -5,10 +5,12 @@ import dev.pagetwin.impl.HardwareListener;
 import dev.pagetwin.impl.Ids;
 import dev.pagetwin.impl.Snapshot;
 import dev.pagetwin.impl.SparseIntArray;
+import dev.pagetwin.impl.TagRegion;
 import dev.pagetwin.spec.id.FolioLock;
 import dev.pagetwin.spec.id.PfnNo;
 import dev.pagetwin.spec.id.SlotNo;
 import dev.pagetwin.spec.id.TagState;
+import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
@@ -52,8 +54,7 @@ public final class Frames {
     /** Whether tag storage is reserved for each frame. Empty without dynamic tag storage. */
     private final byte[] reserved;
 
-    private final @Nullable Interconnect interconnect;
-    private final DirtyLines dirtyLines;
+    private final List<TagRegion> regions;
     private boolean carvedOut;
 
     private @Nullable HardwareListener listener;
@@ -67,9 +68,8 @@ public final class Frames {
         pincount = new SparseIntArray(n, 0);
         migrationTo = new SparseIntArray(n, Ids.NO_PFN);
         tags = new TagMemory(geometry);
-        interconnect = geometry.regions().isEmpty() ? null : new Interconnect(geometry);
-        reserved = new byte[interconnect == null ? 0 : n];
-        dirtyLines = new DirtyLines(geometry);
+        regions = geometry.regions();
+        reserved = new byte[regions.isEmpty() ? 0 : n];
         if (geometry.slots() - 1 > FrameWords.LAST_SLOT) {
             throw new IllegalArgumentException(
                     geometry.slots() + " slots, expected " + (FrameWords.LAST_SLOT + 1) + " at most");
@@ -280,9 +280,7 @@ public final class Frames {
     /** Equivalent to a userspace tag store to each granule of the page. */
     public void setTags(@PfnNo int pfn, byte[] packed) {
         tags.write(pfn, packed);
-        if (interconnect != null) {
-            writeToTagStorage(interconnect, pfn);
-        }
+        writeToTagStorage(pfn);
     }
 
     // ---- folio state
@@ -385,9 +383,8 @@ public final class Frames {
 
     public void setData(@PfnNo int pfn, int value) {
         frames.setData(pfn, value);
-        if (interconnect != null) {
-            dirtyLines.dataWritten(pfn);
-            corruptTags(interconnect, pfn);
+        if (!regions.isEmpty()) {
+            writeOverTags(pfn);
         }
     }
 
@@ -402,35 +399,49 @@ public final class Frames {
         reserved[pfn] = (byte) (value ? 1 : 0);
     }
 
-    /** The caches in front of dynamic tag storage. */
-    public DirtyLines dirtyLines() {
-        return dirtyLines;
-    }
-
     /** Dedicates all tag storage to tags, so that no page needs a reservation. */
     public void carveOut() {
         carvedOut = true;
     }
 
-    /** A data write to a tag storage frame corrupts the valid tags in it. */
-    private void corruptTags(Interconnect to, @PfnNo int pfn) {
-        for (int i = to.firstHeld(pfn); i < to.lastHeld(pfn); i++) {
-            for (int granule = 0; has(Ids.pfn(i), MTE_TAGGED) && granule < granules; granule++) {
-                tags.set(Ids.pfn(i), granule, NOISE);
+    /** A data write dirties cache lines, and in a tag storage frame it corrupts the valid tags. */
+    private void writeOverTags(@PfnNo int frame) {
+        if (listener != null) {
+            listener.dataWritten(frame);
+        }
+        for (TagRegion region : regions) {
+            int offset = frame - region.tagStart();
+            if (offset >= 0 && offset < region.tagPages()) {
+                int first = region.memStart() + offset * region.ratio();
+                for (int pfn = first; pfn < first + region.ratio() && region.holds(pfn); pfn++) {
+                    corruptTags(Ids.pfn(pfn));
+                }
             }
         }
     }
 
-    /** A tag write dirties cache lines, and corrupts the data in its tag storage frame, if that is allocated. */
-    private void writeToTagStorage(Interconnect to, @PfnNo int pfn) {
-        int holder = to.holder(pfn);
-        if (holder >= 0 && has(Ids.pfn(holder), ALLOCATED)) {
-            frames.setData(holder, NOISE);
+    private void corruptTags(@PfnNo int pfn) {
+        for (int granule = 0; tagged(pfn) && granule < granules; granule++) {
+            tags.set(pfn, granule, NOISE);
         }
-        if (reserved(pfn)) {
-            dirtyLines.tagsWritten(pfn);
-        } else if (listener != null && !carvedOut) {
-            listener.tagsWrittenWithoutStorage(pfn);
+    }
+
+    /** A tag write dirties cache lines, and corrupts the data in its tag storage frame, if that is allocated. */
+    private void writeToTagStorage(@PfnNo int pfn) {
+        if (regions.isEmpty()) {
+            return;
+        }
+        for (TagRegion region : regions) {
+            int holder = region.tagStart() + (pfn - region.memStart()) / region.ratio();
+            if (region.holds(pfn) && !free(Ids.pfn(holder))) {
+                frames.setData(holder, NOISE);
+            }
+        }
+        HardwareListener observer = listener;
+        if (observer != null && reserved(pfn)) {
+            observer.tagsWrittenInStorage(pfn);
+        } else if (observer != null && !carvedOut) {
+            observer.tagsWrittenWithoutStorage(pfn);
         }
     }
 
@@ -444,9 +455,7 @@ public final class Frames {
     /** A userspace tag store. */
     public void setTag(@PfnNo int pfn, int granule, int tag) {
         tags.set(pfn, granule, tag);
-        if (interconnect != null) {
-            writeToTagStorage(interconnect, pfn);
-        }
+        writeToTagStorage(pfn);
     }
 
     /** Copies the page's tag memory out, packed ({@link Geometry#tagBytes} bytes). */
@@ -473,9 +482,7 @@ public final class Frames {
     }
 
     private void reportTagsWritten(@PfnNo int pfn) {
-        if (interconnect != null) {
-            writeToTagStorage(interconnect, pfn);
-        }
+        writeToTagStorage(pfn);
         if (listener != null) {
             listener.tagsWritten(pfn);
         }
@@ -532,7 +539,9 @@ public final class Frames {
         migrationTo.save(out);
         tags.save(out);
         out.put(reserved);
-        dirtyLines.save(out);
+        if (listener != null) {
+            listener.save(out);
+        }
     }
 
     public void load(Snapshot.Reader in) {
@@ -541,15 +550,12 @@ public final class Frames {
         migrationTo.load(in);
         tags.load(in);
         in.get(reserved);
-        dirtyLines.load(in);
+        if (listener != null) {
+            listener.load(in);
+        }
     }
 
-    // ---- memory usage
-
-    /** Heap usage in bytes, excluding tags. */
-    public long bytes() {
-        return frames.bytes() + pincount.bytes() + migrationTo.bytes() + reserved.length + dirtyLines.bytes();
-    }
+    // ---- inspection
 
     /** The tag memory behind the frames. */
     public TagMemory tagMemory() {

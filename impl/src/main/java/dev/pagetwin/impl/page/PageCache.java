@@ -126,9 +126,4 @@ public final class PageCache {
         in.get(entries);
         index.load(in);
     }
-
-    /** Heap usage in bytes. */
-    public long bytes() {
-        return 4L * entries.length + index.bytes();
-    }
 }

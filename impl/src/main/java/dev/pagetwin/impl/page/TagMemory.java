@@ -41,7 +41,6 @@ public final class TagMemory {
     private byte[][] chunks = new byte[0][];
     private int objects;
     private int freeObject = END;
-    private int used;
 
     TagMemory(Geometry geometry) {
         this(geometry, FLAT);
@@ -140,7 +139,6 @@ public final class TagMemory {
         if (object >= 0) {
             link(object, freeObject);
             freeObject = object;
-            used--;
         }
     }
 
@@ -177,7 +175,6 @@ public final class TagMemory {
     }
 
     private int take() {
-        used++;
         if (freeObject != END) {
             int object = freeObject;
             freeObject = linked(object);
@@ -214,25 +211,6 @@ public final class TagMemory {
 
     // ---- inspection
 
-    /** The number of frames whose tags are stored per granule. */
-    public int objects() {
-        return direct ? frames : used;
-    }
-
-    /** Fixed heap usage in bytes. */
-    public long bytesOfFrames() {
-        return 4L * where.length + flat.length;
-    }
-
-    /** Heap usage of the slab in bytes, including free objects. */
-    public long bytesOfTags() {
-        long bytes = 0;
-        for (byte[] chunk : chunks) {
-            bytes += chunk.length;
-        }
-        return bytes;
-    }
-
     /** Describes an inconsistency in the slab, or returns an empty string. */
     public String malformed() {
         boolean[] seen = new boolean[objects];
@@ -255,7 +233,7 @@ public final class TagMemory {
             seen[object] = true;
             free++;
         }
-        return held == used && held + free == objects ? "" : "tag memory: leaked slab object";
+        return held + free == objects ? "" : "tag memory: leaked slab object";
     }
 
     // ---- snapshots, in which the tags are dense

@@ -200,9 +200,7 @@ public class Mprotect extends KernelPath {
         if (PteCodec.isPresent(k.mms.pte(mm, va))) {
             k.pmd.change(mm, va, newPte(mm, va));
         } else {
-            for (int i = va; i < va + pages; i++) {
-                changeMigration(mm, Ids.vpn(i));
-            }
+            k.mms.setPmd(mm, va, PteCodec.migrationReadOnly(k.mms.pte(mm, va)));
         }
         proceed(mm, va + pages, k.calls.last(mm));
     }

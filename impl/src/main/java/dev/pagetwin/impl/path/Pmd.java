@@ -38,8 +38,8 @@ public class Pmd extends KernelPath {
         long entry = k.mapping.withStorageCheck(pte);
         for (int i = 0; i < pages; i++) {
             syncTags(mm, Ids.vpn(va + i), PteCodec.advance(entry, i), i);
-            k.mms.setPte(mm, Ids.vpn(va + i), PteCodec.advance(entry, i));
         }
+        k.mms.setPmd(mm, va, entry);
     }
 
     /** Synchronises the tags of the page at index {@code distance} in the THP. */
@@ -86,7 +86,6 @@ public class Pmd extends KernelPath {
         setExclusive(pfn, pages(), true);
         addRmap(pfn, pages());
         setPmd(mm, va, pages(), PteCodec.present(pfn, Prot.RW, VmaFlags.mte(k.mms.vma(mm, va)), /* dirty= */ true));
-        k.mms.setLeaf(mm, va, true);
         return ResultCode.OK;
     }
 
@@ -114,13 +113,12 @@ public class Pmd extends KernelPath {
         @VpnNo int first = k.mms.leafStart(va);
         int pages = k.mms.pages(mm, va);
         long pte = k.mms.pte(mm, first);
-        k.mms.setLeaf(mm, va, false);
+        k.mms.clearPmd(mm, first);
         if (PteCodec.isPresent(pte)) {
             getMappings(PteCodec.pfn(pte), pages - 1);
         }
         for (int i = 0; i < pages; i++) {
-            long pagePte = k.mms.pte(mm, Ids.vpn(first + i));
-            k.mms.setPte(mm, Ids.vpn(first + i), pteAfterSplit(pagePte, i));
+            k.mms.setPte(mm, Ids.vpn(first + i), pteAfterSplit(PteCodec.ofPmd(pte, i), i));
         }
     }
 
@@ -168,12 +166,11 @@ public class Pmd extends KernelPath {
     public void zap(int mm, @VpnNo int va) {
         int pages = k.mms.pages(mm, va);
         long pte = k.mms.pte(mm, va);
-        k.mms.setLeaf(mm, va, false);
         for (int i = 0; i < pages; i++) {
             k.arch.zapPte(mm, Ids.vpn(va + i), k.mms.pte(mm, Ids.vpn(va + i)));
-            k.mms.setPte(mm, Ids.vpn(va + i), PteCodec.NONE);
             k.mms.displacePin(mm, Ids.vpn(va + i));
         }
+        k.mms.clearPmd(mm, va);
         if (PteCodec.isPresent(pte)) {
             k.release.keepDirty(pte, PteCodec.pfn(pte));
             removeRmap(PteCodec.pfn(pte), pages);
@@ -194,29 +191,24 @@ public class Pmd extends KernelPath {
 
     /** {@code pmd_mkold} and {@code pmd_mkclean}. */
     public void clearYoungDirty(int mm, @VpnNo int va) {
-        for (int i = 0; i < k.mms.pages(mm, va); i++) {
-            @VpnNo int page = Ids.vpn(va + i);
-            k.mms.setPte(mm, page, PteCodec.mkOld(PteCodec.clean(k.mms.pte(mm, page))));
-        }
+        k.mms.setPmd(mm, va, PteCodec.mkOld(PteCodec.clean(k.mms.pte(mm, va))));
     }
 
     /** {@code move_huge_pmd}: moves a present PMD or a PMD migration entry. */
     public void move(int mm, @VpnNo int from, @VpnNo int to) {
         int pages = k.mms.pages(mm, from);
+        long pmd = k.mms.pte(mm, from);
         clearOld(mm, from);
-        k.mms.setLeaf(mm, to, true);
+        k.mms.setPmd(mm, to, pmd);
         for (int i = 0; i < pages; i++) {
-            long pte = k.mms.pte(mm, Ids.vpn(from + i));
-            k.mms.setPte(mm, Ids.vpn(from + i), PteCodec.NONE);
-            k.mms.setPte(mm, Ids.vpn(to + i), pte);
             k.mms.displacePin(mm, Ids.vpn(from + i));
-            k.arch.movePte(mm, Ids.vpn(from + i), Ids.vpn(to + i), pte);
+            k.arch.movePte(mm, Ids.vpn(from + i), Ids.vpn(to + i), PteCodec.ofPmd(pmd, i));
         }
     }
 
     /** {@code pmdp_huge_get_and_clear} at the source address. */
     protected void clearOld(int mm, @VpnNo int from) {
-        k.mms.setLeaf(mm, from, false);
+        k.mms.clearPmd(mm, from);
     }
 
     /**
@@ -235,12 +227,11 @@ public class Pmd extends KernelPath {
             clearExclusive(PteCodec.pfn(pte), pages);
             addRmap(PteCodec.pfn(pte), pages);
         }
-        k.mms.setLeaf(child, va, true);
+        long shared = shared(pte);
+        k.mms.setPmd(mm, va, shared);
+        k.mms.setPmd(child, va, PteCodec.isPresent(shared) ? PteCodec.mkYoung(shared) : shared);
         for (int i = 0; i < pages; i++) {
-            long pagePte = shared(k.mms.pte(mm, Ids.vpn(va + i)));
-            k.mms.setPte(mm, Ids.vpn(va + i), pagePte);
-            k.mms.setPte(child, Ids.vpn(va + i), PteCodec.isPresent(pagePte) ? PteCodec.mkYoung(pagePte) : pagePte);
-            k.arch.copyPte(mm, child, Ids.vpn(va + i), pagePte);
+            k.arch.copyPte(mm, child, Ids.vpn(va + i), PteCodec.ofPmd(shared, i));
         }
         return true;
     }
@@ -285,9 +276,7 @@ public class Pmd extends KernelPath {
         @PfnNo int pfn = PteCodec.pfn(pte);
         int type = migrationType(pte, k.frames.anonExclusive(pfn));
         k.release.keepDirty(pte, pfn);
-        for (int i = 0; i < pages(); i++) {
-            k.mms.setPte(mm, Ids.vpn(va + i), PteCodec.migration(Ids.pfn(pfn + i), type, PteCodec.isDirty(pte)));
-        }
+        k.mms.setPmd(mm, va, PteCodec.migration(pfn, type, PteCodec.isDirty(pte)));
         setExclusive(pfn, pages(), false);
         removeRmap(pfn, pages());
         k.release.put(pfn);
@@ -372,10 +361,7 @@ public class Pmd extends KernelPath {
             k.release.freeSwap(pfn);
         }
         setExclusive(pfn, pages(), true);
-        for (int i = 0; i < pages(); i++) {
-            long pagePte = PteCodec.present(Ids.pfn(pfn + i), Prot.RW, PteCodec.isTagged(pte), /* dirty= */ true);
-            k.mms.setPte(mm, Ids.vpn(va + i), pagePte);
-        }
+        k.mms.setPmd(mm, va, PteCodec.present(pfn, Prot.RW, PteCodec.isTagged(pte), /* dirty= */ true));
         return ResultCode.OK;
     }
 

@@ -307,14 +307,4 @@ public final class SwapMap {
         }
         return "";
     }
-
-    /** Heap usage in bytes. */
-    public long bytes() {
-        return map.length
-                + inSlotCache.length
-                + data.length
-                + 4L * cache.length
-                + deviceStates.length
-                + 8L * used.length;
-    }
 }

@@ -8,6 +8,7 @@ import dev.pagetwin.impl.KernelView;
 import dev.pagetwin.impl.ResultCode;
 import dev.pagetwin.impl.Tuning;
 import dev.pagetwin.impl.arch.mte.MteSwapTags;
+import dev.pagetwin.impl.mm.PteCodec;
 import dev.pagetwin.spec.id.Prot;
 import dev.pagetwin.spec.id.TagState;
 import org.junit.jupiter.api.Tag;
@@ -130,7 +131,7 @@ class BulkAtScaleTest {
                 int slot = view.pteSlot(mm, va);
                 intact &= view.slotData(slot) == data(page) && view.expectedTags(mm, va, slot, tags) == tagged(page);
             } else {
-                int pfn = view.ptePfn(mm, va);
+                int pfn = PteCodec.pfn(view.pte(mm, va));
                 intact &= view.data(pfn) == data(page) && (view.tagState(pfn) == TagState.TAGGED) == tagged(page);
                 view.tags(pfn, packed, tags);
             }

@@ -6,6 +6,7 @@ import dev.pagetwin.impl.Kernel;
 import dev.pagetwin.impl.KernelView;
 import dev.pagetwin.impl.ResultCode;
 import dev.pagetwin.impl.mm.CallKind;
+import dev.pagetwin.impl.mm.PteCodec;
 import dev.pagetwin.spec.id.Prot;
 import dev.pagetwin.spec.id.Rejection;
 import dev.pagetwin.spec.id.SlotState;
@@ -92,10 +93,10 @@ final class StepByStep {
     long swapOut(int mm, int va, int len, int firstSlot) {
         int slot = firstSlot;
         for (int at = va; at < va + len; at++) {
-            if (!view.ptePresent(mm, at) || view.order(view.ptePfn(mm, at)) > 0) {
+            if (!PteCodec.isPresent(view.pte(mm, at)) || view.order(PteCodec.pfn(view.pte(mm, at))) > 0) {
                 continue;
             }
-            int pfn = view.ptePfn(mm, at);
+            int pfn = PteCodec.pfn(view.pte(mm, at));
             boolean cached = view.folioSlot(pfn) != Ids.NO_SLOT;
             while (!cached && slot < g.slots() && view.slotState(slot) != SlotState.FREE) {
                 slot++;

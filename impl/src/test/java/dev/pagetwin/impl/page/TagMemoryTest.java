@@ -61,30 +61,6 @@ class TagMemoryTest {
         assertThat(saved(other)).isEqualTo(saved(array));
     }
 
-    @ParameterizedTest
-    @ValueSource(ints = {8, 256})
-    void aUniformlyTaggedPageFreesItsTagBuffer(int granules) {
-        Geometry g = new Geometry(1, 1, FRAMES, 1, granules);
-        TagMemory slab = new TagMemory(g, 0);
-        for (int pfn = 0; pfn < FRAMES; pfn++) {
-            slab.set(Ids.pfn(pfn), 1, 5);
-        }
-        long bytes = slab.bytesOfTags();
-        assertThat(slab.objects()).isEqualTo(FRAMES);
-        for (int pfn = 0; pfn < FRAMES; pfn++) {
-            slab.zero(Ids.pfn(pfn));
-        }
-        assertThat(slab.objects()).isZero();
-        for (int pfn = 0; pfn < FRAMES; pfn++) {
-            for (int i = 0; i < granules; i++) {
-                slab.set(Ids.pfn(pfn), i, 7);
-            }
-        }
-        assertThat(slab.objects()).isZero();
-        assertThat(slab.bytesOfTags()).isEqualTo(bytes);
-        assertThat(slab.malformed()).isEmpty();
-    }
-
     private static Snapshot saved(TagMemory memory) {
         Snapshot.Writer out = new Snapshot.Writer();
         memory.save(out);

@@ -64,7 +64,7 @@ class MigrateTest {
         assertThat(k.load.load(0, 0)).isEqualTo(ResultCode.value(3));
         assertThat(k.ldg.ldg(0, 0, 2)).isEqualTo(ResultCode.value(7));
         assertThat(k.view().free(0)).isTrue();
-        assertThat(k.view().ptePfn(0, 0)).isEqualTo(1);
+        assertThat(PteCodec.pfn(k.view().pte(0, 0))).isEqualTo(1);
         assertThat(k.view().dirty(1)).isTrue();
     }
 

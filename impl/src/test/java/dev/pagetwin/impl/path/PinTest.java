@@ -6,7 +6,9 @@ import dev.pagetwin.impl.Geometry;
 import dev.pagetwin.impl.Kernel;
 import dev.pagetwin.impl.ResultCode;
 import dev.pagetwin.impl.Tuning;
+import dev.pagetwin.impl.arch.PageFlag;
 import dev.pagetwin.impl.arch.mte.MteSwapTags;
+import dev.pagetwin.impl.mm.PteCodec;
 import dev.pagetwin.spec.id.Errno;
 import dev.pagetwin.spec.id.Prot;
 import dev.pagetwin.spec.id.Rejection;
@@ -61,7 +63,7 @@ class PinTest {
         assertThat(k.migrate.unmap(0, 0)).isEqualTo(ResultCode.failed(Errno.EBUSY));
         assertThat(reverted).containsExactly("mm 0 va 0 pfn 0");
         ok(k.migrate.finish(0));
-        assertThat(k.view().ptePresent(0, 0)).isTrue();
+        assertThat(PteCodec.isPresent(k.view().pte(0, 0))).isTrue();
     }
 
     @Test
@@ -70,7 +72,7 @@ class PinTest {
         ok(k.reclaim.addToSwap(0, 0));
         ok(k.reclaim.unmap(0, 0, /* dupFails= */ false, /* tagallocFails= */ false));
         assertThat(reverted).isEmpty();
-        assertThat(k.view().pteSwapExclusive(0, 0)).isTrue();
+        assertThat(PteCodec.swapExclusive(k.view().pte(0, 0))).isTrue();
     }
 
     @Test
@@ -83,8 +85,8 @@ class PinTest {
         ok(k.forkCopy.forkCopy(0, 1));
         assertThat(k.load.load(1, 0)).isEqualTo(ResultCode.value(5));
         assertThat(k.ldg.ldg(1, 0, 1)).isEqualTo(ResultCode.value(7));
-        assertThat(k.view().pincount(0)).isEqualTo(1);
-        assertThat(k.view().pincount(1)).isZero();
+        assertThat(k.tagAccess().has(0, PageFlag.PINNED)).isTrue();
+        assertThat(k.tagAccess().has(1, PageFlag.PINNED)).isFalse();
     }
 
     @Test
@@ -110,7 +112,7 @@ class PinTest {
         ok(k.unshare.copy(1, 0, 1, /* busy= */ false));
         ok(k.cow.map(1));
         ok(k.pin.pin(1, 0, /* write= */ false));
-        assertThat(k.view().pteProt(1, 0)).isEqualTo(Prot.RO);
+        assertThat(PteCodec.prot(k.view().pte(1, 0))).isEqualTo(Prot.RO);
         assertThat(k.dma.dma(1, 0, 5)).isEqualTo(ResultCode.rejected(Rejection.NOT_PERMITTED));
         assertThat(k.ldg.ldg(1, 0, 1)).isEqualTo(ResultCode.value(7));
     }

@@ -75,7 +75,9 @@ public enum BlockChange {
         List<Translation> before = new ArrayList<>();
         boolean[] seen = new boolean[left.entries().size()];
         for (HardwareEvent event : events) {
-            if (event instanceof PteWritten written && written.mm().equals(left.mm())) {
+            if (event instanceof PteWritten written
+                    && written.pages() == 1
+                    && written.mm().equals(left.mm())) {
                 int place = written.va().index() - left.first().index();
                 if (place >= 0 && place < seen.length && !seen[place]) {
                     seen[place] = true;

@@ -43,10 +43,15 @@ public sealed interface HardwareEvent {
      */
     record MightSleep(boolean atomic) implements HardwareEvent {}
 
-    /** A PTE was written; null is an invalid PTE. */
+    /**
+     * A PTE or a PMD mapping was written; null is an invalid one.
+     *
+     * @param pages the number of pages that the entry translates
+     */
     record PteWritten(
             MmId mm,
             Va va,
+            int pages,
             @Nullable Translation was,
             @Nullable Translation now) implements HardwareEvent {}
 
@@ -62,10 +67,10 @@ public sealed interface HardwareEvent {
     record EndedClean() implements HardwareEvent {}
 
     /** A valid value that a PTE had while a lockless reader was in its block. */
-    record Held(Va va, Translation pte, boolean young) implements HardwareEvent {}
+    record Held(Va va, Translation pte) implements HardwareEvent {}
 
     /** {@code ptep_get_lockless} returned a valid PTE. */
-    record ReadLockless(Va va, Translation pte, boolean young) implements HardwareEvent {}
+    record ReadLockless(Va va, Translation pte) implements HardwareEvent {}
 
     /**
      * The translations of a range were flushed ({@code TLBI} and {@code DSB}).
@@ -75,6 +80,11 @@ public sealed interface HardwareEvent {
     record Flushed(MmId mm, Va first, Va last, Set<Agent> agents) implements HardwareEvent {
         public Flushed {
             agents = Set.copyOf(agents);
+        }
+
+        /** Whether the flush names one of the pages from {@code start}. */
+        boolean overlaps(MmId space, int start, int pages) {
+            return mm.equals(space) && first.index() < start + pages && start <= last.index();
         }
     }
 
@@ -113,11 +123,19 @@ public sealed interface HardwareEvent {
      *     management updates the PTE and any other faults
      * @param tagged whether it has the tagged memory attribute
      * @param dirty whether software takes it for dirty
+     * @param young the access flag
      */
-    record Translation(Pfn page, boolean contiguous, boolean writable, boolean writes, boolean tagged, boolean dirty) {
-        /** A translation that is dirty if hardware allows writes. */
+    record Translation(
+            Pfn page,
+            boolean contiguous,
+            boolean writable,
+            boolean writes,
+            boolean tagged,
+            boolean dirty,
+            boolean young) {
+        /** A young translation that is dirty if hardware allows writes. */
         public Translation(Pfn page, boolean contiguous, boolean writable, boolean writes, boolean tagged) {
-            this(page, contiguous, writable, writes, tagged, writes);
+            this(page, contiguous, writable, writes, tagged, writes, /* young= */ true);
         }
     }
 }

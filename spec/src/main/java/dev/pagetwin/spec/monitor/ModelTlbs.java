@@ -20,8 +20,11 @@ final class ModelTlbs {
 
     private ModelTlbs() {}
 
-    /** The breaches of a rule, for any {@link Agent}. */
+    /** The breaches of a rule about stale translations, for any {@link Agent}. */
     static List<Breach> breaches(MmuRule rule, List<HardwareEvent> step, Bounds bounds) {
+        if (flushesAtOnce(step)) {
+            return List.of();
+        }
         List<Breach> breaches = new ArrayList<>();
         boolean agentsDiffer = step.stream()
                 .anyMatch(event ->
@@ -38,6 +41,22 @@ final class ModelTlbs {
         }
         breaches.removeIf(breach -> breach.rule() != rule);
         return breaches;
+    }
+
+    /** The common case, which needs no simulation: each valid entry is only cleared, and flushed by the next event. */
+    private static boolean flushesAtOnce(List<HardwareEvent> step) {
+        for (int i = 0; i < step.size(); i++) {
+            if (step.get(i) instanceof PteWritten written && written.was() != null) {
+                boolean flushed = i + 1 < step.size()
+                        && step.get(i + 1) instanceof Flushed flush
+                        && flush.agents().size() == Agent.values().length
+                        && flush.overlaps(written.mm(), written.va().index(), written.pages());
+                if (written.now() != null || !flushed) {
+                    return false;
+                }
+            }
+        }
+        return true;
     }
 
     private static List<MmuEvent> seenBy(Agent agent, List<HardwareEvent> step, int block) {
@@ -63,7 +82,7 @@ final class ModelTlbs {
     }
 
     static Stored stored(PteWritten written, int block) {
-        Entry entry = new Entry(written.mm().index(), written.va().index(), 1, block);
+        Entry entry = new Entry(written.mm().index(), written.va().index(), written.pages(), block);
         return new Stored(entry, descriptor(written.was()), descriptor(written.now()), /* atomic= */ true, 1, 0);
     }
 

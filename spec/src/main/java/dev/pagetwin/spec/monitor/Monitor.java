@@ -5,9 +5,9 @@ import dev.pagetwin.spec.Checks;
 import dev.pagetwin.spec.KernelCheck;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.id.TagState;
-import dev.pagetwin.spec.state.IdMap;
 import dev.pagetwin.spec.state.Pfn;
 import java.util.List;
+import java.util.function.Function;
 
 /**
  * A named property of the events within one step and of the resulting page tables.
@@ -25,12 +25,10 @@ public record Monitor(String name, String sentence, Rationale rationale, KernelC
      *
      * @param tagStates the tag flags of each frame
      */
-    public record Context(Bounds bounds, IdMap<Pfn, TagState> tagStates) {
+    public record Context(Bounds bounds, Function<Pfn, TagState> tagStates) {
         /** The context of a step from this state. */
         public static Context of(Machine before) {
-            return new Context(
-                    before.bounds(),
-                    IdMap.of(before.bounds().pfns(), page -> before.page(page).tagState()));
+            return new Context(before.bounds(), page -> before.page(page).tagState());
         }
     }
 

@@ -11,6 +11,7 @@ public final class Monitors {
             TlbMonitors.NO_STALE_TRANSLATION,
             TlbMonitors.BLOCK_FLUSHED_BEFORE_SET,
             TlbMonitors.DIRTY_FOR_HARDWARE,
+            TlbMonitors.AGED_PTE_IS_FLUSHED,
             TlbMonitors.CONTPTE_BLOCK_IS_WHOLE,
             TlbMonitors.CONTPTE_BLOCK_IS_ALIGNED,
             TlbMonitors.CONTPTE_BLOCK_IS_UNIFORM,

@@ -41,11 +41,13 @@ final class RaceMonitors {
         for (HardwareEvent event : events) {
             if (event instanceof Held held && isOfSameMapping(held, read)) {
                 existed |= held.va().equals(read.va());
-                young |= held.young();
+                young |= held.pte().young();
                 dirty |= held.pte().dirty();
             }
         }
-        return existed && (young || !read.young()) && (dirty || !read.pte().dirty());
+        return existed
+                && (young || !read.pte().young())
+                && (dirty || !read.pte().dirty());
     }
 
     /** Whether the PTE is the reader's own, or one that could be in a contpte block with it. */

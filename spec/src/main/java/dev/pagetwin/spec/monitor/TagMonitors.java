@@ -3,8 +3,8 @@ package dev.pagetwin.spec.monitor;
 import dev.pagetwin.spec.KernelCheck;
 import dev.pagetwin.spec.id.TagState;
 import dev.pagetwin.spec.state.Pfn;
-import java.util.HashSet;
-import java.util.Set;
+import java.util.HashMap;
+import java.util.Map;
 
 /** Tags are written before they are declared valid, and only to their own storage. */
 final class TagMonitors {
@@ -21,19 +21,15 @@ final class TagMonitors {
                     "a reader of page {0} may see stale tags before they are initialised"),
             KernelCheck.NEEDS_RUNNING_CALL,
             (before, events, checks) -> {
-                Set<Pfn> written = new HashSet<>();
-                before.tagStates().forEach((page, state) -> {
-                    if (state != TagState.UNTAGGED) {
-                        written.add(page);
-                    }
-                });
+                Map<Pfn, Boolean> written = new HashMap<>();
                 for (HardwareEvent event : events) {
                     if (event instanceof HardwareEvent.Allocated allocated) {
-                        written.remove(allocated.page());
+                        written.put(allocated.page(), false);
                     } else if (event instanceof HardwareEvent.TagsWritten tags) {
-                        written.add(tags.page());
+                        written.put(tags.page(), true);
                     } else if (event instanceof HardwareEvent.FlagSet flag) {
-                        checks.expect(written.contains(flag.page()), flag.page());
+                        boolean writtenBefore = before.tagStates().apply(flag.page()) != TagState.UNTAGGED;
+                        checks.expect(written.getOrDefault(flag.page(), writtenBefore), flag.page());
                     }
                 }
             });

@@ -40,13 +40,41 @@ final class TlbMonitors {
                 Entry entry = ModelTlbs.stored(written, block).entry();
                 if (checked.add(entry)) {
                     checks.expect(
-                            breaches.stream()
-                                    .noneMatch(breach -> breach.store().entry().equals(entry)),
+                            breaches.isEmpty()
+                                    || breaches.stream()
+                                            .noneMatch(breach ->
+                                                    breach.store().entry().equals(entry)),
                             written.va());
                 }
             }
         }
     });
+
+    /**
+     * An access that hits the TLB sets no access flag. On arm64, all aging that the model has ends with a flush: {@code
+     * folio_referenced}, {@code MADV_COLD} and {@code MADV_FREE}. The PTEs of a contpte block share the flag, so a flush of any
+     * of them is enough.
+     */
+    static final Monitor AGED_PTE_IS_FLUSHED = new Monitor(
+            "AgedPteIsFlushed",
+            "A step that makes a valid PTE old flushes it afterwards.",
+            new Rationale(
+                    "the comment in __ptep_clear_flush_young()",
+                    "accesses to {0} leave its PTE old, so reclaim may evict a page in use"),
+            KernelCheck.none("MGLRU, DAMON and idle page tracking omit this flush on purpose"),
+            (before, events, checks) -> {
+                int block = before.bounds().contPtes();
+                for (int i = 0; i < events.size(); i++) {
+                    if (events.get(i) instanceof PteWritten aged && agesEntry(aged, events.subList(i, events.size()))) {
+                        int first = aged.va().index() & -block;
+                        boolean flushed = events.subList(i, events.size()).stream()
+                                .anyMatch(later -> later instanceof HardwareEvent.Flushed flush
+                                        && flush.agents().contains(Agent.OTHER_CPU)
+                                        && flush.overlaps(aged.mm(), first, block));
+                        checks.expect(flushed, aged.va());
+                    }
+                }
+            });
 
     static final Monitor CONTPTE_BLOCK_IS_WHOLE = of(ContpteRule.WHOLE);
     static final Monitor CONTPTE_BLOCK_IS_ALIGNED = of(ContpteRule.ALIGNED);
@@ -64,6 +92,25 @@ final class TlbMonitors {
 
     private TlbMonitors() {}
 
+    /** Whether a write replaces a young entry, and the next valid one is old. {@code rest} begins with that write. */
+    private static boolean agesEntry(PteWritten write, List<HardwareEvent> rest) {
+        Translation was = write.was();
+        if (was == null || !was.young()) {
+            return false;
+        }
+        for (HardwareEvent event : rest) {
+            if (event instanceof PteWritten next
+                    && next.va().equals(write.va())
+                    && next.mm().equals(write.mm())) {
+                Translation now = next.now();
+                if (now != null) {
+                    return !now.young();
+                }
+            }
+        }
+        return false;
+    }
+
     /** The monitor of a rule that a PTE breaks by being set too early. */
     private static Monitor ofNewPtes(MmuRule rule, Predicate<Translation> applies) {
         return new Monitor(rule, (before, events, checks) -> {
@@ -76,9 +123,11 @@ final class TlbMonitors {
                         if (breaches == null) {
                             breaches = ModelTlbs.breaches(rule, events, before.bounds());
                         }
-                        MmuEvent store = ModelTlbs.stored(written, block);
                         checks.expect(
-                                breaches.stream().noneMatch(breach -> Objects.equals(store, breach.other())),
+                                breaches.isEmpty()
+                                        || breaches.stream()
+                                                .noneMatch(breach -> Objects.equals(
+                                                        ModelTlbs.stored(written, block), breach.other())),
                                 written.va());
                     }
                 }

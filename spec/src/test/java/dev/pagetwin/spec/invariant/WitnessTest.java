@@ -851,6 +851,14 @@ class WitnessTest {
             new Translation(P0, /* contiguous= */ true, /* writable= */ true, /* writes= */ true, /* tagged= */ true);
     private static final Translation READ_ONLY = new Translation(
             P0, /* contiguous= */ false, /* writable= */ false, /* writes= */ false, /* tagged= */ true);
+    private static final Translation OLD = new Translation(
+            P0,
+            /* contiguous= */ true,
+            /* writable= */ true,
+            /* writes= */ true,
+            /* tagged= */ true,
+            /* dirty= */ true,
+            /* young= */ false);
     private static final Translation NEXT = block(P1, /* writable= */ true, /* tagged= */ true);
     private static final HardwareEvent FLUSH = new Flushed(A, V0, V0, Set.of(Agent.values()));
     private static final HardwareEvent HERE = new Flushed(A, V0, V0, Set.of(Agent.CPU));
@@ -875,9 +883,9 @@ class WitnessTest {
                 "LocklessReadIsConsistent",
                 description,
                 broken,
-                new HardwareEvent.Held(V0, BLOCK, /* young= */ false),
-                new HardwareEvent.Held(V1, neighbour, /* young= */ true),
-                new HardwareEvent.ReadLockless(V0, BLOCK, /* young= */ true));
+                new HardwareEvent.Held(V0, OLD),
+                new HardwareEvent.Held(V1, neighbour),
+                new HardwareEvent.ReadLockless(V0, BLOCK));
     }
 
     private static Sequence stored(String monitor, String description, int broken, HardwareEvent... events) {
@@ -885,7 +893,7 @@ class WitnessTest {
     }
 
     private static HardwareEvent pteWritten(@Nullable Translation was, @Nullable Translation now) {
-        return new PteWritten(A, V0, was, now);
+        return new PteWritten(A, V0, 1, was, now);
     }
 
     private static List<Sequence> sequences() {
@@ -913,6 +921,17 @@ class WitnessTest {
                         0),
                 new Sequence("FlagAfterTags", "cleared in the step before", clearing, List.of(new FlagSet(P0)), 0),
                 new Sequence("FlagAfterTags", "tagged before", tagged, List.of(new FlagSet(P0)), 0),
+                stored("AgedPteIsFlushed", "flushed afterwards", 0, pteWritten(BLOCK, OLD), FLUSH),
+                stored("AgedPteIsFlushed", "cleared and set", 1, pteWritten(BLOCK, null), pteWritten(null, OLD)),
+                stored("AgedPteIsFlushed", "flushed before", 1, FLUSH, pteWritten(BLOCK, OLD)),
+                stored("AgedPteIsFlushed", "flushed on one CPU", 1, pteWritten(BLOCK, OLD), HERE),
+                stored(
+                        "BreakBeforeMake",
+                        "a PMD split before its flush",
+                        1,
+                        new PteWritten(A, V0, 2, SMALL, null),
+                        pteWritten(null, SMALL),
+                        FLUSH),
                 new Sequence("BreakBeforeMake", "another size at once", boot, List.of(pteWritten(SMALL, BLOCK)), 1),
                 new Sequence(
                         "BreakBeforeMake",
@@ -952,7 +971,8 @@ class WitnessTest {
                                         /* writable= */ true,
                                         /* writes= */ false,
                                         /* tagged= */ true,
-                                        /* dirty= */ true))),
+                                        /* dirty= */ true,
+                                        /* young= */ true))),
                 stored("DirtyForHardware", "for both", 0, pteWritten(null, SMALL)),
                 new Sequence("BreakBeforeMake", "other permissions", boot, List.of(pteWritten(SMALL, READ_ONLY)), 0),
                 new Sequence("NoStaleTranslation", "cleared, not flushed", boot, List.of(pteWritten(SMALL, null)), 1),
@@ -1033,8 +1053,8 @@ class WitnessTest {
                         "LocklessReadIsConsistent",
                         "a value that it never had",
                         1,
-                        new HardwareEvent.Held(V1, NEXT, /* young= */ true),
-                        new HardwareEvent.ReadLockless(V0, BLOCK, /* young= */ false)),
+                        new HardwareEvent.Held(V1, NEXT),
+                        new HardwareEvent.ReadLockless(V0, OLD)),
                 stored("NoSleepUnderSpinlock", "under a lock", 1, new MightSleep(true)),
                 stored("NoSleepUnderSpinlock", "without one", 0, new MightSleep(false)),
                 new Sequence(

@@ -363,13 +363,6 @@ public class ContpteTables extends PageTables {
         }
     }
 
-    @Override
-    public void onPmdMapped(int mm, @VpnNo int va, int count) {
-        for (int i = va; i < va + count; i++) {
-            setHuge(mm, Ids.vpn(i), words()[at(mm, i)]);
-        }
-    }
-
     // ---- representation invariant
 
     @Override

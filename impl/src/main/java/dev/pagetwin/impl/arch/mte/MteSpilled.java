@@ -25,7 +25,7 @@ public class MteSpilled extends MteSwapTags {
 
     /** @param pages the number of pages whose saved tags may stay in memory, excluding prefetched ones */
     public MteSpilled(int pages) {
-        super(tagBytes -> new SpillingTagStore(new SlabTagStore(tagBytes), tagBytes, (long) pages * tagBytes));
+        super(tagBytes -> new SpillingTagStore(new SlabTagStore(tagBytes), tagBytes, pages));
     }
 
     @Override

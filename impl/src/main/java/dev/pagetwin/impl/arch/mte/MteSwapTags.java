@@ -5,7 +5,6 @@ import dev.pagetwin.impl.Ids;
 import dev.pagetwin.impl.arch.Guarantee;
 import dev.pagetwin.impl.arch.mte.store.MapTagStore;
 import dev.pagetwin.impl.arch.mte.store.SavedTagStore;
-import dev.pagetwin.impl.arch.mte.store.SlabUsage;
 import dev.pagetwin.impl.page.NibbleTags;
 import dev.pagetwin.spec.id.PfnNo;
 import dev.pagetwin.spec.id.SlotNo;
@@ -178,11 +177,6 @@ public class MteSwapTags extends Mte {
 
     // ---- checker queries
 
-    /** The occupancy of the slabs that hold the saved tags. */
-    public final SlabUsage slabUsage() {
-        return tagStore().slabUsage();
-    }
-
     @Override
     public boolean expectedTags(int mm, @VpnNo int va, @SlotNo int slot, byte[] tagsOut) {
         byte[] tags = savedTags(slot);
@@ -199,6 +193,11 @@ public class MteSwapTags extends Mte {
             if (hasLeakedTags(Ids.slot(slot))) {
                 report.accept("saved tags of slot s" + slot + ", which is free");
             }
+        }
+        int allocated = tagStore().allocated();
+        if (allocated > tagStore().size()) {
+            report.accept("the tag store, with " + allocated + " allocated and "
+                    + tagStore().size() + " indexed records");
         }
     }
 

@@ -1,6 +1,7 @@
 package dev.pagetwin.impl.arch.tagstorage;
 
 import dev.pagetwin.impl.Geometry;
+import dev.pagetwin.impl.HardwareListener;
 import dev.pagetwin.impl.Ids;
 import dev.pagetwin.impl.Snapshot;
 import dev.pagetwin.impl.TagRegion;
@@ -9,8 +10,10 @@ import dev.pagetwin.impl.arch.TagStorageEnv;
 import dev.pagetwin.impl.arch.TagStorageHooks;
 import dev.pagetwin.impl.page.Frames;
 import dev.pagetwin.spec.id.PfnNo;
+import java.util.BitSet;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
+import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** Tag storage whose blocks a design takes and releases. The inherited counts say which blocks it must hold. */
 public final class HookedTagStorage extends TagStorage {
@@ -20,6 +23,9 @@ public final class HookedTagStorage extends TagStorage {
 
     /** 1 at the first frame of each block that the design has taken. */
     private final byte[] taken;
+
+    /** The blocks that the design cleaned in {@code attach}, before the kernel could have a listener. */
+    private final BitSet cleanedAtBoot = new BitSet();
 
     /** The caller must attach {@link #newEnv} to the design. {@code designClass} tells which hooks it implements. */
     public HookedTagStorage(
@@ -36,6 +42,13 @@ public final class HookedTagStorage extends TagStorage {
     /** The services for the design. */
     public TagStorageEnv newEnv() {
         return new Env();
+    }
+
+    @Override
+    public void setListener(@Nullable HardwareListener value) {
+        super.setListener(value);
+        cleanedAtBoot.stream().forEach(block -> invalidateData(Ids.pfn(block)));
+        cleanedAtBoot.clear();
     }
 
     @Override
@@ -177,14 +190,18 @@ public final class HookedTagStorage extends TagStorage {
         @Override
         public void invalidateData(@PfnNo int block) {
             checkBlock(block);
-            frames.dirtyLines().cleanData(block);
+            if (frames.hasListener()) {
+                HookedTagStorage.this.invalidateData(block);
+            } else {
+                cleanedAtBoot.set(block);
+            }
         }
 
         /** @throws IllegalArgumentException if the frame is not a data page of a tag storage region */
         @Override
         public void invalidateTags(@PfnNo int pfn) {
             checkBlock(blockOf(pfn));
-            frames.dirtyLines().cleanTags(pfn);
+            HookedTagStorage.super.invalidateTags(pfn);
         }
 
         private void checkBlock(@PfnNo int block) {

@@ -294,9 +294,8 @@ public class TagStorage {
 
     /** Reports that tags may now be written to a block. */
     protected final void reportReserved(@PfnNo int block) {
-        boolean dirtyData = frames.dirtyLines().hasDirtyData(block);
         if (listener != null) {
-            listener.blockReserved(block, dirtyData);
+            listener.blockReserved(block);
         }
     }
 
@@ -308,7 +307,9 @@ public class TagStorage {
 
     /** {@code dcache_inval_poc} of a block. */
     protected void invalidateData(@PfnNo int block) {
-        frames.dirtyLines().cleanData(block);
+        if (listener != null) {
+            listener.dataCleaned(block);
+        }
     }
 
     protected void setReserved(@PfnNo int head, int pages) {
@@ -353,20 +354,23 @@ public class TagStorage {
         reportReleased(block);
         // This class cleans a block whether or not data has used it. To tell the two apart would only multiply its
         // states.
-        frames.dirtyLines().dataWritten(block);
+        if (listener != null) {
+            listener.dataWritten(block);
+        }
     }
 
     /** Reports that the page allocator may now hand a block out for data. */
     protected final void reportReleased(@PfnNo int block) {
-        @PfnNo int dirtyPage = frames.dirtyLines().firstWithDirtyTags(block);
         if (listener != null) {
-            listener.blockReleased(block, dirtyPage);
+            listener.blockReleased(block);
         }
     }
 
     /** {@code mte_invalidate_tags_poc} of a page. */
     protected void invalidateTags(@PfnNo int pfn) {
-        frames.dirtyLines().cleanTags(pfn);
+        if (listener != null) {
+            listener.tagsCleaned(pfn);
+        }
     }
 
     // ---- tags saved by PFN

@@ -7,7 +7,8 @@ import dev.pagetwin.impl.Kernel;
 import dev.pagetwin.impl.RandomSteps;
 import dev.pagetwin.impl.Tuning;
 import dev.pagetwin.impl.arch.ArchHooks;
-import dev.pagetwin.impl.arch.mte.store.SpillingTagStore;
+import dev.pagetwin.impl.arch.mte.store.SlabTagStore;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
@@ -43,48 +44,19 @@ class StoredTagsTest {
         }
     }
 
-    /** Counts how often the file is read where it may not be, and how often tags are restored. */
-    private static final class Watched extends MteSpilled {
-        private long readsInRestores;
-        private long restores;
-
-        Watched(int tagStore) {
-            super(tagStore);
-        }
-
-        SpillingTagStore spilled() {
-            return (SpillingTagStore) tagStore();
-        }
-
-        @Override
-        public void swapRestore(int slot, int pfn) {
-            long before = spilled().fileReads();
-            super.swapRestore(slot, pfn);
-            readsInRestores += spilled().fileReads() - before;
-        }
-
-        @Override
-        protected void restore(int slot, int pfn, byte[] tags) {
-            super.restore(slot, pfn, tags);
-            restores++;
-        }
-    }
-
     @Test
-    void noRestoreReadsTheFileOrMissesSavedTags() {
-        long restores = 0;
-        for (int limit = 0; limit < 3; limit++) {
-            Tuning tuning = TUNINGS.get(limit % 2);
-            Watched watched = new Watched(limit);
-            Kernel kernel = new Kernel(SMALL, tuning, watched);
-            RandomSteps steps = new RandomSteps(SMALL, 11);
-            for (int step = 0; step < 5 * STEPS; step++) {
-                steps.step(kernel);
+    void aSlabObjectThatIsNeverFreedIsALeak() {
+        MteSwapTags design = new MteSwapTags(tagBytes -> new SlabTagStore(tagBytes) {
+            @Override
+            public void remove(long key) {
+                forget(key);
             }
-            restores += Math.min(watched.restores, watched.spilled().fileReads());
-            assertThat(watched.readsInRestores).isZero();
-            assertThat(watched.spilled().misses()).isZero();
-        }
-        assertThat(restores).as("tags were read from files and restored").isPositive();
+        });
+        Kernel kernel = new Kernel(SMALL, TUNINGS.get(0), design);
+        design.store(0, new byte[SMALL.tagBytes()]);
+        design.swapInvalidatePage(0);
+        List<String> leaks = new ArrayList<>();
+        kernel.view().leakedTags(leaks::add);
+        assertThat(leaks).containsExactly("the tag store, with 1 allocated and 0 indexed records");
     }
 }

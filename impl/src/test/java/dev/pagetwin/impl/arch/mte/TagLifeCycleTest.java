@@ -7,6 +7,7 @@ import dev.pagetwin.impl.Kernel;
 import dev.pagetwin.impl.ResultCode;
 import dev.pagetwin.impl.Tuning;
 import dev.pagetwin.impl.arch.ArchHooks;
+import dev.pagetwin.impl.mm.PteCodec;
 import dev.pagetwin.spec.id.Advice;
 import dev.pagetwin.spec.id.Errno;
 import dev.pagetwin.spec.id.Prot;
@@ -222,7 +223,7 @@ class TagLifeCycleTest {
         ok(k.reclaim.addToSwap(0, 0));
         assertThat(k.reclaim.unmap(0, 0, /* dupFails= */ false, /* tagallocFails= */ true))
                 .isEqualTo(ResultCode.failed(Errno.ENOMEM));
-        assertThat(k.view().ptePresent(0, 0)).isTrue();
+        assertThat(PteCodec.isPresent(k.view().pte(0, 0))).isTrue();
         assertThat(k.view().users(0)).isZero();
         assertThat(hasRecord(k, 0)).isFalse();
         reads(k, 0, 7, 3);
@@ -261,7 +262,7 @@ class TagLifeCycleTest {
         Kernel k = tagged(new MteSwapTags(), DIRECT);
         ok(k.madvise.madvise(0, 0, 1, Advice.DONTNEED));
         ok(k.zap.zap(0));
-        assertThat(k.view().tag(0, 2)).isEqualTo(7);
+        assertThat(k.view().tagMemory(0, 2)).isEqualTo(7);
         assertThat(k.view().tagState(0)).isEqualTo(TagState.UNTAGGED);
         ok(k.fault.fault(0, 0, /* write= */ true, 0));
         reads(k, 0, 0, 0);

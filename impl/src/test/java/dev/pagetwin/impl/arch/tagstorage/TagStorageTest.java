@@ -8,7 +8,6 @@ import dev.pagetwin.impl.Ids;
 import dev.pagetwin.impl.Snapshot;
 import dev.pagetwin.impl.TagRegion;
 import dev.pagetwin.impl.Tuning.Claim;
-import dev.pagetwin.impl.page.DirtyLines;
 import dev.pagetwin.impl.page.Frames;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -353,45 +352,6 @@ class TagStorageTest {
         assertThat(storage.needsTaggableDestination(Ids.pfn(3))).isFalse();
     }
 
-    // ---- caches
-
-    @Test
-    void cachesAreCleanedBeforeABlockChangesItsUse() {
-        Frames frames = new Frames(PLAIN);
-        TagStorage storage = storage(PLAIN, Claim.ON_DEMAND, frames);
-        List<String> heard = new ArrayList<>();
-        storage.setListener(listener(heard));
-        allocate(frames, 0);
-        allocate(frames, 1);
-        storage.tryReserve(Ids.pfn(0));
-        storage.tryReserve(Ids.pfn(1));
-        assertThat(heard).as("for the first user only").containsExactly("taken 8");
-        heard.clear();
-        frames.zeroTags(Ids.pfn(0));
-        frames.zeroTags(Ids.pfn(1));
-        storage.free(Ids.pfn(1), 1);
-        storage.free(Ids.pfn(0), 1);
-        assertThat(heard).as("for the last user only").containsExactly("released 8");
-    }
-
-    @Test
-    void aWriteDirtiesAllOfItsBlockAndNoOther() {
-        Frames frames = new Frames(geometry(32, new TagRegion(2, 16, 20, 6, 3, 3)));
-        DirtyLines lines = frames.dirtyLines();
-        lines.cleanData(20);
-        lines.cleanData(23);
-        frames.setData(22, 0);
-        assertThat(lines.hasDirtyData(20)).isTrue();
-        assertThat(lines.hasDirtyData(23)).isFalse();
-        for (int pfn = 2; pfn < 18; pfn++) {
-            frames.setReserved(pfn, true);
-            frames.setTag(pfn, 0, 1);
-            assertThat(lines.firstWithDirtyTags(20)).isEqualTo(pfn < 11 ? pfn : Ids.NO_PFN);
-            assertThat(lines.firstWithDirtyTags(23)).isEqualTo(pfn < 11 ? Ids.NO_PFN : pfn);
-            lines.cleanTags(pfn);
-        }
-    }
-
     private static HardwareListener listener(List<String> heard) {
         return new HardwareListener() {
             @Override
@@ -402,16 +362,6 @@ class TagStorageTest {
 
             @Override
             public void flagSet(int pfn) {}
-
-            @Override
-            public void blockReserved(int block, boolean dirtyData) {
-                heard.add("taken " + block + (dirtyData ? " dirty" : ""));
-            }
-
-            @Override
-            public void blockReleased(int block, int dirtyPage) {
-                heard.add("released " + block + (dirtyPage == Ids.NO_PFN ? "" : " dirty"));
-            }
 
             @Override
             public void tagsWrittenWithoutStorage(int pfn) {

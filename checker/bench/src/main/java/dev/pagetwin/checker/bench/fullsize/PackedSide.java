@@ -108,16 +108,17 @@ final class PackedSide implements Side {
             int slot = view.pteSlot(mm, va);
             byte[] tags = new byte[Region1G.GRANULES];
             boolean expected = view.expectedTags(mm, va, slot, tags);
-            return "swap" + (view.pteSwapExclusive(mm, va) ? " exclusive" : "") + " users=" + view.users(slot)
-                    + " data=" + view.slotData(slot) + " tags=" + (expected ? Shown.tags(tags) : "none");
+            return "swap" + (PteCodec.swapExclusive(view.pte(mm, va)) ? " exclusive" : "") + " users="
+                    + view.users(slot) + " data=" + view.slotData(slot) + " tags="
+                    + (expected ? Shown.tags(tags) : "none");
         }
-        if (view.ptePresent(mm, va)) {
-            int pfn = view.ptePfn(mm, va);
+        if (PteCodec.isPresent(view.pte(mm, va))) {
+            int pfn = PteCodec.pfn(view.pte(mm, va));
             byte[] tags = new byte[Region1G.GRANULES];
             for (int granule = 0; granule < tags.length; granule++) {
-                tags[granule] = (byte) view.tag(pfn, granule);
+                tags[granule] = (byte) view.tagMemory(pfn, granule);
             }
-            return (view.pteProt(mm, va) == Prot.RW ? "rw" : "ro")
+            return (PteCodec.prot(view.pte(mm, va)) == Prot.RW ? "rw" : "ro")
                     + (PteCodec.isTagged(view.pte(mm, va)) ? " tagged" : "")
                     + (view.pteDirty(mm, va) ? " dirty" : "") + " refs=" + view.refcount(pfn) + " maps="
                     + view.mapcount(pfn) + " data=" + view.data(pfn) + (view.anonExclusive(pfn) ? " exclusive" : "")

@@ -4,10 +4,10 @@ import dev.pagetwin.checker.common.report.Colours;
 import dev.pagetwin.checker.common.report.Table;
 import dev.pagetwin.impl.arch.mte.store.CompressedTagStore;
 import dev.pagetwin.impl.arch.mte.store.MapTagStore;
+import dev.pagetwin.impl.arch.mte.store.RecordFile;
 import dev.pagetwin.impl.arch.mte.store.SavedTagStore;
 import dev.pagetwin.impl.arch.mte.store.SlabTagStore;
 import dev.pagetwin.impl.arch.mte.store.SpillingTagStore;
-import java.io.Closeable;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -23,19 +23,34 @@ final class StoreCosts {
 
     /** Makes a store. */
     private interface Maker {
-        SavedTagStore of(int tagBytes, int pages);
+        SavedTagStore of(int tagBytes, int pages, RecordFile file);
+    }
+
+    /** A spill file that knows its size. */
+    private static final class MeasuredFile extends RecordFile {
+        private long bytes;
+
+        MeasuredFile(int tagBytes) {
+            super(tagBytes);
+        }
+
+        @Override
+        public void write(long place, byte[] tags) throws IOException {
+            super.write(place, tags);
+            bytes = Math.max(bytes, (place + 1) * tags.length);
+        }
     }
 
     private record Store(String name, Maker maker) {}
 
     private static final List<Store> STORES = List.of(
-            new Store("slab", (tagBytes, pages) -> new SlabTagStore(tagBytes)),
-            new Store("compressed", (tagBytes, pages) -> new CompressedTagStore(tagBytes)),
+            new Store("slab", (tagBytes, pages, file) -> new SlabTagStore(tagBytes)),
+            new Store("compressed", (tagBytes, pages, file) -> new CompressedTagStore(tagBytes)),
             new Store("spilled", StoreCosts::spilled),
-            new Store("map", (tagBytes, pages) -> new MapTagStore(tagBytes)));
+            new Store("map", (tagBytes, pages, file) -> new MapTagStore(tagBytes)));
 
-    private static SavedTagStore spilled(int tagBytes, int pages) {
-        return new SpillingTagStore(new SlabTagStore(tagBytes), tagBytes, (long) pages / 4 * tagBytes);
+    private static SavedTagStore spilled(int tagBytes, int pages, RecordFile file) {
+        return new SpillingTagStore(new SlabTagStore(tagBytes), tagBytes, pages / 4, file);
     }
 
     /**
@@ -126,18 +141,17 @@ final class StoreCosts {
         long bytes = 0;
         long fileBytes = 0;
         for (int round = 0; round < rounds; round++) {
-            SavedTagStore tagStore = store.maker().of((granules + 1) >> 1, pages);
+            MeasuredFile file = new MeasuredFile((granules + 1) >> 1);
+            SavedTagStore tagStore = store.maker().of((granules + 1) >> 1, pages, file);
             long startNanos = System.nanoTime();
             for (int page = 0; page < pages; page++) {
                 tagStore.put(page, tags[page]);
             }
             nanos[0][round] = System.nanoTime() - startNanos;
-            bytes = tagStore.bytes();
-            fileBytes = tagStore instanceof SpillingTagStore spilled ? spilled.fileBytes() : 0;
+            bytes = ArrayBytes.reachableFrom(tagStore);
+            fileBytes = file.bytes;
             restore(tagStore, tags, nanos[1], nanos[2], round);
-            if (tagStore instanceof Closeable open) {
-                open.close();
-            }
+            file.close();
         }
         long staged = fileBytes == 0 ? 0 : median(nanos[1]);
         return new Row(

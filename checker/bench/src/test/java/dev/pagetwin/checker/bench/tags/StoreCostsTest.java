@@ -13,23 +13,23 @@ class StoreCostsTest {
         assertThat(new StoreCosts(1, 5000, 256, 1).table().stream().skip(1).map(StoreCostsTest::withoutTimes))
                 .containsExactly(
                         "all-zero slab 138.5 108% -",
-                        "all-zero compressed 8.8 7% -",
+                        "all-zero compressed 9.9 8% -",
                         "all-zero spilled 47.6 37% 96.0",
                         "all-zero map 183.3 143% -",
                         "one-tag slab 138.5 108% -",
-                        "one-tag compressed 8.8 7% -",
+                        "one-tag compressed 9.9 8% -",
                         "one-tag spilled 47.6 37% 96.0",
                         "one-tag map 183.3 143% -",
                         "scudo slab 138.5 108% -",
-                        "scudo compressed 52.7 41% -",
+                        "scudo compressed 53.9 42% -",
                         "scudo spilled 47.6 37% 96.0",
                         "scudo map 183.3 143% -",
                         "stack slab 138.5 108% -",
-                        "stack compressed 40.0 31% -",
+                        "stack compressed 41.1 32% -",
                         "stack spilled 47.6 37% 96.0",
                         "stack map 183.3 143% -",
                         "adversarial slab 138.5 108% -",
-                        "adversarial compressed 138.5 108% -",
+                        "adversarial compressed 139.7 109% -",
                         "adversarial spilled 47.6 37% 96.0",
                         "adversarial map 183.3 143% -");
     }

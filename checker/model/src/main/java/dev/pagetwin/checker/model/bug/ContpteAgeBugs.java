@@ -61,6 +61,17 @@ final class ContpteAgeBugs {
                             write(mm, va, PteCodec.mkOld(word(mm, va)));
                         }
                     }),
+            contpte("reference-forgets-flush", "contpte+aging", "AgedPteIsFlushed")
+                    .inTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
+                        @Override
+                        public void clearFlushYoung(int mm, int va) {
+                            if (PteCodec.isCont(word(mm, va))) {
+                                clearYoungOfBlock(mm, va);
+                            } else {
+                                super.clearFlushYoung(mm, va);
+                            }
+                        }
+                    }),
             contpte("reference-unfolds-one", "contpte+aging", "BreakBeforeMake")
                     .inTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
                         @Override

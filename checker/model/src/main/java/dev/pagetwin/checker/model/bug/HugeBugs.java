@@ -41,15 +41,7 @@ final class HugeBugs {
                     .in(Pmd.class, k -> new Pmd(k) {
                         @Override
                         public void change(int mm, int va, long pte) {
-                            int pages = k.mms.pages(mm, va);
-                            for (int i = 0; i < pages; i++) {
-                                long smallPte = PteCodec.present(
-                                        PteCodec.pfn(pte) + i,
-                                        PteCodec.prot(pte),
-                                        PteCodec.isTagged(pte),
-                                        PteCodec.isDirty(pte));
-                                k.mms.setPte(mm, va + i, smallPte);
-                            }
+                            k.mms.setPmd(mm, va, pte);
                         }
                     }),
             bug("pmd-part-unmapped-unsplit", "zap+thp", "PmdMapsOneFolio").in(Pmd.class, k -> new Pmd(k) {
@@ -84,7 +76,10 @@ final class HugeBugs {
                     }),
             bug("pmd-move-leaves-old", "mremap+thp", "PmdMapsOneFolio").in(Pmd.class, k -> new Pmd(k) {
                 @Override
-                protected void clearOld(int mm, int from) {}
+                protected void clearOld(int mm, int from) {
+                    super.clearOld(mm, from);
+                    k.mms.setLeaf(mm, from, true);
+                }
             }),
             visible("pmd-protect-loses-dirty", "mprotect+thp+madv-free", "EmptyEntryReadsZero")
                     .from("fixed in Linux 6.12.111 by \"x86/mm: Fix user-space data loss with MADV_FREE and THP\"")

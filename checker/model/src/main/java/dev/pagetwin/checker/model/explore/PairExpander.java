@@ -96,9 +96,10 @@ final class PairExpander extends MachineExpander {
         Bounds bounds = question.preset().bounds();
         this.design = design;
         this.kernel = design.boot(bounds);
-        this.startMachine = runStart(question, design, kernel);
+        Twin start = new Twin(bounds, kernel, question.compare(), Observer.NONE);
+        this.startMachine = runStart(question, design, start);
         this.refines = question.compare().refines();
-        this.impl = new Implementation(kernel, bounds);
+        this.impl = start.implementation();
         this.quick = new QuickChecks(impl);
         // The search itself checks progress, once for each state.
         this.checker = new StepChecker(impl, refines ? Compare.REFINEMENT : Compare.STATE, oracleOfChecker);
@@ -111,8 +112,8 @@ final class PairExpander extends MachineExpander {
         this.loadsSetFlags = question.preset().isOn("age");
     }
 
-    private static Machine runStart(Question question, Design design, Kernel kernel) {
-        LiveRun run = new LiveRun(new Twin(question.preset().bounds(), kernel, question.compare(), Observer.NONE));
+    private static Machine runStart(Question question, Design design, Twin twin) {
+        LiveRun run = new LiveRun(twin);
         question.start().forEach(run::take);
         if (run.hasFailed()) {
             throw design.notRepeated();

@@ -101,7 +101,7 @@ final class Abstraction {
     }
 
     /**
-     * Decodes a raw PTE as the MMU would; null if it is invalid. The access flag is ignored, because the TLB may have
+     * Decodes a raw PTE as the MMU would; null if it is invalid. An old PTE counts as valid, because the TLB may have
      * cached the translation before the flag was cleared.
      */
     static HardwareEvent.@Nullable Translation translation(Bounds bounds, long word) {
@@ -115,7 +115,8 @@ final class Abstraction {
                 PteCodec.prot(word) == Prot.RW,
                 PteCodec.permits(word),
                 PteCodec.isTagged(word),
-                PteCodec.isDirty(word));
+                PteCodec.isDirty(word),
+                PteCodec.isYoung(word));
     }
 
     /** The PFN of the zero page in hardware events: one past the last frame. */

@@ -1,6 +1,8 @@
 package dev.pagetwin.checker.model.twin;
 
+import dev.pagetwin.impl.Geometry;
 import dev.pagetwin.impl.HardwareListener;
+import dev.pagetwin.impl.Snapshot;
 import dev.pagetwin.impl.mm.PteCodec;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.monitor.Agent;
@@ -26,6 +28,7 @@ final class EventLog implements HardwareListener {
         BLOCK_RELEASED,
         MIGHT_SLEEP,
         PTE_WRITTEN,
+        PMD_WRITTEN,
         FLUSHED,
         FLUSHED_LOCALLY
     }
@@ -33,8 +36,11 @@ final class EventLog implements HardwareListener {
     /** An event is its type and four arguments. */
     private static final int EVENT_WORDS = 5;
 
+    private static final Set<Agent> ALL_AGENTS = Set.of(Agent.values());
+
     private final Bounds bounds;
     private final Abstraction abstraction;
+    private final DirtyLines dirtyLines;
     private final LongArrayList log = new LongArrayList();
 
     /** What another CPU did. These events differ for each moment of a race, while the log seldom does. */
@@ -42,9 +48,10 @@ final class EventLog implements HardwareListener {
 
     StepListener stepListener = StepListener.NONE;
 
-    EventLog(Bounds bounds, Abstraction abstraction) {
+    EventLog(Bounds bounds, Geometry geometry, Abstraction abstraction) {
         this.bounds = bounds;
         this.abstraction = abstraction;
+        this.dirtyLines = new DirtyLines(geometry);
     }
 
     void clear() {
@@ -77,6 +84,7 @@ final class EventLog implements HardwareListener {
             events.add(event);
             if (abstraction.folds()
                     && event instanceof HardwareEvent.PteWritten written
+                    && written.pages() == 1
                     && blocksSeen.add(
                             written.mm().index() * bounds.vas() + (written.va().index() & -bounds.contPtes()))) {
                 HardwareEvent block = abstraction.block(written);
@@ -123,7 +131,8 @@ final class EventLog implements HardwareListener {
         int second = (int) log.get(at + 2);
         long third = log.get(at + 3);
         long fourth = log.get(at + 4);
-        return switch (EventType.values()[(int) log.get(at)]) {
+        EventType type = EventType.values()[(int) log.get(at)];
+        return switch (type) {
             case ALLOCATED -> new HardwareEvent.Allocated(Pfn.of(first));
             case TAGS_WRITTEN -> new HardwareEvent.TagsWritten(Pfn.of(first));
             case FLAG_SET -> new HardwareEvent.FlagSet(Pfn.of(first));
@@ -131,10 +140,11 @@ final class EventLog implements HardwareListener {
             case BLOCK_RESERVED -> new HardwareEvent.BlockReserved(Pfn.of(first), second == 1);
             case BLOCK_RELEASED -> new HardwareEvent.BlockReleased(Pfn.of(first), second < 0 ? null : Pfn.of(second));
             case MIGHT_SLEEP -> new HardwareEvent.MightSleep(first == 1);
-            case PTE_WRITTEN ->
+            case PTE_WRITTEN, PMD_WRITTEN ->
                 new HardwareEvent.PteWritten(
                         MmId.of(first),
                         Va.of(second),
+                        type == EventType.PMD_WRITTEN ? 1 << bounds.order() : 1,
                         Abstraction.translation(bounds, third),
                         Abstraction.translation(bounds, fourth));
             case FLUSHED ->
@@ -142,7 +152,7 @@ final class EventLog implements HardwareListener {
                         MmId.of(first),
                         Va.of(second),
                         Va.of((int) third),
-                        fourth == 1 ? Set.of(Agent.values()) : Set.of(Agent.CPU, Agent.OTHER_CPU));
+                        fourth == 1 ? ALL_AGENTS : Set.of(Agent.CPU, Agent.OTHER_CPU));
             case FLUSHED_LOCALLY ->
                 new HardwareEvent.Flushed(
                         MmId.of(first), Va.of(second), Va.of((int) third), Set.of(Agent.CPU, Agent.DEVICE));
@@ -182,13 +192,33 @@ final class EventLog implements HardwareListener {
     }
 
     @Override
-    public void blockReserved(int block, boolean dirtyData) {
-        add(EventType.BLOCK_RESERVED, block, dirtyData ? 1 : 0, 0, 0);
+    public void tagsWrittenInStorage(int pfn) {
+        dirtyLines.tagsWritten(pfn);
     }
 
     @Override
-    public void blockReleased(int block, int dirtyPage) {
-        add(EventType.BLOCK_RELEASED, block, dirtyPage, 0, 0);
+    public void dataWritten(int frame) {
+        dirtyLines.dataWritten(frame);
+    }
+
+    @Override
+    public void dataCleaned(int block) {
+        dirtyLines.cleanData(block);
+    }
+
+    @Override
+    public void tagsCleaned(int pfn) {
+        dirtyLines.cleanTags(pfn);
+    }
+
+    @Override
+    public void blockReserved(int block) {
+        add(EventType.BLOCK_RESERVED, block, dirtyLines.hasDirtyData(block) ? 1 : 0, 0, 0);
+    }
+
+    @Override
+    public void blockReleased(int block) {
+        add(EventType.BLOCK_RELEASED, block, dirtyLines.firstWithDirtyTags(block), 0, 0);
     }
 
     @Override
@@ -199,6 +229,11 @@ final class EventLog implements HardwareListener {
     @Override
     public void pteWritten(int mm, int va, long was, long now) {
         add(EventType.PTE_WRITTEN, mm, va, was, now);
+    }
+
+    @Override
+    public void pmdWritten(int mm, int va, long was, long now) {
+        add(EventType.PMD_WRITTEN, mm, va, was, now);
     }
 
     @Override
@@ -220,16 +255,24 @@ final class EventLog implements HardwareListener {
     @Override
     public void held(int va, long pte) {
         if (PteCodec.isValid(pte)) {
-            raceEvents.add(new HardwareEvent.Held(
-                    Va.of(va), Abstraction.validTranslation(bounds, pte), PteCodec.isYoung(pte)));
+            raceEvents.add(new HardwareEvent.Held(Va.of(va), Abstraction.validTranslation(bounds, pte)));
         }
     }
 
     @Override
     public void readLockless(int va, long pte) {
         if (PteCodec.isValid(pte)) {
-            raceEvents.add(new HardwareEvent.ReadLockless(
-                    Va.of(va), Abstraction.validTranslation(bounds, pte), PteCodec.isYoung(pte)));
+            raceEvents.add(new HardwareEvent.ReadLockless(Va.of(va), Abstraction.validTranslation(bounds, pte)));
         }
+    }
+
+    @Override
+    public void save(Snapshot.Writer out) {
+        dirtyLines.save(out);
+    }
+
+    @Override
+    public void load(Snapshot.Reader in) {
+        dirtyLines.load(in);
     }
 }

@@ -39,14 +39,14 @@ public final class Implementation {
     /** A state with its reference counts and leaked saved tags. */
     record Observed(Machine machine, Accounting accounting) {}
 
-    /** Registers as the kernel's hardware event listener. */
+    /** Registers as the kernel's hardware event listener. To know its dirty cache lines, this must precede its first step. */
     public Implementation(Kernel kernel, Bounds bounds) {
         this.kernel = kernel;
         this.bounds = bounds;
         this.abstraction = new Abstraction(kernel.view(), bounds);
         this.counted = new ReferenceCounts(bounds);
         this.ownProperties = kernel.designState() instanceof OwnProperties properties ? properties : OwnProperties.NONE;
-        this.log = new EventLog(bounds, abstraction);
+        this.log = new EventLog(bounds, kernel.geometry(), abstraction);
         this.bulkCalls = new BulkCalls(kernel);
         kernel.setListener(log);
     }
@@ -79,7 +79,8 @@ public final class Implementation {
 
     /** A listener would switch the fast loops off, and the monitors judge single steps. So a bulk call has no events. */
     private long callBulk(Bulk call) {
-        kernel.setListener(null);
+        // Dynamic tag storage has no fast loops, and its dirty cache lines follow from the events.
+        kernel.setListener(bounds.regions().isEmpty() ? null : log);
         try {
             return bulkCalls.run(call);
         } finally {

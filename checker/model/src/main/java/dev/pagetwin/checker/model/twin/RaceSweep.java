@@ -1,6 +1,5 @@
 package dev.pagetwin.checker.model.twin;
 
-import dev.pagetwin.impl.Kernel;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.id.RacingAccess;
@@ -79,13 +78,13 @@ public final class RaceSweep {
     }
 
     private Implementation after(List<Op> steps) {
-        Kernel kernel = design.boot(bounds);
+        Implementation impl = new Implementation(design.boot(bounds), bounds);
         try {
-            steps.forEach(op -> Binding.of(op).ask(kernel, op));
+            steps.forEach(op -> impl.call(Binding.of(op), op));
         } catch (Throwable e) {
             Thrown.caught(e);
             throw design.notRepeated();
         }
-        return new Implementation(kernel, bounds);
+        return impl;
     }
 }

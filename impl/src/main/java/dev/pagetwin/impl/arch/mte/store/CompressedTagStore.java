@@ -127,22 +127,11 @@ public final class CompressedTagStore implements SavedTagStore {
     }
 
     @Override
-    public long bytes() {
-        return index.bytes()
-                + raw.bytes()
-                + Arrays.stream(classes).mapToLong(Slab::bytes).sum();
-    }
-
-    /** Counts 8 bytes for an inline encoding and the size class for a slab object. */
-    @Override
-    public long payloadBytes() {
-        long objects = raw.payloadBytes()
-                + Arrays.stream(classes).mapToLong(Slab::payloadBytes).sum();
-        return objects + (long) inlined * Long.BYTES;
-    }
-
-    @Override
-    public SlabUsage slabUsage() {
-        return Arrays.stream(classes).map(Slab::usage).reduce(raw.usage(), SlabUsage::plus);
+    public int allocated() {
+        int count = inlined + raw.allocated();
+        for (Slab slab : classes) {
+            count += slab.allocated();
+        }
+        return count;
     }
 }

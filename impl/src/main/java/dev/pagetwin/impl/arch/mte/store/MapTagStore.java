@@ -42,14 +42,4 @@ public final class MapTagStore implements SavedTagStore {
     public int size() {
         return saved.size();
     }
-
-    @Override
-    public long bytes() {
-        return ArrayBytes.arraysOf(saved) + size() * ArrayBytes.array(tagBytes, 1);
-    }
-
-    @Override
-    public long payloadBytes() {
-        return (long) size() * tagBytes;
-    }
 }

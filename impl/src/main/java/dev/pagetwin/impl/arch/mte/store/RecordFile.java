@@ -74,15 +74,6 @@ public class RecordFile implements Closeable {
         }
     }
 
-    /**
-     * The file size in bytes.
-     *
-     * @throws IOException if the size cannot be read
-     */
-    public long length() throws IOException {
-        return channel == null ? 0 : channel.size();
-    }
-
     /** @throws IOException if the spill file cannot be closed */
     @Override
     public void close() throws IOException {

@@ -47,14 +47,8 @@ public interface SavedTagStore {
     /** The number of keys with saved tags. */
     int size();
 
-    /** Total memory usage in bytes, including free space and the index. */
-    long bytes();
-
-    /** Bytes of saved tags in memory, excluding overhead. */
-    long payloadBytes();
-
-    /** The occupancy of the store's slabs, if it has any. */
-    default SlabUsage slabUsage() {
-        return SlabUsage.NONE;
+    /** The number of records that take up space, by the allocator's account. Any beyond {@link #size} have leaked. */
+    default int allocated() {
+        return size();
     }
 }

@@ -22,7 +22,6 @@ final class Slab {
     private int held;
     private int free = NONE;
     private int fresh;
-    private int used;
 
     Slab(int objectBytes) {
         this.objectBytes = objectBytes;
@@ -32,16 +31,19 @@ final class Slab {
 
     /** Allocates an object and returns its number. */
     int allocate() {
-        used++;
         if (free != NONE) {
             int object = free;
-            free = (int) INT.get(chunk(object), at(object));
+            free = nextFree(object);
             return object;
         }
         if (fresh == held << shift) {
             grow();
         }
         return fresh++;
+    }
+
+    private int nextFree(int object) {
+        return (int) INT.get(chunk(object), at(object));
     }
 
     private void grow() {
@@ -55,7 +57,6 @@ final class Slab {
     void free(int object) {
         INT.set(chunk(object), at(object), free);
         free = object;
-        used--;
     }
 
     /** The chunk that contains the object. */
@@ -81,18 +82,14 @@ final class Slab {
         held = 0;
         free = NONE;
         fresh = 0;
-        used = 0;
     }
 
-    long bytes() {
-        return ArrayBytes.references(chunks.length) + held * ArrayBytes.array((long) stride << shift, 1);
-    }
-
-    long payloadBytes() {
-        return (long) used * objectBytes;
-    }
-
-    SlabUsage usage() {
-        return new SlabUsage(used, fresh - used, Math.max(0, held - 1));
+    /** The number of objects that were handed out and are not on the free list. A corrupt list ends the walk. */
+    int allocated() {
+        int count = fresh;
+        for (int object = free; object >= 0 && object < fresh && count >= 0; object = nextFree(object)) {
+            count--;
+        }
+        return count;
     }
 }

@@ -71,17 +71,7 @@ public class SlabTagStore implements SavedTagStore {
     }
 
     @Override
-    public long bytes() {
-        return slab.bytes() + index.bytes();
-    }
-
-    @Override
-    public long payloadBytes() {
-        return slab.payloadBytes();
-    }
-
-    @Override
-    public SlabUsage slabUsage() {
-        return slab.usage();
+    public int allocated() {
+        return slab.allocated();
     }
 }

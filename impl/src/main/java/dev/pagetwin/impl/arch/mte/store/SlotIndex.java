@@ -166,20 +166,4 @@ final class SlotIndex {
     int size() {
         return size;
     }
-
-    long bytes() {
-        long bytes = ArrayBytes.arraysOf(others) + others.size() * ArrayBytes.array(MASK + 1, Long.BYTES);
-        for (Table table : tables) {
-            bytes += table == null ? 0 : bytes(table);
-        }
-        return bytes + ArrayBytes.references(DEVICES);
-    }
-
-    private static long bytes(Table table) {
-        long bytes = ArrayBytes.array(table.present.length, Long.BYTES) + ArrayBytes.references(table.nodes.length);
-        for (long[] node : table.nodes) {
-            bytes += node == null ? 0 : ArrayBytes.array(MASK + 1, Long.BYTES);
-        }
-        return bytes;
-    }
 }

@@ -1,9 +1,7 @@
 package dev.pagetwin.impl.arch.mte.store;
 
-import java.io.Closeable;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.util.Arrays;
 import java.util.function.LongPredicate;
 import org.eclipse.collections.impl.list.mutable.primitive.LongArrayList;
 import org.eclipse.collections.impl.set.mutable.primitive.LongHashSet;
@@ -18,39 +16,34 @@ import org.eclipse.collections.impl.set.mutable.primitive.LongHashSet;
  * <p>The low two bits of an index value are 1 (in memory), 2 (in the file) or 3 (in the file and staged). The other
  * bits are the position in the save order for 1, otherwise in the file.
  */
-public final class SpillingTagStore implements SavedTagStore, Closeable {
+public final class SpillingTagStore implements SavedTagStore {
     private static final int KIND = 3;
     private static final int MEMORY = 1;
     private static final int FILE = 2;
     private static final int STAGED = 3;
 
     private final SavedTagStore inner;
-    private final int tagBytes;
-    private final long limit;
+    private final int limit;
     private final RecordFile file;
     private final byte[] moving;
     private final SlotIndex index = new SlotIndex();
     private final SaveOrder order = new SaveOrder();
     private final LongArrayList holes = new LongArrayList();
     private final LongHashSet staged = new LongHashSet();
-    private long stagedPayload;
     private long places;
-    private long fileReads;
-    private long misses;
 
     /**
      * @param inner the in-memory store
      * @param tagBytes the size of a page's packed tags
-     * @param limit the memory limit in bytes, as counted by {@link #payloadBytes}
+     * @param limit the number of records that may stay in memory
      */
-    public SpillingTagStore(SavedTagStore inner, int tagBytes, long limit) {
+    public SpillingTagStore(SavedTagStore inner, int tagBytes, int limit) {
         this(inner, tagBytes, limit, new RecordFile(tagBytes));
     }
 
-    /** Uses a custom spill file. */
-    public SpillingTagStore(SavedTagStore inner, int tagBytes, long limit, RecordFile file) {
+    /** Uses a spill file that the caller closes. */
+    public SpillingTagStore(SavedTagStore inner, int tagBytes, int limit, RecordFile file) {
         this.inner = inner;
-        this.tagBytes = tagBytes;
         this.limit = limit;
         this.file = file;
         this.moving = new byte[tagBytes];
@@ -69,7 +62,7 @@ public final class SpillingTagStore implements SavedTagStore, Closeable {
     }
 
     private boolean hasRoom() {
-        return inner.payloadBytes() - stagedPayload + tagBytes <= limit;
+        return order.size() < limit;
     }
 
     private boolean putInMemory(long key, byte[] packed) {
@@ -101,10 +94,6 @@ public final class SpillingTagStore implements SavedTagStore, Closeable {
         }
         if (staged.contains(key)) {
             freePosition(index.put(key, place << 2 | STAGED));
-            long before = inner.payloadBytes();
-            inner.remove(key);
-            stagedPayload += before - inner.payloadBytes();
-            inner.put(key, moving);
         } else {
             inner.remove(key);
             freePosition(index.put(key, place << 2 | FILE));
@@ -142,12 +131,7 @@ public final class SpillingTagStore implements SavedTagStore, Closeable {
 
     @Override
     public boolean get(long key, byte[] packedOut) {
-        long value = index.get(key);
-        if ((value & KIND) == FILE) {
-            misses++;
-            return false;
-        }
-        return value != 0 && inner.get(key, packedOut);
+        return inner.get(key, packedOut);
     }
 
     /** @throws UncheckedIOException if the tags are in the spill file, and it cannot be read */
@@ -155,7 +139,7 @@ public final class SpillingTagStore implements SavedTagStore, Closeable {
     public boolean read(long key, byte[] packedOut) {
         long value = index.get(key);
         if ((value & KIND) != FILE) {
-            return value != 0 && inner.get(key, packedOut);
+            return inner.get(key, packedOut);
         }
         readFile(value >>> 2, packedOut);
         return true;
@@ -167,7 +151,6 @@ public final class SpillingTagStore implements SavedTagStore, Closeable {
         } catch (IOException e) {
             throw new UncheckedIOException("cannot read the tag spill file", e);
         }
-        fileReads++;
     }
 
     /** @throws UncheckedIOException if the tags are in the spill file, and it cannot be read */
@@ -176,9 +159,7 @@ public final class SpillingTagStore implements SavedTagStore, Closeable {
         long value = index.get(key);
         if ((value & KIND) == FILE) {
             readFile(value >>> 2, moving);
-            long before = inner.payloadBytes();
             inner.put(key, moving);
-            stagedPayload += inner.payloadBytes() - before;
             index.put(key, value | STAGED);
         }
         if (value != 0) {
@@ -201,9 +182,7 @@ public final class SpillingTagStore implements SavedTagStore, Closeable {
         staged.remove(key);
         long value = index.get(key);
         if ((value & KIND) == STAGED) {
-            long before = inner.payloadBytes();
             inner.remove(key);
-            stagedPayload -= before - inner.payloadBytes();
             index.put(key, value & ~(long) KIND | FILE);
         }
     }
@@ -225,7 +204,6 @@ public final class SpillingTagStore implements SavedTagStore, Closeable {
         order.clear();
         staged.clear();
         holes.clear();
-        stagedPayload = 0;
         places = 0;
         try {
             file.clear();
@@ -234,52 +212,18 @@ public final class SpillingTagStore implements SavedTagStore, Closeable {
         }
     }
 
-    /** @throws IOException if the spill file cannot be closed */
-    @Override
-    public void close() throws IOException {
-        file.close();
-    }
-
-    // ---- statistics
+    // ---- checker queries
 
     @Override
     public int size() {
         return index.size();
     }
 
+    /** A record that is both in the file and staged counts once. */
     @Override
-    public long bytes() {
-        return inner.bytes() + index.bytes() + order.bytes() + ArrayBytes.arraysOf(holes) + ArrayBytes.arraysOf(staged);
-    }
-
-    @Override
-    public long payloadBytes() {
-        return inner.payloadBytes();
-    }
-
-    /** The number of pages with saved tags in the file, including prefetched ones. */
-    public long inFile() {
-        return places - holes.size();
-    }
-
-    /** The number of pages with prefetched tags. */
-    public int staged() {
-        return staged.size();
-    }
-
-    /** The file size in bytes, including holes. */
-    public long fileBytes() {
-        return places * tagBytes;
-    }
-
-    /** The number of file reads. */
-    public long fileReads() {
-        return fileReads;
-    }
-
-    /** The number of {@link #get} calls for tags that were only in the file. */
-    public long misses() {
-        return misses;
+    public int allocated() {
+        int inFile = (int) places - holes.size();
+        return inner.allocated() + inFile - staged.count(key -> (index.get(key) & KIND) == STAGED);
     }
 
     /** A FIFO of the keys in memory. Removed keys leave gaps. */
@@ -337,14 +281,9 @@ public final class SpillingTagStore implements SavedTagStore, Closeable {
         }
 
         void clear() {
-            Arrays.fill(keys, 0);
             first = 0;
             next = 0;
             size = 0;
-        }
-
-        long bytes() {
-            return ArrayBytes.array(keys.length, Long.BYTES);
         }
     }
 }

@@ -3,24 +3,17 @@ package dev.pagetwin.impl.arch.mte.store;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.lang.management.ManagementFactory;
-import java.lang.reflect.Array;
-import java.lang.reflect.Field;
-import java.lang.reflect.Modifier;
 import java.util.Arrays;
-import java.util.Collections;
 import java.util.HashMap;
-import java.util.IdentityHashMap;
 import java.util.Map;
 import java.util.Random;
-import java.util.Set;
 import java.util.function.IntFunction;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** All stores behave alike, report their size correctly, and restore without allocating. */
+/** All stores behave alike, leak nothing, and restore without allocating. */
 class SavedTagStoreTest {
     private static final int[] SIZES = {1, 2, 3, 8, 128, 512, 2048};
 
@@ -30,11 +23,9 @@ class SavedTagStoreTest {
                 store("slab", SlabTagStore::new),
                 store("compressed", CompressedTagStore::new),
                 store("spilled, all", size -> new SpillingTagStore(new SlabTagStore(size), size, 0)),
-                store("spilled, all but one", size -> new SpillingTagStore(new SlabTagStore(size), size, size)),
-                store("spilled, all but 50", size -> new SpillingTagStore(new SlabTagStore(size), size, 50L * size)),
-                store(
-                        "compressed and spilled",
-                        size -> new SpillingTagStore(new CompressedTagStore(size), size, 20L * size)));
+                store("spilled, all but one", size -> new SpillingTagStore(new SlabTagStore(size), size, 1)),
+                store("spilled, all but 50", size -> new SpillingTagStore(new SlabTagStore(size), size, 50)),
+                store("compressed and spilled", size -> new SpillingTagStore(new CompressedTagStore(size), size, 20)));
     }
 
     private static Arguments store(String name, IntFunction<SavedTagStore> maker) {
@@ -91,12 +82,12 @@ class SavedTagStoreTest {
                         assertThat(tagStore.read(k, out)).isTrue();
                         assertThat(out).isEqualTo(want);
                     });
-                    assertThat(tagStore.size()).isEqualTo(expected.size());
+                    assertThat(tagStore.size()).isEqualTo(expected.size()).isEqualTo(tagStore.allocated());
                 }
             }
             tagStore.clear();
             assertThat(tagStore.size()).isZero();
-            assertThat(tagStore.payloadBytes()).isZero();
+            assertThat(tagStore.allocated()).isZero();
             assertThat(tagStore.read(0, out)).isFalse();
         }
     }
@@ -134,95 +125,5 @@ class SavedTagStoreTest {
             }
         }
         return found;
-    }
-
-    // ---- the account
-
-    /** The bytes of a store's fixed overhead: buffers and coding tables. */
-    private static final long OWN = 9_000;
-
-    @ParameterizedTest(name = "{0}")
-    @MethodSource("stores")
-    void reportedSizeMatchesTheArraysHeld(String name, IntFunction<SavedTagStore> maker) {
-        SavedTagStore tagStore = maker.apply(128);
-        Random random = new Random(2);
-        for (int page = 0; page < 20_000; page++) {
-            tagStore.put(page, tags(random, 128));
-        }
-        for (int page = 0; page < 20_000; page += 3) {
-            tagStore.remove(page);
-        }
-        long reachable = arrays(tagStore, Collections.newSetFromMap(new IdentityHashMap<>()));
-        assertThat(tagStore.bytes()).isBetween(reachable - OWN, reachable);
-        assertThat(tagStore.bytes()).isGreaterThan(tagStore.payloadBytes());
-    }
-
-    /** The arrays that can be reached through objects of this house and of the collections. */
-    private static long arrays(Object object, Set<Object> seen) {
-        if (!seen.add(object)) {
-            return 0;
-        }
-        Class<?> type = object.getClass();
-        if (type.isArray()) {
-            return array(object, seen);
-        }
-        if (!type.getName().startsWith("dev.pagetwin.") && !type.getName().startsWith("org.eclipse.collections.")) {
-            return 0;
-        }
-        long sum = 0;
-        for (Class<?> at = type; at != Object.class; at = at.getSuperclass()) {
-            for (Field field : at.getDeclaredFields()) {
-                if (!field.getType().isPrimitive() && !Modifier.isStatic(field.getModifiers())) {
-                    sum += value(field, object, seen);
-                }
-            }
-        }
-        return sum;
-    }
-
-    private static long value(Field field, Object holder, Set<Object> seen) {
-        try {
-            field.setAccessible(true);
-            Object value = field.get(holder);
-            return value == null ? 0 : arrays(value, seen);
-        } catch (IllegalAccessException e) {
-            throw new AssertionError(e);
-        }
-    }
-
-    private static long array(Object array, Set<Object> seen) {
-        int length = Array.getLength(array);
-        if (array instanceof byte[]) {
-            return ArrayBytes.array(length, 1);
-        }
-        if (array instanceof long[]) {
-            return ArrayBytes.array(length, 8);
-        }
-        if (array instanceof int[]) {
-            return ArrayBytes.array(length, 4);
-        }
-        assertThat(array).isInstanceOf(Object[].class);
-        long sum = ArrayBytes.references(length);
-        for (Object element : (Object[]) array) {
-            sum += element == null ? 0 : arrays(element, seen);
-        }
-        return sum;
-    }
-
-    @Test
-    void compressedSizesStayWithinTheirBounds() {
-        SavedTagStore even = new CompressedTagStore(128);
-        SavedTagStore wild = new CompressedTagStore(128);
-        Random random = new Random(3);
-        byte[] packed = new byte[128];
-        int pages = 20_000;
-        for (int page = 0; page < pages; page++) {
-            Arrays.fill(packed, (byte) (page % 16 * 0x11));
-            even.put(page, packed);
-            random.nextBytes(packed);
-            wild.put(page, packed);
-        }
-        assertThat(even.bytes() / pages).isLessThanOrEqualTo(16);
-        assertThat(wild.bytes() / pages).isLessThanOrEqualTo(128 + 16);
     }
 }

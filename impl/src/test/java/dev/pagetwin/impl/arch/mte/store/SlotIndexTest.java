@@ -56,18 +56,4 @@ class SlotIndexTest {
         }
         assertThat(index.size()).isZero();
     }
-
-    @Test
-    void emptyNodesAreFreed() {
-        SlotIndex index = new SlotIndex();
-        for (long key = 0; key < 10_000; key++) {
-            index.put(key, 1);
-        }
-        long full = index.bytes();
-        for (long key = 64; key < 10_000; key++) {
-            index.remove(key);
-        }
-        assertThat(full).isBetween(80_000L, 90_000L);
-        assertThat(index.bytes()).isLessThan(5_000);
-    }
 }

@@ -11,9 +11,11 @@ import org.junit.jupiter.api.Test;
 class SpillingTagStoreTest {
     private static final int SIZE = 128;
 
-    /** A file that can be full. */
+    /** A file that can be full, and counts its use. */
     private static final class FullFile extends RecordFile {
         private boolean full;
+        private int reads;
+        private long records;
 
         FullFile() {
             super(SIZE);
@@ -25,6 +27,13 @@ class SpillingTagStoreTest {
                 throw new IOException("no space left on device");
             }
             super.write(place, tags);
+            records = Math.max(records, place + 1);
+        }
+
+        @Override
+        public void read(long place, byte[] recordOut) throws IOException {
+            super.read(place, recordOut);
+            reads++;
         }
     }
 
@@ -32,7 +41,7 @@ class SpillingTagStoreTest {
     private final byte[] out = new byte[SIZE];
 
     private SpillingTagStore limited(int tagStore) {
-        return new SpillingTagStore(new SlabTagStore(SIZE), SIZE, (long) tagStore * SIZE, file);
+        return new SpillingTagStore(new SlabTagStore(SIZE), SIZE, tagStore, file);
     }
 
     private static byte[] tags(int number) {
@@ -86,12 +95,11 @@ class SpillingTagStoreTest {
         SpillingTagStore tagStore = limited(0);
         save(tagStore, 1, 2);
         assertThat(tagStore.get(1, out)).isFalse();
-        assertThat(tagStore.fileReads()).isZero();
-        assertThat(tagStore.misses()).isEqualTo(1);
+        assertThat(file.reads).isZero();
         tagStore.stage(1);
-        assertThat(tagStore.fileReads()).isEqualTo(1);
+        assertThat(file.reads).isEqualTo(1);
         assertThat(inMemory(tagStore)).containsExactly(1);
-        assertThat(tagStore.fileReads()).isEqualTo(1);
+        assertThat(file.reads).isEqualTo(1);
         assertThat(tagStore.unstage(key -> key == 1)).isEqualTo(1);
         assertThat(inMemory(tagStore)).containsExactly(1);
         assertThat(tagStore.unstage(key -> false)).isZero();
@@ -118,10 +126,9 @@ class SpillingTagStoreTest {
         tagStore.stage(1);
         save(tagStore, 2, 3);
         assertThat(inMemory(tagStore)).containsExactly(1, 3);
-        assertThat(tagStore.inFile()).isEqualTo(2);
+        assertThat(file.records).isEqualTo(2);
         assertThat(tagStore.unstage(key -> false)).isZero();
         assertThat(inMemory(tagStore)).containsExactly(3);
-        assertThat(tagStore.payloadBytes()).isEqualTo(SIZE);
     }
 
     @Test
@@ -133,7 +140,7 @@ class SpillingTagStoreTest {
             assertThat(tagStore.put(1, tags(77))).isTrue();
             assertThat(tagStore.read(1, out)).isTrue();
             assertThat(out).isEqualTo(tags(77));
-            assertThat(tagStore.staged()).isZero();
+            assertThat(tagStore.unstage(key -> true)).isZero();
         }
     }
 
@@ -164,12 +171,8 @@ class SpillingTagStoreTest {
         for (int round = 0; round < 500; round++) {
             save(tagStore, round % 10, (round + 1) % 10);
             tagStore.remove((round + 6) % 10);
-            assertThat(tagStore.fileBytes()).isLessThanOrEqualTo(10 * SIZE);
         }
-        assertThat(file.length()).isEqualTo(tagStore.fileBytes());
-        assertThat(tagStore.inFile() + 1).isEqualTo(tagStore.size());
-        tagStore.clear();
-        assertThat(file.length()).isZero();
-        tagStore.close();
+        assertThat(file.records).isLessThanOrEqualTo(10);
+        file.close();
     }
 }

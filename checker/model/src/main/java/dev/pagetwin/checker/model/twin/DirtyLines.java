@@ -1,17 +1,17 @@
-package dev.pagetwin.impl.page;
+package dev.pagetwin.checker.model.twin;
 
 import dev.pagetwin.impl.Geometry;
 import dev.pagetwin.impl.Ids;
 import dev.pagetwin.impl.Snapshot;
 import dev.pagetwin.impl.TagRegion;
-import dev.pagetwin.spec.id.PfnNo;
 import java.util.List;
 
 /**
- * The dirty cache lines of dynamic tag storage. A block's memory is cached in two ways: as its own data, and as the tags
- * of the pages that it covers. A cache need never evict, so a written line stays dirty until software cleans it.
+ * The dirty cache lines of dynamic tag storage, derived from the writes and cache maintenance of a kernel.
+ * A block's memory is cached in two ways: as its own data, and as the tags of the pages that it covers. A cache need
+ * never evict, so a written line stays dirty until software cleans it.
  */
-public final class DirtyLines {
+final class DirtyLines {
     /** Set at the first frame of a block. */
     private static final byte DATA = 1;
 
@@ -35,7 +35,7 @@ public final class DirtyLines {
     }
 
     /** Records a write of data. Only frames of tag storage are tracked. */
-    public void dataWritten(@PfnNo int frame) {
+    void dataWritten(int frame) {
         for (TagRegion region : regions) {
             int offset = frame - region.tagStart();
             if (offset >= 0 && offset < region.tagPages()) {
@@ -44,27 +44,27 @@ public final class DirtyLines {
         }
     }
 
-    void tagsWritten(@PfnNo int pfn) {
+    void tagsWritten(int pfn) {
         dirty[pfn] |= TAGS;
     }
 
     /** Cleans the data lines of all frames of a block. */
-    public void cleanData(@PfnNo int block) {
+    void cleanData(int block) {
         dirty[block] &= ~DATA;
     }
 
     /** Cleans the tag lines of a data page. */
-    public void cleanTags(@PfnNo int pfn) {
+    void cleanTags(int pfn) {
         dirty[pfn] &= ~TAGS;
     }
 
     /** Whether any frame of a block has dirty data lines. */
-    public boolean hasDirtyData(@PfnNo int block) {
+    boolean hasDirtyData(int block) {
         return (dirty[block] & DATA) != 0;
     }
 
     /** The first page, free or not, whose dirty tag lines belong in a block; or {@link Ids#NO_PFN}. */
-    public @PfnNo int firstWithDirtyTags(@PfnNo int block) {
+    int firstWithDirtyTags(int block) {
         for (TagRegion region : regions) {
             int offset = block - region.tagStart();
             if (offset < 0 || offset >= region.tagPages()) {
@@ -73,7 +73,7 @@ public final class DirtyLines {
             int first = region.memStart() + offset * region.ratio();
             for (int pfn = first; pfn < first + region.span() && region.holds(pfn); pfn++) {
                 if ((dirty[pfn] & TAGS) != 0) {
-                    return Ids.pfn(pfn);
+                    return pfn;
                 }
             }
         }
@@ -86,9 +86,5 @@ public final class DirtyLines {
 
     void load(Snapshot.Reader in) {
         in.get(dirty);
-    }
-
-    long bytes() {
-        return dirty.length;
     }
 }
