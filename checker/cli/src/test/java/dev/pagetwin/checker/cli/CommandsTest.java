@@ -91,7 +91,7 @@ class CommandsTest {
     void checkOfTheReferenceTestsTheOptimisedCode() {
         CliRun result = CliRun.of("check", "--steps", 100, "--counterexamples", smallCorpus, "--out", temp);
 
-        assertThat(result.words()).containsPattern("bulk calls [1-9]").contains("slab");
+        assertThat(result.words()).containsPattern("bulk calls \\([1-9]").contains("tag stores");
     }
 
     @Test

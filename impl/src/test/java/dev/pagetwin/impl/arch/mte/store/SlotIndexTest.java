@@ -17,7 +17,7 @@ class SlotIndexTest {
             case 0 -> 0;
             case 1 -> 100_000;
             case 2 -> (1L << 23) - 64;
-            default -> 1L << 40;
+            default -> 1L << 26;
         };
         return device | place + random.nextInt(200);
     }

@@ -80,29 +80,37 @@ public final class BufferHooks extends Mte {
         for (Pfn head : spec.folios().keys()) {
             Folio folio = spec.folio(head);
             int last = head.index() + folio.pages() - 1;
-            if (env().folioHead(last) != head.index() || env().folioPages(last) != folio.pages() || Stream.of(PageFlag.values()).anyMatch(flag -> env().has(last, flag) != has(spec, Pfn.of(last), flag))) {
+            if (env().folioHead(last) != head.index()
+                    || env().folioPages(last) != folio.pages()
+                    || Stream.of(PageFlag.values())
+                            .anyMatch(flag -> env().has(last, flag) != has(spec, Pfn.of(last), flag))) {
                 return false;
             }
         }
         return true;
     }
 
-private static boolean has(Machine m, Pfn page, PageFlag flag) {
-Folio folio = m.folio(page);
-Pfn head = m.head(page);
-return switch (flag) {
-case LOCKED -> folio.locked();
-case DIRTY -> folio.dirty();
-case WRITEBACK -> folio.writeback();
-case SWAPBACKED -> !folio.lazyFree();
-case SWAPCACHE -> folio.cached();
-case ANON -> m.file().entries().keys().stream().noneMatch(offset -> Objects.equals(m.file().resident(offset), page) || folio.cached() && Objects.equals(m.file().swapped(offset), m.slotOf(page)));
-case ANON_EXCLUSIVE -> m.page(page).exclusive();
-case KSM -> folio.ksm();
-case MAPPED -> m.entries(Pte.Present.class, pte -> m.head(pte.page()).equals(head)) > 0;
-case PINNED -> m.mms().any(mm -> mm.pins().any(pin -> m.head(pin.page()).equals(head)));
-case MTE_TAGGED -> m.page(page).tagged();
-case MTE_LOCK -> m.page(page).tagState() != TagState.UNTAGGED;
-};
-}
+    private static boolean has(Machine m, Pfn page, PageFlag flag) {
+        Folio folio = m.folio(page);
+        Pfn head = m.head(page);
+        return switch (flag) {
+            case LOCKED -> folio.locked();
+            case DIRTY -> folio.dirty();
+            case WRITEBACK -> folio.writeback();
+            case SWAPBACKED -> !folio.lazyFree();
+            case SWAPCACHE -> folio.cached();
+            case ANON ->
+                m.file().entries().keys().stream()
+                        .noneMatch(offset -> Objects.equals(m.file().resident(offset), page)
+                                || folio.cached() && Objects.equals(m.file().swapped(offset), m.slotOf(page)));
+            case ANON_EXCLUSIVE -> m.page(page).exclusive();
+            case KSM -> folio.ksm();
+            case MAPPED ->
+                m.entries(Pte.Present.class, pte -> m.head(pte.page()).equals(head)) > 0;
+            case PINNED ->
+                m.mms().any(mm -> mm.pins().any(pin -> m.head(pin.page()).equals(head)));
+            case MTE_TAGGED -> m.page(page).tagged();
+            case MTE_LOCK -> m.page(page).tagState() != TagState.UNTAGGED;
+        };
+    }
 }

@@ -20,9 +20,9 @@ import java.util.stream.Stream;
 
 /** Draws bulk calls, and the single steps that make room for more of them. */
 record BulkDraws(Bounds bounds, Places places, RandomNumbers random) {
-private static final int REDRAWS = 12;
+    private static final int REDRAWS = 12;
 
-/** The processes that call, and the numbers at which ranges begin and end. A value may be listed twice to make it likelier. */
+    /** The processes that call, and the numbers at which ranges begin and end. A value may be listed twice to make it likelier. */
     record Places(List<MmId> mms, List<Integer> addresses, List<Integer> frames, List<Integer> slots) {
         /** Every place, with a preference for the first. */
         static Places anywhere(Bounds bounds) {
@@ -71,21 +71,24 @@ private static final int REDRAWS = 12;
         return new Profile(
                 random.oneIn(5) ? Profile.SaveAt.UNMAP : Profile.SaveAt.WRITEBACK,
                 /* slotCache= */ random.nextBoolean(),
-                random.pick(List.of(Profile.Device.values())), /* scrub= */ random.oneIn(8));
+                random.pick(List.of(Profile.Device.values())),
+                /* scrub= */ random.oneIn(8));
     }
 
     /** A call of a random kind. Most arguments would leave it without effect in this state, so it mostly gets several draws of them. */
-Op call(Machine m) {
-Kind kind = random.pick(Kind.WEIGHTED);
-Op call = call(kind);
-for (int draws = random.oneIn(6) ? 0 : REDRAWS; draws > 0 && call.apply(m).machine() == m; draws--) {
-call = call(kind);
-}
-return call;
-}
+    Op call(Machine m) {
+        Kind kind = random.pick(Kind.WEIGHTED);
+        Op call = call(kind);
+        for (int draws = random.oneIn(6) ? 0 : REDRAWS;
+                draws > 0 && call.apply(m).machine() == m;
+                draws--) {
+            call = call(kind);
+        }
+        return call;
+    }
 
-private Op call(Kind kind) {
-MmId mm = random.pick(places.mms);
+    private Op call(Kind kind) {
+        MmId mm = random.pick(places.mms);
         int from = random.pick(places.addresses);
         int to = random.pick(places.addresses);
         Va va = Va.of(Math.min(from, to));

@@ -44,7 +44,9 @@ final class BulkMix {
     }
 
     static Bounds withTagStorage(RandomNumbers random) {
-        return machine(random).withProfile(Profile.DEFAULT).withPages(FRAMES + FRAMES / 4)
+        return machine(random)
+                .withProfile(Profile.DEFAULT)
+                .withPages(FRAMES + FRAMES / 4)
                 .withRegions(List.of(new Region(0, FRAMES, FRAMES, FRAMES / 4, 1, 4)));
     }
 
@@ -58,17 +60,17 @@ final class BulkMix {
         RunEnding ending = RunEnding.of(run);
         MmId mm = MmId.of(0);
         // Frames that are used again hold the tags of their last owner.
-run.take(new Mmap(mm, Va.of(0), VAS, Prot.RW, /* mte= */ true));
-run.take(new Bulk.Populate(mm, Va.of(0), VAS, Pfn.of(0), 2));
-run.take(new Bulk.SetTags(mm, Va.of(0), VAS, random.pick(List.of(1, bounds.granules())), 15));
-run.take(new Bulk.Munmap(mm, Va.of(0), VAS));
-int mapped = bounds.vas() - random.nextInt(3);
+        run.take(new Mmap(mm, Va.of(0), VAS, Prot.RW, /* mte= */ true));
+        run.take(new Bulk.Populate(mm, Va.of(0), VAS, Pfn.of(0), 2));
+        run.take(new Bulk.SetTags(mm, Va.of(0), VAS, random.pick(List.of(1, bounds.granules())), 15));
+        run.take(new Bulk.Munmap(mm, Va.of(0), VAS));
+        int mapped = bounds.vas() - random.nextInt(3);
         run.take(new Mmap(mm, Va.of(0), mapped, Prot.RW, /* mte= */ random.nextBoolean()));
         if (bounds.order() > 0 && random.nextBoolean()) {
             run.take(new Large.Fault(mm, Va.of(0), bounds.order(), Pfn.of(1 << bounds.order())));
         } else {
             run.take(new Bulk.Populate(mm, Va.of(0), 1 + random.nextInt(mapped), Pfn.of(0), 1));
-run.take(new Bulk.SetTags(mm, Va.of(0), mapped, bounds.granules(), 14));
+            run.take(new Bulk.SetTags(mm, Va.of(0), mapped, bounds.granules(), 14));
         }
         run.takeIfEnabled(new Shmem.Mmap(mm, Va.of(bounds.vas() - 1), 1, Offset.of(0), Prot.RW, /* mte= */ true));
         for (int round = 0; round < ROUNDS; round++) {

@@ -36,7 +36,7 @@ final class LargeForms {
 
     private static final int WIDE_ORDER = 7;
 
-private LargeForms() {}
+    private LargeForms() {}
 
     static Bounds slabOfTags(RandomNumbers random) {
         return BulkMix.machine(random).withGranules(GRANULES_64K).withPages(FRAMES_FOR_SLAB);
@@ -77,28 +77,28 @@ private LargeForms() {}
                 .forEach(run::take);
     }
 
-/** Room for two folios of 128 pages. */
-static Bounds wideCounts(RandomNumbers random) {
-return new Bounds(3, 2 << WIDE_ORDER, 2 << WIDE_ORDER, 1, 1, 16, 16, Profile.DEFAULT).withOrder(WIDE_ORDER);
-}
+    /** Room for two folios of 128 pages. */
+    static Bounds wideCounts(RandomNumbers random) {
+        return new Bounds(3, 2 << WIDE_ORDER, 2 << WIDE_ORDER, 1, 1, 16, 16, Profile.DEFAULT).withOrder(WIDE_ORDER);
+    }
 
-/** Shares a folio until its reference count outgrows a byte, and unmaps it again, with snapshots on both sides of that limit. */
-static void shareWidely(LiveRun run, RandomNumbers random) {
-MmId mm = MmId.of(0);
-int pages = 1 << WIDE_ORDER;
-Va va = Va.of(pages);
-List<Op> calls = List.of(
-new Mmap(mm, va, pages, Prot.RW, /* mte= */ true),
-new Large.Fault(mm, va, WIDE_ORDER, Pfn.of(pages)),
-new Bulk.Fork(mm, MmId.of(1)),
-new Bulk.Munmap(mm, va, 1),
-new Munmap(mm, va.plus(1), 1),
-new Zap(mm),
-new Bulk.Fork(mm, MmId.of(2)),
-new Bulk.Exit(MmId.of(random.nextInt(3))));
-for (Op call : calls) {
-run.take(call);
-run.take(new Bulk.Snapshot());
-}
-}
+    /** Shares a folio until its reference count outgrows a byte, and unmaps it again, with snapshots on both sides of that limit. */
+    static void shareWidely(LiveRun run, RandomNumbers random) {
+        MmId mm = MmId.of(0);
+        int pages = 1 << WIDE_ORDER;
+        Va va = Va.of(pages);
+        List<Op> calls = List.of(
+                new Mmap(mm, va, pages, Prot.RW, /* mte= */ true),
+                new Large.Fault(mm, va, WIDE_ORDER, Pfn.of(pages)),
+                new Bulk.Fork(mm, MmId.of(1)),
+                new Bulk.Munmap(mm, va, 1),
+                new Munmap(mm, va.plus(1), 1),
+                new Zap(mm),
+                new Bulk.Fork(mm, MmId.of(2)),
+                new Bulk.Exit(MmId.of(random.nextInt(3))));
+        for (Op call : calls) {
+            run.take(call);
+            run.take(new Bulk.Snapshot());
+        }
+    }
 }

@@ -116,9 +116,9 @@ public enum SuitePart {
         runs.scripted("bulk-mix", buffers, 30, BulkMix::machine, BulkMix::run);
         runs.sample(RunSchedule.focused(loaded(FoldingHooks.class), Compare.REFINEMENT, FOLDS), 60);
         Design lazyBlocks = loaded(LazyBlockHooks.class);
-runs.withSnapshots(RunSchedule.focused(lazyBlocks, Compare.REFINEMENT, HAS_TAG_STORAGE), 80);
-// Only the progress check reclaims all idle blocks at once.
-runs.search(RunSchedule.focused(lazyBlocks, Compare.PROGRESS, HAS_TAG_STORAGE), 4);
+        runs.withSnapshots(RunSchedule.focused(lazyBlocks, Compare.REFINEMENT, HAS_TAG_STORAGE), 80);
+        // Only the progress check reclaims all idle blocks at once.
+        runs.search(RunSchedule.focused(lazyBlocks, Compare.PROGRESS, HAS_TAG_STORAGE), 4);
     }
 
     private static void bulkCalls(SuiteRuns runs) {
@@ -143,7 +143,7 @@ runs.search(RunSchedule.focused(lazyBlocks, Compare.PROGRESS, HAS_TAG_STORAGE), 
             runs.scripted("bulk-mix", store, 15, BulkMix::machine, BulkMix::run);
         }
         runs.withSnapshots(RunSchedule.focused(Mte2020Design.CACHED, Compare.REFINEMENT, SWAPS), 60);
-runs.withSnapshots(strictly(ContpteDesign.MERGED, FOLDS), 30);
+        runs.withSnapshots(strictly(ContpteDesign.MERGED, FOLDS), 30);
         runs.withSnapshots(RunSchedule.focused(AdiDesign.REPAIRED, Compare.REFINEMENT, IS_SPARC), 60);
     }
 
@@ -156,7 +156,7 @@ runs.withSnapshots(strictly(ContpteDesign.MERGED, FOLDS), 30);
                 BulkWave.machine(LargeForms.FRAMES_FOR_SLAB, LargeForms.GRANULES_64K),
                 BulkWave::run);
         runs.scripted("many-ptes", Reference.MTE, 1, LargeForms::manyPtes, LargeForms::shareAndPin);
-runs.scripted("wide-counts", Reference.MTE, 1, LargeForms::wideCounts, LargeForms::shareWidely);
+        runs.scripted("wide-counts", Reference.MTE, 1, LargeForms::wideCounts, LargeForms::shareWidely);
     }
 
     private static RunSchedule strictly(Design design, Predicate<Preset> matters) {

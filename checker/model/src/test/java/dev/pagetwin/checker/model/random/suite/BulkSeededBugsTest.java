@@ -93,14 +93,20 @@ class BulkSeededBugsTest {
         private WithBug() {}
 
         public static PlannedRun firstFailingRun() {
-            return SuitePart.BULK_CALLS.runs(SuitePart.SEED).stream()
+            // These bugs lie at edges and in large stores, whose runs come last.
+            List<PlannedRun> runs = new ArrayList<>(SuitePart.BULK_CALLS.runs(SuitePart.SEED));
+            Collections.reverse(runs);
+            return runs.stream()
                     .filter(planned -> planned.execute() != null)
                     .findFirst()
                     .orElse(null);
         }
 
         public static String counterexample() throws CexException {
-            PlannedRun planned = firstFailingRun();
+            PlannedRun planned = SuitePart.BULK_CALLS.runs(SuitePart.SEED).stream()
+                    .filter(run -> run.execute() != null)
+                    .findFirst()
+                    .orElseThrow();
             String text = Counterexamples.print(
                     new Hunt(0, Stop.NEVER).design(planned.design(), planned.compare(), planned.execute()));
             assertThat(TargetReplay.of(Counterexamples.parse("found.cex", text), planned.design(), planned.compare())
