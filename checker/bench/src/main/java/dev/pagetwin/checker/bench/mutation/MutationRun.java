@@ -74,7 +74,8 @@ public final class MutationRun implements Callable<Integer> {
     private Target target() {
         return switch (targetName) {
             case "impl" -> new ImplTarget();
-            default -> throw new BadInput("TARGET: found '" + targetName + "', expected impl or spec");
+            case "spec" -> new SpecTarget();
+ default -> throw new BadInput("TARGET: found '" + targetName + "', expected impl or spec");
         };
     }
 

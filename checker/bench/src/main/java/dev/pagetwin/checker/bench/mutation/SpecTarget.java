@@ -1,0 +1,71 @@
+package dev.pagetwin.checker.bench.mutation;
+
+import dev.pagetwin.checker.model.random.KnownScenario;
+import dev.pagetwin.checker.model.random.generate.Generator;
+import dev.pagetwin.checker.model.twin.ModelSize;
+import dev.pagetwin.checker.model.twin.Oracle;
+import dev.pagetwin.spec.Machine;
+import dev.pagetwin.spec.Outcome;
+import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.op.Ops;
+import dev.pagetwin.spec.preset.Presets;
+import java.util.ArrayList;
+import java.util.List;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * The specification's operations, judged by the invariants alone: no implementation runs, and no recorded result is compared. Each
+ * step is drawn from those that the mutant enables, so a weakened guard shows too.
+ */
+final class SpecTarget implements Target {
+    private static final int RUNS_PER_PRESET = 12;
+    private static final int RUNS_PER_SCENARIO = 4;
+
+    @Override
+    public String packageName() {
+        return Op.class.getPackageName();
+    }
+
+    /** An exception shows the mistake, but says nothing about the invariants. */
+    @Override
+    public boolean crashesKill() {
+        return false;
+    }
+
+    @Override
+    public List<Group> groups() {
+        List<KnownScenario> boots = Presets.DEFAULT.stream().map(preset -> new KnownScenario(preset, List.of())).toList();
+        return List.of(group("scenarios", KnownScenario.committed(), RUNS_PER_SCENARIO), group("presets", boots, RUNS_PER_PRESET));
+    }
+
+    /** Random runs that continue each start on a small machine. On a large one, the invariants take quadratic time. */
+    private static Group group(String name, List<KnownScenario> starts, int runsPerStart) {
+        List<Test> tests = new ArrayList<>();
+        for (KnownScenario start : starts) {
+            if (!ModelSize.isLarge(start.preset().bounds())) {
+                for (int run = 0; run < runsPerStart; run++) {
+                    long seed = tests.size();
+                    tests.add(() -> failure(start, seed));
+                }
+            }
+        }
+        return new Group(name, tests);
+    }
+
+    private static @Nullable String failure(KnownScenario start, long seed) {
+        // A generator keeps operations that the mutated package has made, so no two runs share one.
+        Generator.RandomRun random = new Generator(start.preset()).randomRun(seed);
+        Oracle oracle = new Oracle();
+        Machine machine = Machine.boot(start.preset().bounds());
+        for (int step = 0; step < start.ops().size() + random.length(); step++) {
+            Op op = step < start.ops().size() ? start.ops().get(step) : random.next(machine);
+            Outcome outcome = op.apply(machine);
+            List<String> broken = oracle.judge(outcome.machine());
+            if (!broken.isEmpty()) {
+                return Ops.kindOf(op) + ", step " + (step + 1) + " in " + start.preset().name() + ", breaks " + String.join(", ", broken);
+            }
+            machine = outcome.machine();
+        }
+        return null;
+    }
+}
