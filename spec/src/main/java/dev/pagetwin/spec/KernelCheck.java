@@ -32,6 +32,10 @@ public record KernelCheck(Basis basis, String text) {
     public static final KernelCheck NEEDS_RUNNING_CALL =
             none("it is about the middle of a call, and the state is read only at rest");
 
+    /** Not checked, since the property is about one step of the model. */
+    public static final KernelCheck NEEDS_STEPS =
+            none("it is about one step of the model, and a kernel shows only whole calls");
+
     /** The evidence that a check needs. */
     public enum Basis {
         /** The pages and mappings in the memory of a kernel that pagetwin has built. */

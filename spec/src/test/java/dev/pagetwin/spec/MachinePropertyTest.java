@@ -15,6 +15,7 @@ import dev.pagetwin.spec.id.FolioLock;
 import dev.pagetwin.spec.id.Rejection;
 import dev.pagetwin.spec.id.SlotState;
 import dev.pagetwin.spec.id.TagState;
+import dev.pagetwin.spec.invariant.TakenStep;
 import dev.pagetwin.spec.op.Actor;
 import dev.pagetwin.spec.op.Batch;
 import dev.pagetwin.spec.op.LazyFree;
@@ -84,18 +85,12 @@ class MachinePropertyTest {
     // ---- states
 
     @Property(seed = "1", tries = 300, shrinking = ShrinkingMode.OFF, edgeCases = EdgeCasesMode.NONE)
-    void everyInvariantHoldsInEveryState(@ForAll("walks") Walk walk) {
+    void everyInvariantHoldsInEveryStateAndStep(@ForAll("walks") Walk walk) {
         for (int i = 0; i < STEPS; i++) {
-            walk.step();
+            Machine before = walk.machine();
+            Op op = walk.step();
             assertThat(Scenario.broken(walk.machine())).as("after %s", walk).isEmpty();
-        }
-    }
-
-    @Property(seed = "2", tries = 300, shrinking = ShrinkingMode.OFF, edgeCases = EdgeCasesMode.NONE)
-    void everyStateIsWellFormed(@ForAll("walks") Walk walk) {
-        for (int i = 0; i < STEPS; i++) {
-            walk.step();
-            assertThat(WellFormed.violations(walk.machine()))
+            assertThat(Scenario.broken(new TakenStep(before, op, op.apply(before))))
                     .as("after %s", walk)
                     .isEmpty();
         }

@@ -7,7 +7,9 @@ import dev.pagetwin.spec.Profile.SaveAt;
 import dev.pagetwin.spec.id.Errno;
 import dev.pagetwin.spec.id.Prot;
 import dev.pagetwin.spec.id.Rejection;
+import dev.pagetwin.spec.invariant.Invariant;
 import dev.pagetwin.spec.invariant.Invariants;
+import dev.pagetwin.spec.invariant.TakenStep;
 import dev.pagetwin.spec.op.Cow;
 import dev.pagetwin.spec.op.Fault;
 import dev.pagetwin.spec.op.Fork;
@@ -29,6 +31,7 @@ import dev.pagetwin.spec.state.Pfn;
 import dev.pagetwin.spec.state.SlotId;
 import dev.pagetwin.spec.state.Va;
 import java.util.List;
+import java.util.function.BiConsumer;
 import java.util.function.Function;
 
 /**
@@ -93,6 +96,9 @@ public final class Scenario {
         assertThat(broken(outcome.machine()))
                 .as("invariants after %s in %s", op, machine)
                 .isEmpty();
+        assertThat(broken(new TakenStep(machine, op, outcome)))
+                .as("invariants of %s in %s", op, machine)
+                .isEmpty();
         return new Scenario(outcome.machine());
     }
 
@@ -121,10 +127,18 @@ public final class Scenario {
     }
 
     public static List<String> broken(Machine m, Accounting accounting) {
+        return brokenBy((invariant, checks) -> invariant.judge(m, accounting, checks));
+    }
+
+    public static List<String> broken(TakenStep step) {
+        return brokenBy((invariant, checks) -> invariant.judge(step, checks));
+    }
+
+    private static List<String> brokenBy(BiConsumer<Invariant, Checks> judge) {
         return Invariants.ALL.stream()
                 .filter(invariant -> {
                     Checks checks = new Checks();
-                    invariant.judge(m, accounting, checks);
+                    judge.accept(invariant, checks);
                     return !checks.broken().isEmpty();
                 })
                 .map(invariant -> invariant.name())

@@ -4,10 +4,11 @@ import dev.pagetwin.spec.Accounting;
 import dev.pagetwin.spec.Checks;
 import dev.pagetwin.spec.KernelCheck;
 import dev.pagetwin.spec.Machine;
+import dev.pagetwin.spec.Result;
 import java.util.Set;
 
 /**
- * A named property of every state.
+ * A named property of every state, or of every step.
  *
  * @param sentence the property in one positive sentence
  * @param harm the user-visible effect of a violation, with {@code {0}} and {@code {1}} for its location; empty if there
@@ -30,14 +31,36 @@ public record Invariant(
     }
 
     /** Reports every place where the precondition holds, and whether the property does. */
+    public sealed interface Rule {}
+
+    /** The rule of a property of states. */
     @FunctionalInterface
-    public interface Rule {
+    public non-sealed interface StateRule extends Rule {
         void judge(Machine m, Accounting accounting, Checks checks);
     }
 
-    /** Applies the rule to a state. */
+    /** The rule of a property of steps. It runs for each transition of a search, so it should pass over what has not changed. */
+    @FunctionalInterface
+    public non-sealed interface StepRule extends Rule {
+        void judge(TakenStep step, Checks checks);
+    }
+
+    public boolean isAboutSteps() {
+        return rule instanceof StepRule;
+    }
+
+    /** Applies the rule to a state, if it is about states. */
     public void judge(Machine m, Accounting accounting, Checks checks) {
-        rule.judge(m, accounting, checks);
+        if (rule instanceof StateRule stateRule) {
+            stateRule.judge(m, accounting, checks);
+        }
+    }
+
+    /** Applies the rule to a step, if it is about steps. A rejected step has not happened. */
+    public void judge(TakenStep step, Checks checks) {
+        if (rule instanceof StepRule stepRule && !(step.result() instanceof Result.Rejected)) {
+            stepRule.judge(step, checks);
+        }
     }
 
     static Builder named(String name) {
@@ -68,6 +91,14 @@ public record Invariant(
 
     /** The end of a declaration. Only {@link Builder#onKernels} leads here, so that the compiler asks for it. */
     interface LastStep {
-        Invariant checkedBy(Rule rule);
+        Invariant withRule(Rule rule);
+
+        default Invariant checkedBy(StateRule rule) {
+            return withRule(rule);
+        }
+
+        default Invariant checkedOnSteps(StepRule rule) {
+            return withRule(rule);
+        }
     }
 }

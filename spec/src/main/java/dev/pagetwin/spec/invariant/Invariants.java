@@ -7,7 +7,7 @@ import java.util.stream.Stream;
 
 /** The list of all invariants. */
 public final class Invariants {
-    /** User-visible properties first, then the internal ones that support them. Counterexample files record this order. */
+    /** Properties of states come first, led by the user-visible ones; then those of steps. Counterexample files record this order. */
     public static final List<Invariant> ALL = Stream.of(
                     ContentInvariants.ALL,
                     PageInvariants.ALL,
@@ -15,7 +15,14 @@ public final class Invariants {
                     MappingInvariants.ALL,
                     SwapInvariants.ALL,
                     CountInvariants.ALL,
-                    TagInvariants.ALL)
+                    TagInvariants.ALL,
+                    StructureInvariants.ALL,
+                    VmaInvariants.ALL,
+                    AccessInvariants.ALL,
+                    ContentChanges.ALL,
+                    ReclaimInvariants.ALL,
+                    LockInvariants.ALL,
+                    ResultInvariants.ALL)
             .flatMap(List::stream)
             .toList();
 

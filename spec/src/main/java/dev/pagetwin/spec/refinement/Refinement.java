@@ -184,7 +184,7 @@ public final class Refinement {
      */
     public static boolean permits(String property, Machine after, Accounting counters, List<HardwareEvent> events) {
         return switch (property) {
-            case "ClearingPrecedesFlag" -> true;
+            case "ClearingPrecedesFlag", "TagStateIsWellFormed" -> true;
             case "FlagAfterTags" -> !writesTagsAfterFlag(events);
             case "NoLostTags" -> holds(property, withoutPagesInTransit(after), counters);
             default -> false;

@@ -28,4 +28,14 @@ public record Va(int index) implements Id {
     public String toString() {
         return "v" + index;
     }
+
+    /** Whether this page is one of {@code len} that begin at {@code first}. */
+    public boolean isIn(Va first, int len) {
+        return index >= first.index && index < first.index + len;
+    }
+
+    /** Whether this page lies from {@code first} to {@code last}, inclusive. */
+    public boolean isBetween(Va first, Va last) {
+        return index >= first.index && index <= last.index;
+    }
 }

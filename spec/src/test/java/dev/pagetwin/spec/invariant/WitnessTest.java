@@ -55,6 +55,7 @@ import dev.pagetwin.spec.op.SwapIn;
 import dev.pagetwin.spec.op.SwapInFree;
 import dev.pagetwin.spec.op.Swapoff;
 import dev.pagetwin.spec.op.ZeroPage;
+import dev.pagetwin.spec.state.AccessFlag;
 import dev.pagetwin.spec.state.Call;
 import dev.pagetwin.spec.state.FileEntry;
 import dev.pagetwin.spec.state.Folio;
@@ -176,9 +177,50 @@ class WitnessTest {
                         pinned(),
                         counted(),
                         locked(),
-                        stored())
+                        stored(),
+                        structure())
                 .flatMap(List::stream)
                 .toList();
+    }
+
+    private static List<Witness> structure() {
+        return List.of(
+                state("FolioIsWellFormed", "a folio that nobody holds", BLANK, m -> m.withFolio(P1, Folio.NEW)),
+                state(
+                        "FolioIsWellFormed",
+                        "writeback outside the swap cache",
+                        OWNER,
+                        m -> m.withFolio(P0, m.folio(P0).withWriteback(true))),
+                state(
+                        "SlotIsWellFormed",
+                        "data in a free slot",
+                        BOOT,
+                        m -> m.withSlot(S0, m.slot(S0).withExpected(m.blank().withData(1)))),
+                state(
+                        "AddressSpaceIsWellFormed",
+                        "content without a VMA",
+                        VMA,
+                        m -> m.withGhost(A, V1, stored -> stored)),
+                state(
+                        "FolioPtesAgeTogether",
+                        "one old PTE",
+                        HUGE.then(new Pmd.Split(A, V0, /* freeze= */ false)),
+                        m -> m.withPte(A, V0, m.mm(A).presentAt(V0).withAge(AccessFlag.OLD))),
+                state(
+                        "TagStateIsWellFormed",
+                        "tags in a free slot",
+                        BOOT,
+                        m -> m.withSlot(S0, m.slot(S0).withExpected(m.blank().withTags(SEVEN)))),
+                state(
+                        "PteFollowsVma",
+                        "writable after mprotect",
+                        OWNER.protect(A, V0, Prot.RO, true),
+                        m -> m.withPte(A, V0, m.mm(A).presentAt(V0).withProt(Prot.RW))),
+                state(
+                        "PteFollowsVma",
+                        "untagged in a tagged VMA",
+                        OWNER,
+                        m -> m.withPte(A, V0, new Pte.Present(P0, Prot.RW, /* tagged= */ false, /* dirty= */ true))));
     }
 
     private static List<Witness> contentWitnesses() {
@@ -277,7 +319,8 @@ class WitnessTest {
                         "NoLostTags",
                         "the page read ahead has foreign tags, which overrule the record",
                         AHEAD,
-                        m -> m.withPage(P1, m.page(P1).withTags(SEVEN))),
+                        m -> m.withPage(P1, m.page(P1).withTags(SEVEN)),
+                        "TagStateIsWellFormed"),
                 state(
                         "NoLostTags",
                         "the slot was given up before the page had its tags",
@@ -316,12 +359,14 @@ class WitnessTest {
                         "MigrationEntryPageIsLocked",
                         "nobody has locked the page",
                         MIGRATING.tagged(A, V1, P1),
-                        m -> m.withFolio(P0, m.folio(P0).withLock(FolioLock.NONE))),
+                        m -> m.withFolio(P0, m.folio(P0).withLock(FolioLock.NONE)),
+                        "FolioIsWellFormed"),
                 state(
                         "MigrationEntryPageIsLocked",
                         "reclaim has locked the page",
                         MIGRATING,
-                        m -> m.withFolio(P0, m.folio(P0).withLock(FolioLock.RECLAIM))),
+                        m -> m.withFolio(P0, m.folio(P0).withLock(FolioLock.RECLAIM)),
+                        "FolioIsWellFormed"),
                 state(
                         "MigrationEntryPageIsLocked",
                         "the page is gone",
@@ -336,7 +381,8 @@ class WitnessTest {
                         "DestinationHasOneSource",
                         "two pages go to one frame",
                         MIGRATION_COPY.tagged(A, V1, P2).then(new Migrate.Isolate(P2)),
-                        m -> m.withFolio(P2, m.folio(P2).withTo(m.folio(P0).to()))),
+                        m -> m.withFolio(P2, m.folio(P2).withTo(m.folio(P0).to())),
+                        "FolioIsWellFormed"),
                 state(
                         "WritablePageHasOneOwner",
                         "fork forgot to protect a migration entry",
@@ -358,13 +404,16 @@ class WitnessTest {
                         "the file has another page by now",
                         FILE.tagged(A, V1, P1),
                         m -> m.withFile(m.file().with(O0, new FileEntry.Resident(P1))),
-                        "WritableMeansExclusive"),
+                        "WritableMeansExclusive",
+                        "FolioIsWellFormed",
+                        "PteFollowsVma"),
                 state(
                         "SharedPteMapsFilePage",
                         "the hole was punched, the entry stayed",
                         FILE,
                         m -> m.withFile(m.file().without(O0)),
-                        "WritableMeansExclusive"),
+                        "WritableMeansExclusive",
+                        "PteFollowsVma"),
                 state(
                         "WipeOnForkVmaIsPrivate",
                         "shared memory is to be wiped",
@@ -374,12 +423,15 @@ class WitnessTest {
                                 m.mm(A)
                                         .withVmas(m.mm(A)
                                                 .vmas()
-                                                .with(V0, new Vma(Prot.RW, true, O0).advised(ForkAdvice.WIPEONFORK))))),
+                                                .with(V0, new Vma(Prot.RW, true, O0).advised(ForkAdvice.WIPEONFORK)))),
+                        "AddressSpaceIsWellFormed"),
                 state(
                         "ShmemSlotHasOneUser",
                         "a page table names the slot, too",
                         FILE_SWAPPED.then(new Munmap(A, V0, 1)),
-                        m -> m.withPte(A, V0, new Pte.Swap(S0, /* exclusive= */ false))),
+                        m -> m.withPte(A, V0, new Pte.Swap(S0, /* exclusive= */ false)),
+                        "AddressSpaceIsWellFormed",
+                        "PteFollowsVma"),
                 state(
                         "NoLostData",
                         "the device forgot what is the file's",
@@ -419,7 +471,8 @@ class WitnessTest {
                         "PmdMapsOneFolio",
                         "a page is not mapped",
                         HUGE,
-                        m -> m.withMm(A, m.mm(A).withoutPte(V1))),
+                        m -> m.withMm(A, m.mm(A).withoutPte(V1)),
+                        "FolioIsWellFormed"),
                 state(
                         "PmdMapsOneFolio",
                         "it maps two VMAs",
@@ -434,7 +487,8 @@ class WitnessTest {
                                                         m.mm(A)
                                                                 .vmas()
                                                                 .at(V1)
-                                                                .protectedAs(Prot.RW, /* newMte= */ true))))));
+                                                                .protectedAs(Prot.RW, /* newMte= */ true)))),
+                        "PteFollowsVma"));
     }
 
     private static Machine withSlotContent(Machine m, Page expected) {
@@ -469,7 +523,8 @@ class WitnessTest {
                         "nobody claims it",
                         CLAIMED,
                         m -> m.withMm(A, m.mm(A).withoutPte(V0).withCall(null)),
-                        "EmptyEntryReadsZero"),
+                        "EmptyEntryReadsZero",
+                        "FolioIsWellFormed"),
                 state(
                         "SlotHasOnePage",
                         "a second page at the slot",
@@ -514,13 +569,15 @@ class WitnessTest {
                         "fork forgot to protect the child",
                         COPIED,
                         m -> m.withPte(B, V0, m.mm(A).presentAt(V0)),
-                        "ExclusivePageHasOneOwner"),
+                        "ExclusivePageHasOneOwner",
+                        "FolioIsWellFormed"),
                 state(
                         "WritablePageHasOneOwner",
                         "a read-only entry beside it",
                         COPIED,
                         m -> m.withPte(B, V0, m.mm(A).presentAt(V0).withProt(Prot.RO)),
-                        "ExclusivePageHasOneOwner"));
+                        "ExclusivePageHasOneOwner",
+                        "FolioIsWellFormed"));
     }
 
     private static List<Witness> owned() {
@@ -560,7 +617,8 @@ class WitnessTest {
                         "PinnedPageStays",
                         "the entry is gone",
                         BLANK.then(new Pin(A, V0, /* write= */ true)),
-                        m -> m.withMm(A, m.mm(A).withoutPte(V0))),
+                        m -> m.withMm(A, m.mm(A).withoutPte(V0)),
+                        "FolioIsWellFormed"),
                 state(
                         "PinnedPageStays",
                         "the device has another page",
@@ -611,7 +669,12 @@ class WitnessTest {
 
     private static List<Witness> locked() {
         return List.of(
-                state("TagLockHasOneHolder", "the call is over, the lock is held", CLEARING, m -> m.withCall(A, null)),
+                state(
+                        "TagLockHasOneHolder",
+                        "the call is over, the lock is held",
+                        CLEARING,
+                        m -> m.withCall(A, null),
+                        "PteFollowsVma"),
                 state(
                         "TagLockHasOneHolder",
                         "another page is being cleared",
@@ -678,7 +741,12 @@ class WitnessTest {
                         m -> m.withPte(A, V0, m.mm(A).presentAt(V0).withProt(Prot.RO)),
                         "AccessibleTagsHaveStorage",
                         "ExposedTagsAreValid"),
-                state("PteWithoutStorageIsProtNone", "it is not tagged", WAITS, m -> m.withPte(A, V0, untaggedAt(m))),
+                state(
+                        "PteWithoutStorageIsProtNone",
+                        "it is not tagged",
+                        WAITS,
+                        m -> m.withPte(A, V0, untaggedAt(m)),
+                        "PteFollowsVma"),
                 state(
                         "PteWithoutStorageIsProtNone",
                         "its VMA has no tags",
@@ -688,7 +756,8 @@ class WitnessTest {
                                 m.mm(A)
                                         .withVmas(m.mm(A)
                                                 .vmas()
-                                                .with(V0, m.mm(A).vmas().at(V1))))),
+                                                .with(V0, m.mm(A).vmas().at(V1)))),
+                        "PteFollowsVma"),
                 state(
                         "TagBlockHoldsTagsOrData",
                         "the block held data when it was taken",
@@ -698,8 +767,14 @@ class WitnessTest {
                         "TagBlockHoldsTagsOrData",
                         "data came to a block that holds tags",
                         HAS_STORAGE,
-                        m -> m.withFolio(P8, Folio.NEW)),
-                state("StorageIsNotTagged", "it was reserved as for data", WAITS, m -> m.withStorage(P8)),
+                        m -> m.withFolio(P8, Folio.NEW),
+                        "FolioIsWellFormed"),
+                state(
+                        "StorageIsNotTagged",
+                        "it was reserved as for data",
+                        WAITS,
+                        m -> m.withStorage(P8),
+                        "TagStateIsWellFormed"),
                 state("TagStorageCoversFolio", "the head alone has it", LARGE_CLOSED, m -> withoutStorage(m, P1)),
                 accounting(
                         "TagBlockCountMatchesUsers",
@@ -766,8 +841,10 @@ class WitnessTest {
     @Test
     void everyInvariantHasAWitness() {
         assertThat(witnesses().stream().map(Witness::property).collect(Collectors.toSet()))
-                .containsExactlyInAnyOrderElementsOf(
-                        Invariants.ALL.stream().map(Invariant::name).toList());
+                .containsExactlyInAnyOrderElementsOf(Invariants.ALL.stream()
+                        .filter(invariant -> !invariant.isAboutSteps())
+                        .map(Invariant::name)
+                        .toList());
     }
 
     @Test
@@ -790,6 +867,8 @@ class WitnessTest {
                 .containsExactlyInAnyOrder(
                         "NoLeakedTagStorage",
                         "FreePageHasNoState",
+                        "SlotIsWellFormed",
+                        "TagStateIsWellFormed",
                         "SwapCountMatchesEntries",
                         "MapcountMatchesMappings",
                         "RefcountMatchesReferences");

@@ -40,6 +40,7 @@ final class MutationAnalysis {
                     coverage.instrument(name, ProbeWriter.instrument(mutants.original(name), mutants.ofClass(name))));
         }
         Probes.startRecording(mutants.all().size());
+        Probes.limitTo(Probes.Cost.UNLIMITED);
         redefine.accept(probed);
         for (Target.Group group : plan.get()) {
             progress.accept("recording the " + group.tests().size() + " tests of " + group.name());

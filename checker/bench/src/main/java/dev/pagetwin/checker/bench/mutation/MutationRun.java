@@ -75,7 +75,7 @@ public final class MutationRun implements Callable<Integer> {
         return switch (targetName) {
             case "impl" -> new ImplTarget();
             case "spec" -> new SpecTarget();
- default -> throw new BadInput("TARGET: found '" + targetName + "', expected impl or spec");
+            default -> throw new BadInput("TARGET: found '" + targetName + "', expected impl or spec");
         };
     }
 

@@ -6,6 +6,7 @@ import dev.pagetwin.checker.model.twin.ModelSize;
 import dev.pagetwin.checker.model.twin.Oracle;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.Outcome;
+import dev.pagetwin.spec.invariant.TakenStep;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.Ops;
 import dev.pagetwin.spec.preset.Presets;
@@ -34,8 +35,12 @@ final class SpecTarget implements Target {
 
     @Override
     public List<Group> groups() {
-        List<KnownScenario> boots = Presets.DEFAULT.stream().map(preset -> new KnownScenario(preset, List.of())).toList();
-        return List.of(group("scenarios", KnownScenario.committed(), RUNS_PER_SCENARIO), group("presets", boots, RUNS_PER_PRESET));
+        List<KnownScenario> boots = Presets.DEFAULT.stream()
+                .map(preset -> new KnownScenario(preset, List.of()))
+                .toList();
+        return List.of(
+                group("scenarios", KnownScenario.committed(), RUNS_PER_SCENARIO),
+                group("presets", boots, RUNS_PER_PRESET));
     }
 
     /** Random runs that continue each start on a small machine. On a large one, the invariants take quadratic time. */
@@ -61,8 +66,10 @@ final class SpecTarget implements Target {
             Op op = step < start.ops().size() ? start.ops().get(step) : random.next(machine);
             Outcome outcome = op.apply(machine);
             List<String> broken = oracle.judge(outcome.machine());
+            broken.addAll(oracle.judge(new TakenStep(machine, op, outcome)));
             if (!broken.isEmpty()) {
-                return Ops.kindOf(op) + ", step " + (step + 1) + " in " + start.preset().name() + ", breaks " + String.join(", ", broken);
+                return Ops.kindOf(op) + ", step " + (step + 1) + " in "
+                        + start.preset().name() + ", breaks " + String.join(", ", broken);
             }
             machine = outcome.machine();
         }

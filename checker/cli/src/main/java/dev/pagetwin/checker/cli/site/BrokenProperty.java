@@ -34,7 +34,7 @@ record BrokenProperty(String name, String sentence, String file, Counterexample 
         Map<String, Counterexample> files = ofSeededBugs();
         Map<String, List<BrokenProperty>> kinds = new LinkedHashMap<>();
         kinds.put(
-                "invariants of every state",
+                "invariants of every state or step",
                 Invariants.ALL.stream()
                         .map(invariant -> of(invariant.name(), invariant.sentence(), files))
                         .toList());

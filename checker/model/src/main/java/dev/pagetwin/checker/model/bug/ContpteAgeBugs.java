@@ -39,7 +39,7 @@ final class ContpteAgeBugs {
                             return va + 1;
                         }
                     }),
-            contpte("convert-forgets-young", "contpte+mprotect", AGREEMENT)
+            contpte("convert-forgets-young", "contpte+mprotect", "FolioPtesAgeTogether")
                     .inTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
                         @Override
                         protected long clearBlock(int mm, int first, long pte) {

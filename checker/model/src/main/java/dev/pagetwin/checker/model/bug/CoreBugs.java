@@ -14,6 +14,8 @@ import dev.pagetwin.impl.path.Mprotect;
 import dev.pagetwin.impl.path.Readahead;
 import dev.pagetwin.impl.path.Reclaim;
 import dev.pagetwin.impl.path.Release;
+import dev.pagetwin.impl.path.Stg;
+import dev.pagetwin.impl.path.Swapoff;
 import dev.pagetwin.impl.path.Zap;
 import dev.pagetwin.spec.id.Rejection;
 import java.util.List;
@@ -24,6 +26,17 @@ final class CoreBugs {
     private CoreBugs() {}
 
     static final List<SeededBug> ALL = List.of(
+            bug("stg-writes-first-granule", "medium", "ContentChangesAsRequested")
+                    .in(Stg.class, k -> new Stg(k) {
+                        @Override
+                        public long stg(int mm, int va, int granule, int tag) {
+                            return super.stg(mm, va, 0, tag);
+                        }
+                    }),
+            bug("swapoff-keeps-slot-cache", "small-mix", "SlotIsWellFormed").in(Swapoff.class, k -> new Swapoff(k) {
+                @Override
+                protected void drain() {}
+            }),
             bug("fork-forgets-swap-duplicate", "swap+fork", "SwapCountMatchesEntries")
                     .in(Fork.class, k -> new Fork(k) {
                         @Override
@@ -125,7 +138,7 @@ final class CoreBugs {
                     return rejection == Rejection.CACHED ? null : rejection;
                 }
             }),
-            bug("drop-ignores-references", "tiny-sync", AGREEMENT).in(Reclaim.class, k -> new Reclaim(k) {
+            bug("drop-ignores-references", "tiny-sync", "StepGivesUpOnConflict").in(Reclaim.class, k -> new Reclaim(k) {
                 @Override
                 protected boolean hasExtraReference(int pfn, boolean busy) {
                     return false;
@@ -137,7 +150,7 @@ final class CoreBugs {
                     return false;
                 }
             }),
-            bug("unmap-loses-dirty", "tiny-swap", AGREEMENT).in(Reclaim.class, k -> new Reclaim(k) {
+            bug("unmap-loses-dirty", "tiny-swap", "DirtyPageIsWrittenBack").in(Reclaim.class, k -> new Reclaim(k) {
                 @Override
                 protected void keepDirty(long pte, int pfn) {}
             }),

@@ -127,10 +127,11 @@ final class LargeBugs {
                     k.frames.setTagged(to);
                 }
             }),
-            bug("collapse-abort-forgets-unlock", "swap+collapse", AGREEMENT).in(Collapse.class, k -> new Collapse(k) {
-                @Override
-                protected void abandonSources(int mm, int first, int last) {}
-            }),
+            bug("collapse-abort-forgets-unlock", "swap+collapse", "FolioIsWellFormed")
+                    .in(Collapse.class, k -> new Collapse(k) {
+                        @Override
+                        protected void abandonSources(int mm, int first, int last) {}
+                    }),
             bug("large-reuse-ignores-other-processes", "contpte+fork", "ExclusivePageHasOneOwner")
                     .in(LargeReuse.class, k -> new LargeReuse(k) {
                         @Override
@@ -138,7 +139,7 @@ final class LargeBugs {
                             return false;
                         }
                     }),
-            bug("large-swap-in-restores-first-page", "tiny-large-swap-in", "ProgramReadsItsTags")
+            bug("large-swap-in-restores-first-page", "tiny-large-swap-in", "TagStateIsWellFormed")
                     .in(LargeSwapIn.class, k -> new LargeSwapIn(k) {
                         @Override
                         protected void restore(int slot, int head) {

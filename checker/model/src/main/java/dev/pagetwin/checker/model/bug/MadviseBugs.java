@@ -69,7 +69,7 @@ final class MadviseBugs {
                             return false;
                         }
                     }),
-            bug("unmap-ignores-mlock", "swap+fork+mlock", AGREEMENT).in(Reclaim.class, k -> new Reclaim(k) {
+            bug("unmap-ignores-mlock", "swap+fork+mlock", "MlockedPageStays").in(Reclaim.class, k -> new Reclaim(k) {
                 @Override
                 protected @Nullable Rejection notMlocked(int mm, int va) {
                     return null;

@@ -8,6 +8,7 @@ import dev.pagetwin.impl.path.Cow;
 import dev.pagetwin.impl.path.Fork;
 import dev.pagetwin.impl.path.Migrate;
 import dev.pagetwin.impl.path.Zap;
+import dev.pagetwin.spec.id.FolioLock;
 import dev.pagetwin.spec.id.Prot;
 import java.util.List;
 
@@ -19,6 +20,16 @@ final class MigrateBugs {
     private MigrateBugs() {}
 
     static final List<SeededBug> ALL = List.of(
+            bug("migrate-ignores-folio-lock", "swap+migration", "LocksExcludeOthers")
+                    .in(Migrate.class, k -> new Migrate(k) {
+                        @Override
+                        public long isolate(int page) {
+                            if (k.guards.isolated(page, FolioLock.RECLAIM) == null) {
+                                k.frames.setLock(k.frames.head(page), FolioLock.NONE);
+                            }
+                            return super.isolate(page);
+                        }
+                    }),
             visible("migrate-forgets-tags", "swap+mprotect+migration", "ProgramReadsItsTags")
                     .in(Migrate.class, k -> new Migrate(k) {
                         @Override

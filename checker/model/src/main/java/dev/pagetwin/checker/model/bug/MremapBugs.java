@@ -44,12 +44,13 @@ final class MremapBugs {
                     return destination ? first : Ids.NO_VPN;
                 }
             }),
-            bug("mremap-failure-keeps-both-vmas", "tiny-mremap", AGREEMENT).in(Mremap.class, k -> new Mremap(k) {
-                @Override
-                protected void rollBack(int mm) {
-                    k.calls.end(mm);
-                }
-            }),
+            bug("mremap-failure-keeps-both-vmas", "tiny-mremap", "AddressSpaceIsWellFormed")
+                    .in(Mremap.class, k -> new Mremap(k) {
+                        @Override
+                        protected void rollBack(int mm) {
+                            k.calls.end(mm);
+                        }
+                    }),
             bug("mremap-loses-dirty", "tiny-mremap", AGREEMENT).in(Mremap.class, k -> new Mremap(k) {
                 @Override
                 protected void moveOnePte(int mm, int from, int to) {
@@ -64,7 +65,7 @@ final class MremapBugs {
                     }
                 }
             }),
-            bug("mremap-loses-tagged-attribute", "tiny-mremap", AGREEMENT).in(Mremap.class, k -> new Mremap(k) {
+            bug("mremap-loses-tagged-attribute", "tiny-mremap", "PteFollowsVma").in(Mremap.class, k -> new Mremap(k) {
                 @Override
                 protected void moveOnePte(int mm, int from, int to) {
                     super.moveOnePte(mm, from, to);

@@ -98,7 +98,7 @@ final class StorageBugs {
                             return super.hasTagStorage(pfn) || k.storage.isStorage(pfn);
                         }
                     }),
-            storage("tagstorage-maps-unreserved", "tag-storage+mprotect+migration", AGREEMENT)
+            storage("tagstorage-maps-unreserved", "tag-storage+mprotect+migration", "SuccessHasItsEffect")
                     .in(Storage.class, k -> new Storage(k) {
                         @Override
                         protected boolean hasTagStorage(@PfnNo int pfn) {

@@ -38,15 +38,16 @@ final class SwapDeviceBugs {
                             return super.inUse(0);
                         }
                     }),
-            bug("allocation-ignores-swapoff", "tiny-devices", AGREEMENT).in(Reclaim.class, k -> new Reclaim(k) {
-                @Override
-                protected @Nullable Rejection canAllocSlots(int slot, int order) {
-                    boolean inSwapoff = slot != Ids.NO_SLOT
-                            && k.swap.any(SwapDeviceState.ON)
-                            && k.swap.deviceStateOf(slot) == SwapDeviceState.IN_SWAPOFF;
-                    return inSwapoff ? k.guards.slotsAreFree(slot, order) : super.canAllocSlots(slot, order);
-                }
-            }),
+            bug("allocation-ignores-swapoff", "tiny-devices", "NewSlotWasAvailable")
+                    .in(Reclaim.class, k -> new Reclaim(k) {
+                        @Override
+                        protected @Nullable Rejection canAllocSlots(int slot, int order) {
+                            boolean inSwapoff = slot != Ids.NO_SLOT
+                                    && k.swap.any(SwapDeviceState.ON)
+                                    && k.swap.deviceStateOf(slot) == SwapDeviceState.IN_SWAPOFF;
+                            return inSwapoff ? k.guards.slotsAreFree(slot, order) : super.canAllocSlots(slot, order);
+                        }
+                    }),
             bug("allocation-ignores-priority", "tiny-devices", AGREEMENT).in(Reclaim.class, k -> new Reclaim(k) {
                 @Override
                 protected @Nullable Rejection canAllocSlots(int slot, int order) {

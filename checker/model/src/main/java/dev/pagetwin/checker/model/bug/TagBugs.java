@@ -2,7 +2,6 @@ package dev.pagetwin.checker.model.bug;
 
 import static dev.pagetwin.checker.model.bug.Row.bug;
 import static dev.pagetwin.checker.model.bug.Row.visible;
-import static dev.pagetwin.checker.model.bug.SeededBug.AGREEMENT;
 
 import dev.pagetwin.impl.arch.mte.MteSwapTags;
 import dev.pagetwin.impl.mm.PteCodec;
@@ -101,7 +100,7 @@ final class TagBugs {
                 @Override
                 public void freePagesPrepare(int pfn) {}
             }),
-            bug("mprotect-drops-mte", "small-mix", AGREEMENT).in(Mprotect.class, k -> new Mprotect(k) {
+            bug("mprotect-drops-mte", "small-mix", "VmasChangeAsRequested").in(Mprotect.class, k -> new Mprotect(k) {
                 @Override
                 protected byte changed(byte vma, Prot prot, boolean mte) {
                     return VmaFlags.of(prot, mte);
@@ -112,12 +111,13 @@ final class TagBugs {
                         @Override
                         protected void markDirty(int pfn) {}
                     }),
-            bug("poke-writes-read-only-page", "zap+ptrace", AGREEMENT).in(Ptrace.class, k -> new Ptrace(k) {
-                @Override
-                protected boolean followsWrite(long pte) {
-                    return PteCodec.isPresent(pte) && PteCodec.prot(pte).readable();
-                }
-            }));
+            bug("poke-writes-read-only-page", "zap+ptrace", "AccessGoesThroughPte")
+                    .in(Ptrace.class, k -> new Ptrace(k) {
+                        @Override
+                        protected boolean followsWrite(long pte) {
+                            return PteCodec.isPresent(pte) && PteCodec.prot(pte).readable();
+                        }
+                    }));
 
     /** Zeroes the tags even if another task holds {@code PG_mte_lock}. */
     private static final class Wipe extends MteSwapTags {

@@ -17,7 +17,7 @@ final class ZeroPageBugs {
     private ZeroPageBugs() {}
 
     static final List<SeededBug> ALL = List.of(
-            visible("zero-page-keeps-old-tags", "swap+zero-page", AGREEMENT)
+            visible("zero-page-keeps-old-tags", "swap+zero-page", "LoadReturnsLastStore")
                     .from("synthetic, based on commit adfb6609c680")
                     .in(Ldg.class, k -> new Ldg(k) {
                         @Override

@@ -10,9 +10,11 @@ import dev.pagetwin.checker.model.twin.Run;
 import dev.pagetwin.checker.model.twin.ValueText;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.refinement.DesignPromise;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.stream.Stream;
 
 /** Verifies a counterexample: it must reproduce as recorded, pass on the reference design and be minimal. */
 public final class Replay {
@@ -76,7 +78,14 @@ public final class Replay {
         return found.failure() == recorded.failure()
                 && found.step() == recorded.step()
                 && found.differences().equals(recorded.differences())
-                && found.broken().containsAll(recorded.broken());
+                && stillBreaks(recorded.broken(), found.broken());
+    }
+
+    /** A promise is named only if no invariant is broken, so a later version's invariant may stand in its place. */
+    static boolean stillBreaks(List<String> recorded, List<String> found) {
+        List<String> promises =
+                Stream.of(DesignPromise.values()).map(DesignPromise::property).toList();
+        return found.containsAll(recorded) || promises.containsAll(recorded) && !promises.containsAll(found);
     }
 
     private void buggy(Counterexample cex, Design design, List<String> findings) {

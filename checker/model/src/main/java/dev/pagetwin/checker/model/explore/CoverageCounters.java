@@ -7,6 +7,7 @@ import dev.pagetwin.spec.id.FolioLock;
 import dev.pagetwin.spec.id.Rejection;
 import dev.pagetwin.spec.invariant.Invariants;
 import dev.pagetwin.spec.invariant.Liveness;
+import dev.pagetwin.spec.invariant.TakenStep;
 import dev.pagetwin.spec.monitor.Monitors;
 import dev.pagetwin.spec.op.OpKind;
 import dev.pagetwin.spec.op.Ops;
@@ -23,8 +24,8 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * Coverage counters of the exhaustive search: property preconditions, rejections and races. Rejections and hardware
- * monitors are counted per step, the rest per state.
+ * Coverage counters of the exhaustive search: property preconditions, rejections and races. Rejections, hardware
+ * monitors and the invariants of steps are counted per step, the rest per state.
  */
 final class CoverageCounters {
     private static final int REASONS = Rejection.values().length;
@@ -71,6 +72,7 @@ final class CoverageCounters {
     static final int SOMETIMES = OTHERS + 7;
 
     private final Oracle oracle = new Oracle();
+    private final Oracle oracleOfSteps = new Oracle();
     private final long[] before = new long[Invariants.ALL.size()];
     private final int[] seen = new int[CALLS.size()];
 
@@ -166,6 +168,11 @@ final class CoverageCounters {
             before[i] = oracle.preconditions(i);
         }
         return oracle.judge(m);
+    }
+
+    /** The invariants that a step violates. Counts those whose preconditions held. */
+    List<String> judgeStep(TakenStep step, Sink sink) {
+        return oracleOfSteps.judge(step, sink::count);
     }
 
     /** Updates the counters for the state last passed to {@link #judge}. */

@@ -5,6 +5,8 @@ import dev.pagetwin.checker.model.twin.LivenessCheck;
 import dev.pagetwin.checker.model.twin.Stall;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.id.Rejection;
+import dev.pagetwin.spec.invariant.TakenStep;
+import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** Expands states of the specification alone. */
@@ -40,8 +42,14 @@ final class SpecExpander extends MachineExpander {
         for (int i = 0; i < moves.size(); i++) {
             Rejection rejection = moves.op(i).guard(machine);
             if (rejection == null) {
-                Machine after = moves.op(i).step(machine).machine();
-                next(i, after, sink);
+                TakenStep step = new TakenStep(machine, moves.op(i), moves.op(i).step(machine));
+                Machine after = step.after();
+                List<String> broken = coverageCounts.judgeStep(step, sink);
+                if (broken.isEmpty()) {
+                    next(i, after, sink);
+                } else {
+                    sink.broken(i, "breaks " + String.join(", ", broken));
+                }
                 descent.see(machine, i, after);
                 stuck = stuck && (after == machine || moves.onlyObserves(i) || after.equals(machine));
             } else {

@@ -15,7 +15,6 @@ import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.monitor.HardwareEvent;
 import dev.pagetwin.spec.monitor.Monitor;
-import dev.pagetwin.spec.monitor.Monitors;
 import dev.pagetwin.spec.op.Op;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -49,7 +48,7 @@ public record RecordedRun(
      * @param spec the specification's state
      * @param impl the implementation's state, or null if unreadable
      * @param implOnly implementation-only state; empty if unreadable
-     * @param monitored how often each {@link Monitor}'s precondition was met so far
+     * @param applied how often the precondition of each invariant and {@link Monitor} was met so far, by name
      * @param events the hardware events of the step
      */
     public record Frame(
@@ -57,7 +56,7 @@ public record RecordedRun(
             Side spec,
             @Nullable Side impl,
             ImplOnlyState implOnly,
-            List<Long> monitored,
+            Map<String, Long> applied,
             List<HardwareEvent> events) {}
 
     /** A state and its reference counts. */
@@ -130,10 +129,7 @@ public record RecordedRun(
     private static Frame frame(TracedTwin traced, int step) {
         Twin twin = traced.twin();
         Machine spec = twin.machine();
-        List<Long> monitored = new ArrayList<>();
-        for (int i = 0; i < Monitors.ALL.size(); i++) {
-            monitored.add(twin.oracle().monitored(i));
-        }
+        Map<String, Long> applied = twin.oracle().applied();
         Side specSide = new Side(spec, Accounting.of(spec));
         Side impl = traced.unlessItThrows(
                 () -> new Side(twin.implMachine(), twin.implementation().accounting(spec)));
@@ -149,7 +145,7 @@ public record RecordedRun(
                 specSide,
                 Objects.equals(specSide, impl) ? specSide : impl,
                 implOnly,
-                monitored,
+                applied,
                 twin.implementation().events());
     }
 

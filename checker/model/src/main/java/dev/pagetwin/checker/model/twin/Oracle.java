@@ -5,25 +5,35 @@ import dev.pagetwin.spec.Checks;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.invariant.Invariant;
 import dev.pagetwin.spec.invariant.Invariants;
+import dev.pagetwin.spec.invariant.TakenStep;
 import dev.pagetwin.spec.monitor.BlockChange;
 import dev.pagetwin.spec.monitor.HardwareEvent;
 import dev.pagetwin.spec.monitor.Monitor;
 import dev.pagetwin.spec.monitor.Monitors;
 import java.util.ArrayList;
 import java.util.EnumMap;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.IntConsumer;
+import java.util.function.ObjLongConsumer;
+import java.util.stream.IntStream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Checks states against all invariants, and hardware events against all monitors. Counts how often each precondition is
+ * Checks states and steps against all invariants, and hardware events against all monitors. Counts how often each precondition is
  * met, to expose vacuous passes.
  */
 public final class Oracle {
     private static final Set<String> COUNTING = Invariants.namesWith(Invariant.Trait.COUNTS_HOLDERS);
+
+    /** The indices of the invariants of steps in {@link Invariants#ALL}. */
+    private static final int[] OF_STEPS = IntStream.range(0, Invariants.ALL.size())
+            .filter(i -> Invariants.ALL.get(i).isAboutSteps())
+            .toArray();
 
     private final long[] invariants = new long[Invariants.ALL.size()];
     private final long[] monitors = new long[Monitors.ALL.size()];
@@ -85,6 +95,30 @@ public final class Oracle {
         return broken;
     }
 
+    /** The names of the invariants of steps that a step violates, in catalogue order. */
+    public List<String> judge(TakenStep step) {
+        return judge(step, invariant -> {});
+    }
+
+    /** @param applied gets the index in {@link Invariants#ALL} of each invariant whose precondition the step meets */
+    public List<String> judge(TakenStep step, IntConsumer applied) {
+        List<String> broken = new ArrayList<>();
+        Checks checks = new Checks();
+        for (int i : OF_STEPS) {
+            Invariant invariant = Invariants.ALL.get(i);
+            invariant.judge(step, checks);
+            if (checks.reached() > 0) {
+                invariants[i] += checks.reached();
+                applied.accept(i);
+                if (!checks.broken().isEmpty()) {
+                    broken.add(invariant.name());
+                }
+                checks = new Checks();
+            }
+        }
+        return broken;
+    }
+
     /** The names of the monitors that a step's hardware events violate, in catalogue order. */
     public List<String> judge(Machine before, List<HardwareEvent> events) {
         List<String> broken = new ArrayList<>();
@@ -125,9 +159,11 @@ public final class Oracle {
         return invariants[invariant];
     }
 
-    /** How often a monitor's precondition was met, by index in {@link Monitors#ALL}. */
-    public long monitored(int monitor) {
-        return monitors[monitor];
+    /** How often the precondition of each invariant and monitor was met, by name. */
+    public Map<String, Long> applied() {
+        Map<String, Long> counts = new HashMap<>();
+        forEachCount(counts::put);
+        return counts;
     }
 
     /**
@@ -148,12 +184,16 @@ public final class Oracle {
 
     /** Reports the coverage counts. */
     void report(Observer observer) {
+        forEachCount(observer::judged);
+        blocks.forEach(observer::changed);
+    }
+
+    private void forEachCount(ObjLongConsumer<String> visitor) {
         for (int i = 0; i < invariants.length; i++) {
-            observer.judged(Invariants.ALL.get(i).name(), invariants[i]);
+            visitor.accept(Invariants.ALL.get(i).name(), invariants[i]);
         }
         for (int i = 0; i < monitors.length; i++) {
-            observer.judged(Monitors.ALL.get(i).name(), monitors[i]);
+            visitor.accept(Monitors.ALL.get(i).name(), monitors[i]);
         }
-        blocks.forEach(observer::changed);
     }
 }

@@ -1,7 +1,9 @@
 package dev.pagetwin.checker.model.twin;
 
 import dev.pagetwin.spec.Machine;
+import dev.pagetwin.spec.Outcome;
 import dev.pagetwin.spec.Result;
+import dev.pagetwin.spec.invariant.TakenStep;
 import dev.pagetwin.spec.monitor.HardwareEvent;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.state.Pte;
@@ -11,11 +13,11 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 /** The two cheaper ways in which a long run takes a step. A step that does not pass here goes to the {@link StepChecker}. */
 record RunShortcuts(Implementation impl, Compare compare, Oracle oracle, StepChecker checker) {
     /**
-     * Passes a step without the invariants if it ends exactly in the specification's state. There they would judge the
+     * Passes a step without the invariants of states if it ends exactly in the specification's state. There they would judge the
      * specification and not the design, so {@code before} must be a state that the specification reaches alone.
      */
     JudgedStep stepQuickly(Op op, Machine before, int number) {
-        return step(op, before, number, this::equalState);
+        return step(op, before, number, allowed -> equalState(new TakenStep(before, op, allowed)));
     }
 
     /**
@@ -23,11 +25,11 @@ record RunShortcuts(Implementation impl, Compare compare, Oracle oracle, StepChe
      * the state: the caller must have that judged later.
      */
     JudgedStep stepBriefly(Op op, Machine before, int number) {
-        return step(op, before, number, this::stateWithActualTags);
+        return step(op, before, number, allowed -> stateWithActualTags(allowed.machine()));
     }
 
-    /** @param accepted gives the next state for the allowed one, or null if the checker must decide */
-    private JudgedStep step(Op op, Machine before, int number, Function<Machine, @Nullable Machine> accepted) {
+    /** @param accepted gives the next state for the allowed outcome, or null if the checker must decide */
+    private JudgedStep step(Op op, Machine before, int number, Function<Outcome, @Nullable Machine> accepted) {
         boolean hasShortcut = compare == Compare.REFINEMENT || compare == Compare.STATE && op.guard(before) == null;
         if (!hasShortcut) {
             return checker.step(op, before, number);
@@ -38,7 +40,7 @@ record RunShortcuts(Implementation impl, Compare compare, Oracle oracle, StepChe
             boolean ranAsAllowed = answer.equals(allowed.result())
                     && !allowed.lostDirtyBit()
                     && oracle.judge(before, impl.events()).isEmpty();
-            Machine after = ranAsAllowed ? accepted.apply(allowed.machine()) : null;
+            Machine after = ranAsAllowed ? accepted.apply(allowed.outcome()) : null;
             if (after == null) {
                 return checker.judge(op, before, answer, number);
             }
@@ -48,8 +50,11 @@ record RunShortcuts(Implementation impl, Compare compare, Oracle oracle, StepChe
         }
     }
 
-    private @Nullable Machine equalState(Machine spec) {
-        if (!impl.matchesExactly(spec) || !impl.ownProperties().broken(spec).isEmpty()) {
+    private @Nullable Machine equalState(TakenStep step) {
+        Machine spec = step.after();
+        if (!impl.matchesExactly(spec)
+                || !oracle.judge(step).isEmpty()
+                || !impl.ownProperties().broken(spec).isEmpty()) {
             return null;
         }
         impl.kernel().checkRep();

@@ -8,12 +8,14 @@ import dev.pagetwin.impl.Snapshot;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.Outcome;
 import dev.pagetwin.spec.Result;
+import dev.pagetwin.spec.invariant.TakenStep;
 import dev.pagetwin.spec.monitor.HardwareEvent;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.refinement.DesignPromise;
 import dev.pagetwin.spec.refinement.Refinement;
 import java.util.ArrayList;
 import java.util.List;
+import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * The rule by which a step passes or fails:
@@ -65,7 +67,7 @@ public final class StepChecker {
         if (allowed.lostDirtyBit()) {
             impl.addLostDirtyBit();
         }
-        return judge(before, allowed, answer, impl.events(), number);
+        return judge(op, before, allowed, answer, impl.events(), number);
     }
 
     /** Judges the current state as that of a step that has done nothing. */
@@ -73,13 +75,15 @@ public final class StepChecker {
         Outcome unchanged = new Outcome(Result.OK, spec);
         try {
             HangDetector.begin(impl.kernel().geometry());
-            return judge(spec, Allowed.exactly(unchanged), Result.OK, List.of(), number);
+            return judge(null, spec, Allowed.exactly(unchanged), Result.OK, List.of(), number);
         } catch (Throwable e) {
             return crashed(unchanged, e, number);
         }
     }
 
-    private JudgedStep judge(Machine before, Allowed allowed, Result answer, List<HardwareEvent> events, int number) {
+    /** @param op the step, or null to judge a state alone */
+    private JudgedStep judge(
+            @Nullable Op op, Machine before, Allowed allowed, Result answer, List<HardwareEvent> events, int number) {
         Machine spec = allowed.machine();
         if (compare == Compare.RESULTS && answer.equals(allowed.result())) {
             return JudgedStep.passed(answer, spec, /* differs= */ false);
@@ -88,6 +92,9 @@ public final class StepChecker {
         Observed after = compare.refines() ? impl.observeActualTags(spec) : impl.observe(spec);
 
         List<String> broken = brokenInvariants(spec, after);
+        if (op != null) {
+            broken.addAll(oracle.judge(new TakenStep(before, op, answer, after.machine())));
+        }
         broken.addAll(oracle.judge(before, events));
         broken.addAll(impl.ownProperties().broken(after.machine()));
         if (compare.refines()) {

@@ -175,4 +175,13 @@ class ReplayTest {
             throw new AssertionError(Objects.requireNonNull(e.getMessage()), e);
         }
     }
+
+    @Test
+    void aLaterInvariantMayStandForARecordedPromise() {
+        List<String> promise = List.of("PtesReadAsWritten");
+        assertThat(Replay.stillBreaks(promise, List.of("PteFollowsVma"))).isTrue();
+        assertThat(Replay.stillBreaks(promise, List.of("HooksReturn"))).isFalse();
+        assertThat(Replay.stillBreaks(List.of("NoLostTags"), List.of("PteFollowsVma")))
+                .isFalse();
+    }
 }

@@ -42,15 +42,16 @@ record Marks(String name, String sentence, boolean monitor, List<Mark> marks) {
     static List<Marks> of(RecordedRun recording) {
         List<Marks> rows = new ArrayList<>();
         for (Invariant invariant : Invariants.ALL) {
-            List<Mark> marks = recording.frames().stream()
-                    .map(frame -> mark(invariant, frame.impl()))
-                    .toList();
+            List<Mark> marks = invariant.isAboutSteps()
+                    ? watched(invariant.name(), recording)
+                    : recording.frames().stream()
+                            .map(frame -> mark(invariant, frame.impl()))
+                            .toList();
             rows.add(new Marks(invariant.name(), invariant.sentence(), /* monitor= */ false, marks));
         }
-        for (int i = 0; i < Monitors.ALL.size(); i++) {
-            Monitor monitor = Monitors.ALL.get(i);
+        for (Monitor monitor : Monitors.ALL) {
             rows.add(new Marks(
-                    monitor.name(), monitor.sentence(), /* monitor= */ true, watched(i, monitor.name(), recording)));
+                    monitor.name(), monitor.sentence(), /* monitor= */ true, watched(monitor.name(), recording)));
         }
         return rows;
     }
@@ -68,11 +69,11 @@ record Marks(String name, String sentence, boolean monitor, List<Mark> marks) {
     }
 
     /** A violation ends the run, so only the last step can have one. */
-    private static List<Mark> watched(int monitor, String name, RecordedRun recording) {
+    private static List<Mark> watched(String name, RecordedRun recording) {
         List<Mark> marks = new ArrayList<>();
-        long before = recording.frames().get(0).monitored().get(monitor);
+        long before = recording.frames().get(0).applied().getOrDefault(name, 0L);
         for (RecordedRun.Frame frame : recording.frames()) {
-            long now = frame.monitored().get(monitor);
+            long now = frame.applied().getOrDefault(name, 0L);
             marks.add(now == before ? Mark.SILENT : Mark.HOLDS);
             before = now;
         }

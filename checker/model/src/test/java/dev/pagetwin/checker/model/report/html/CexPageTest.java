@@ -31,7 +31,7 @@ import org.junit.jupiter.api.Test;
 
 /** Tests the HTML of a counterexample report. {@code PagesInBrowserTest} tests its behaviour. */
 class CexPageTest {
-    private static final int MAX_BYTES = 300_000;
+    private static final int MAX_BYTES = 320_000;
     private static final Pattern DATA =
             Pattern.compile("<script type=\"application/json\" id=\"data\">(.*?)</script>", Pattern.DOTALL);
     private static final Pattern TAG = Pattern.compile("</?([a-z0-9]+)\\b");
@@ -106,8 +106,8 @@ class CexPageTest {
     void brokenPropertyIsMarkedAtTheLastStepAndNowhereElse() throws Exception {
         CexReportData report = Pages.report(Pages.of("mte", "unuse-forgets-restore"));
         for (Marks row : report.marks()) {
-            boolean broken = row.name().equals("ProgramReadsItsTags");
-            assertThat(row.broken()).as(row.name()).isEqualTo(broken);
+            boolean broken = Set.of("ProgramReadsItsTags", "TagStateIsWellFormed").contains(row.name());
+assertThat(row.broken()).as(row.name()).isEqualTo(broken);
             assertThat(row.marks()).hasSize(11);
             assertThat(row.marks().subList(0, 10)).doesNotContain(Marks.Mark.BROKEN);
         }
@@ -202,5 +202,10 @@ class CexPageTest {
         assertThat(bytes(page)).isLessThan(MAX_BYTES);
         assertThat(data(page).getAsJsonArray("steps")).hasSize(cex.steps().size());
         assertThat(page).contains("stepping shows the others");
+    }
+
+    @Test
+    void anInvariantOfStepsIsMarkedToo() throws Exception {
+        assertThat(Pages.report(Pages.of("mte", "unmap-ignores-mlock")).marks()).filteredOn(Marks::broken).extracting(Marks::name).containsExactly("MlockedPageStays");
     }
 }

@@ -1,0 +1,82 @@
+package dev.pagetwin.spec.invariant;
+
+import dev.pagetwin.spec.Checks;
+import dev.pagetwin.spec.KernelCheck;
+import dev.pagetwin.spec.Machine;
+import dev.pagetwin.spec.Result;
+import dev.pagetwin.spec.op.Ldg;
+import dev.pagetwin.spec.op.Load;
+import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.op.Ptrace;
+import dev.pagetwin.spec.state.AccessFlag;
+import dev.pagetwin.spec.state.Content;
+import dev.pagetwin.spec.state.MmId;
+import dev.pagetwin.spec.state.Pte;
+import dev.pagetwin.spec.state.Va;
+import java.util.List;
+import java.util.function.ToIntFunction;
+
+/** Loads and stores obey the page table, and loads return what was stored. */
+final class AccessInvariants {
+    static final List<Invariant> ALL = List.of(
+            // ProgramReadsItsData and ProgramReadsItsTags judge the page. This judges the value that reaches the
+            // program.
+            Invariant.named("LoadReturnsLastStore")
+                    .says("The result of a load, a tag load or a tracer's read is the value last stored there.")
+                    .onKernels(KernelCheck.READS)
+                    .checkedOnSteps(AccessInvariants::checkLoad),
+
+            // Copy-on-write relies on the permissions, and reclaim on the two flags.
+            Invariant.named("AccessGoesThroughPte")
+                    .says("An access needs a PTE that permits it, and a store leaves that PTE young and dirty.")
+                    .onKernels(KernelCheck.NEEDS_STEPS)
+                    .checkedOnSteps((step, checks) -> {
+                        MemoryAccess access = MemoryAccess.of(step);
+                        if (access != null) {
+                            checks.expect(
+                                    isPermitted(step.before(), access) && setsFlags(step, access),
+                                    access.mm(),
+                                    access.va());
+                        }
+                    }));
+
+    private AccessInvariants() {}
+
+    private static void checkLoad(TakenStep step, Checks checks) {
+        if (step.op() instanceof Load load) {
+            expectValue(step, load.mm(), load.va(), Content::data, checks);
+        } else if (step.op() instanceof Ldg load) {
+            expectValue(step, load.mm(), load.va(), stored -> stored.tags().get(load.granule()), checks);
+        } else if (step.op() instanceof Ptrace.Peek load) {
+            expectValue(step, load.mm(), load.va(), stored -> stored.tags().get(load.granule()), checks);
+        }
+    }
+
+    private static void expectValue(TakenStep step, MmId mm, Va va, ToIntFunction<Content> field, Checks checks) {
+        Machine m = step.before();
+        checks.expect(
+                m.alive(mm)
+                        && step.result() instanceof Result.Value read
+                        && read.value() == field.applyAsInt(m.stored(mm, va)),
+                mm,
+                va);
+    }
+
+    private static boolean isPermitted(Machine m, MemoryAccess access) {
+        Pte.Mapped entry = m.mm(access.mm()).mapped(access.va());
+        return entry != null
+                && !m.pteLocked(access.mm(), access.va())
+                && (access.isStore() ? entry.prot().writable() : entry.prot().readable())
+                && (entry.tagged() || !access.isTagAccess());
+    }
+
+    /** An observation changes no state, a tracer writes through the kernel's mapping, and the zero page has no flags. */
+    private static boolean setsFlags(TakenStep step, MemoryAccess access) {
+        Op op = step.op();
+        Pte.Present entry = step.after().mm(access.mm()).present(access.va());
+        if (op instanceof Load || op instanceof Ldg || op instanceof Ptrace.Poke || entry == null) {
+            return true;
+        }
+        return entry.age() == AccessFlag.YOUNG && (entry.dirty() || !access.isStore());
+    }
+}

@@ -1,0 +1,69 @@
+package dev.pagetwin.spec.invariant;
+
+import dev.pagetwin.spec.Checks;
+import dev.pagetwin.spec.KernelCheck;
+import dev.pagetwin.spec.id.FolioLock;
+import dev.pagetwin.spec.op.Migrate;
+import dev.pagetwin.spec.op.Pageout;
+import dev.pagetwin.spec.op.Reclaim;
+import dev.pagetwin.spec.op.SoftOffline;
+import dev.pagetwin.spec.state.Call;
+import dev.pagetwin.spec.state.Folio;
+import dev.pagetwin.spec.state.Mm;
+import dev.pagetwin.spec.state.MmId;
+import dev.pagetwin.spec.state.Pfn;
+import dev.pagetwin.spec.state.Va;
+import java.util.List;
+import java.util.Objects;
+
+/** A step respects the locks that others hold. */
+final class LockInvariants {
+    static final List<Invariant> ALL = List.of(Invariant.named("LocksExcludeOthers")
+            .says(
+                    "No step takes a lock that is held, or changes the VMAs, PTEs or folio state that another's lock protects.")
+            .onKernels(KernelCheck.NEEDS_STEPS)
+            .checkedOnSteps((step, checks) -> {
+                step.forChangedMms((id, old, now) -> checkCall(id, old, now, checks));
+                if (step.before().folios() != step.after().folios()) {
+                    step.before().folios().forEach((head, folio) -> checkFolio(step, head, folio, checks));
+                }
+            }));
+
+    private LockInvariants() {}
+
+    /** A call in progress holds {@code mmap_lock}, and perhaps a page table lock. */
+    private static void checkCall(MmId id, Mm old, Mm now, Checks checks) {
+        Call call = old.call();
+        Call next = now.call();
+        if (call == null) {
+            return;
+        }
+        boolean continues = next == null
+                || next.getClass() == call.getClass()
+                || call instanceof Call.SwappingIn && next instanceof Call.Installing;
+        checks.expect(continues && (call instanceof Call.Moving || old.vmas().equals(now.vmas())), id);
+        for (Va va : old.ptes().universe()) {
+            if (next != null && call.ptesLocked(va) && next.ptesLocked(va)) {
+                checks.expect(
+                        Objects.equals(old.page(va), now.page(va))
+                                && (old.present(va) == null) == (now.present(va) == null),
+                        id,
+                        va);
+            }
+        }
+    }
+
+    private static void checkFolio(TakenStep step, Pfn head, Folio old, Checks checks) {
+        Folio now = step.after().folios().get(head);
+        if (!old.locked() || now == null || !now.locked() || now.equals(old)) {
+            return;
+        }
+        boolean isHandedOn = old.lock() == FolioLock.PAGEOUT && step.op() instanceof Pageout.Writepage
+                || old.lock() == FolioLock.MIGRATION && step.op() instanceof SoftOffline;
+        boolean isHoldersStep = step.op() instanceof Reclaim.Writeback || step.op() instanceof Migrate.Move;
+        boolean isUndisturbed = Objects.equals(old.slot(), now.slot())
+                && (now.dirty() || !old.dirty())
+                && (now.lazyFree() || !old.lazyFree());
+        checks.expect(isHandedOn || now.lock() == old.lock() && (isHoldersStep || isUndisturbed), head);
+    }
+}

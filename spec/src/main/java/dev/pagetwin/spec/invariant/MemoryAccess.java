@@ -1,0 +1,88 @@
+package dev.pagetwin.spec.invariant;
+
+import dev.pagetwin.spec.id.HeapTags;
+import dev.pagetwin.spec.id.TagSpan;
+import dev.pagetwin.spec.op.Age;
+import dev.pagetwin.spec.op.Ldg;
+import dev.pagetwin.spec.op.Load;
+import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.op.Ptrace;
+import dev.pagetwin.spec.op.Smmu;
+import dev.pagetwin.spec.op.Stg;
+import dev.pagetwin.spec.op.Store;
+import dev.pagetwin.spec.op.TagHeap;
+import dev.pagetwin.spec.op.TagRange;
+import dev.pagetwin.spec.state.Content;
+import dev.pagetwin.spec.state.MmId;
+import dev.pagetwin.spec.state.Tags;
+import dev.pagetwin.spec.state.Va;
+import java.util.function.UnaryOperator;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * A load or store at an address, by a CPU, a device behind the SMMU or a tracer.
+ *
+ * @param isTagAccess whether it reads or writes tags, and not data
+ * @param store the change of the page's content, or null for a load
+ */
+record MemoryAccess(
+        MmId mm, Va va, boolean isTagAccess, @Nullable UnaryOperator<Content> store) {
+    /** The access that a step makes, or null. */
+    static @Nullable MemoryAccess of(TakenStep step) {
+        MemoryAccess access = load(step.op());
+        if (access == null) {
+            access = store(step.op(), step.before().bounds().granules());
+        }
+        return access != null && step.before().alive(access.mm) && step.after().alive(access.mm) ? access : null;
+    }
+
+    private static @Nullable MemoryAccess load(Op op) {
+        if (op instanceof Load load) {
+            return ofData(load.mm(), load.va(), null);
+        }
+        if (op instanceof Age.Touch load) {
+            return ofData(load.mm(), load.va(), null);
+        }
+        if (op instanceof Smmu.Touch load) {
+            return ofData(load.mm(), load.va(), null);
+        }
+        return op instanceof Ldg load ? new MemoryAccess(load.mm(), load.va(), /* isTagAccess= */ true, null) : null;
+    }
+
+    private static @Nullable MemoryAccess store(Op op, int granules) {
+        if (op instanceof Store store) {
+            return ofData(store.mm(), store.va(), old -> old.withData(store.data()));
+        }
+        if (op instanceof Smmu.Store store) {
+            return ofData(store.mm(), store.va(), old -> old.withData(store.data()));
+        }
+        if (op instanceof Stg store) {
+            return tagStore(store.mm(), store.va(), old -> old.with(store.granule(), store.tag()));
+        }
+        if (op instanceof Ptrace.Poke store) {
+            return tagStore(store.mm(), store.va(), old -> old.with(store.granule(), store.tag()));
+        }
+        if (op instanceof TagRange store) {
+            TagSpan span = store.granules();
+            return tagStore(
+                    store.mm(), store.va(), old -> old.with(span.first(granules), span.end(granules), store.tag()));
+        }
+        if (op instanceof TagHeap store) {
+            return tagStore(
+                    store.mm(), store.va(), old -> Tags.of(HeapTags.of(granules, store.objects(), store.tag())));
+        }
+        return null;
+    }
+
+    private static MemoryAccess ofData(MmId mm, Va va, @Nullable UnaryOperator<Content> store) {
+        return new MemoryAccess(mm, va, /* isTagAccess= */ false, store);
+    }
+
+    private static MemoryAccess tagStore(MmId mm, Va va, UnaryOperator<Tags> change) {
+        return new MemoryAccess(mm, va, /* isTagAccess= */ true, old -> old.withTags(change.apply(old.tags())));
+    }
+
+    boolean isStore() {
+        return store != null;
+    }
+}

@@ -1,0 +1,144 @@
+package dev.pagetwin.spec.invariant;
+
+import dev.pagetwin.spec.Bounds;
+import dev.pagetwin.spec.Checks;
+import dev.pagetwin.spec.KernelCheck;
+import dev.pagetwin.spec.Machine;
+import dev.pagetwin.spec.Profile;
+import dev.pagetwin.spec.id.SlotState;
+import dev.pagetwin.spec.id.SwapDeviceState;
+import dev.pagetwin.spec.op.Punch;
+import dev.pagetwin.spec.op.Reclaim;
+import dev.pagetwin.spec.state.Call;
+import dev.pagetwin.spec.state.Folio;
+import dev.pagetwin.spec.state.Pfn;
+import dev.pagetwin.spec.state.Pte;
+import dev.pagetwin.spec.state.SlotId;
+import java.util.BitSet;
+import java.util.List;
+
+/** Reclaim takes only the pages and slots that it may. */
+final class ReclaimInvariants {
+    static final List<Invariant> ALL = List.of(
+            // The model keeps the data of a swap cache page only in that page, so NoLostData cannot see a missing
+            // write.
+            Invariant.named("DirtyPageIsWrittenBack")
+                    .says(
+                            "A page that is newer than its copy in swap stays dirty until it is unmapped and written back, or given up.")
+                    .onKernels(KernelCheck.NEEDS_STEPS)
+                    .checkedOnSteps(ReclaimInvariants::checkDirtyPages),
+            Invariant.named("MlockedPageStays")
+                    .says("A page in a VM_LOCKED VMA stays mapped until the program moves it or punches it out.")
+                    .onKernels(KernelCheck.NEEDS_STEPS)
+                    .checkedOnSteps((step, checks) ->
+                            step.forChangedMms((id, old, now) -> old.vmas().forEach((va, vma) -> {
+                                if (vma.locked() && old.present(va) != null) {
+                                    boolean stays = now.ptes().has(va) && now.swap(va) == null;
+                                    boolean isMoved = old.call() instanceof Call.Moving && now.swap(va) == null;
+                                    checks.expect(stays || isMoved || step.op() instanceof Punch, id, va);
+                                }
+                            }))),
+
+            // swapoff makes one pass, and a slot in the swap slot cache still has its last owner's saved tags.
+            Invariant.named("NewSlotWasAvailable")
+                    .says(
+                            "A page gets a swap slot that was free, on the enabled swap device of highest priority that has room.")
+                    .onKernels(KernelCheck.NEEDS_STEPS)
+                    .checkedOnSteps(ReclaimInvariants::checkNewSlots));
+
+    private ReclaimInvariants() {}
+
+    /** The pages whose folio is dirty: by its flag, by a PTE, or by a tracer that is about to set the flag. */
+    static BitSet dirtyPages(Machine m) {
+        BitSet dirty = new BitSet();
+        m.folios().forEach((head, folio) -> {
+            if (folio.dirty()) {
+                dirty.set(head.index(), head.index() + folio.pages());
+            }
+        });
+        m.mms().forEach((id, mm) -> {
+            mm.ptes().forEach((va, pte) -> {
+                if (pte instanceof Pte.Present entry && entry.dirty()) {
+                    addFolio(m, entry.page(), dirty);
+                }
+            });
+            if (mm.call() instanceof Call.Poking tracer) {
+                addFolio(m, tracer.page(), dirty);
+            }
+        });
+        return dirty;
+    }
+
+    private static void addFolio(Machine m, Pfn page, BitSet pages) {
+        if (!pages.get(page.index()) && !m.free(page)) {
+            int head = m.head(page).index();
+            pages.set(head, head + m.folio(page).pages());
+        }
+    }
+
+    private static void checkDirtyPages(TakenStep step, Checks checks) {
+        Machine before = step.before();
+        Machine after = step.after();
+        if (before == after
+                || !before.folios().any(Folio::cached) && !after.folios().any(Folio::cached)) {
+            return;
+        }
+        BitSet wasDirty = dirtyPages(before);
+        BitSet isDirty = dirtyPages(after);
+        for (Pfn page : before.bounds().pfns()) {
+            SlotId slot = before.slotOf(page);
+            if (slot == null) {
+                SlotId newSlot = after.slotOf(page);
+                if (newSlot != null && before.slot(newSlot).state() != SlotState.IN_USE) {
+                    checks.expect(isDirty.get(page.index()), page);
+                }
+            } else if (after.free(page)) {
+                checks.expect(
+                        !before.folio(page).writeback() && (!wasDirty.get(page.index()) || after.users(slot) == 0),
+                        page);
+            } else if (wasDirty.get(page.index())
+                    || before.page(page).data() != after.page(page).data()) {
+                Pfn holder = after.migrationTarget(page);
+                boolean isGivenUp = after.slotOf(holder) == null && after.users(slot) == 0;
+                checks.expect(isDirty.get(holder.index()) || isGivenUp || writesBack(step, page), page);
+            }
+        }
+    }
+
+    /** A store through a remaining PTE could tear the copy. An asynchronous device has its copy only when writeback ends. */
+    private static boolean writesBack(TakenStep step, Pfn page) {
+        Machine m = step.before();
+        return step.op() instanceof Reclaim.Writeback write
+                && !step.failed()
+                && m.head(write.page()).equals(m.head(page))
+                && m.mappingsOfFolio(page) == 0
+                && step.after().folio(page).writeback() == (m.bounds().profile().device() == Profile.Device.ASYNC);
+    }
+
+    private static void checkNewSlots(TakenStep step, Checks checks) {
+        Machine before = step.before();
+        if (before.slots() != step.after().slots()) {
+            step.after().slots().forEach((id, slot) -> {
+                SlotState old = before.slot(id).state();
+                if (slot.state() == SlotState.IN_USE && old != SlotState.IN_USE) {
+                    checks.expect(isAvailable(before, id) && !passesOverADevice(step, id), id);
+                }
+            });
+        }
+    }
+
+    private static boolean isAvailable(Machine m, SlotId slot) {
+        return m.slot(slot).state() == SlotState.FREE && m.deviceStateOf(slot) == SwapDeviceState.ON;
+    }
+
+    /** A large folio may pass over free slots that are not contiguous. */
+    private static boolean passesOverADevice(TakenStep step, SlotId slot) {
+        Bounds bounds = step.before().bounds();
+        int device = bounds.swapDeviceOf(slot).index();
+        return device > 0
+                && !step.after().folios().any(folio -> folio.large() && folio.caches(slot))
+                && bounds.slotIds().stream()
+                        .anyMatch(other ->
+                                bounds.swapDeviceOf(other).index() < device && isAvailable(step.before(), other));
+    }
+}

@@ -1,0 +1,189 @@
+package dev.pagetwin.spec.invariant;
+
+import dev.pagetwin.spec.Checks;
+import dev.pagetwin.spec.KernelCheck;
+import dev.pagetwin.spec.Machine;
+import dev.pagetwin.spec.id.Errno;
+import dev.pagetwin.spec.id.Prot;
+import dev.pagetwin.spec.op.Collapse;
+import dev.pagetwin.spec.op.Cow;
+import dev.pagetwin.spec.op.Ends;
+import dev.pagetwin.spec.op.Fault;
+import dev.pagetwin.spec.op.Ksm;
+import dev.pagetwin.spec.op.Large;
+import dev.pagetwin.spec.op.LargeReuse;
+import dev.pagetwin.spec.op.Migrate;
+import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.op.Ops;
+import dev.pagetwin.spec.op.Pmd;
+import dev.pagetwin.spec.op.Reclaim;
+import dev.pagetwin.spec.op.Shmem;
+import dev.pagetwin.spec.op.Split;
+import dev.pagetwin.spec.op.ZeroPage;
+import dev.pagetwin.spec.state.Call;
+import dev.pagetwin.spec.state.Mm;
+import dev.pagetwin.spec.state.MmId;
+import dev.pagetwin.spec.state.Pfn;
+import dev.pagetwin.spec.state.Pte;
+import dev.pagetwin.spec.state.Va;
+import java.util.List;
+import java.util.Objects;
+
+/** A step's result is true. A kernel that always gave up, or did nothing, would keep every invariant of states. */
+final class ResultInvariants {
+    static final List<Invariant> ALL = List.of(
+            // The holder of a reference may still use the page. Without a cause, a step that gives up would do so
+            // forever.
+            Invariant.named("StepGivesUpOnConflict")
+                    .says(
+                            "Taking a folio away fails exactly if another holds it, and a fault retries only if its PTEs no longer match its folio.")
+                    .onKernels(KernelCheck.NEEDS_STEPS)
+                    .checkedOnSteps((step, checks) -> {
+                        checkReferences(step, checks);
+                        checkPins(step, checks);
+                        checkRetry(step, checks);
+                    }),
+            Invariant.named("SuccessHasItsEffect")
+                    .says(
+                            "A fault that succeeds maps its page, writable for a write, and a step that finishes work changes the state.")
+                    .onKernels(KernelCheck.NEEDS_STEPS)
+                    .checkedOnSteps((step, checks) -> {
+                        if (!step.failed()) {
+                            checkFault(step, checks);
+                            if (Ops.kindOf(step.op()).ends() != Ends.NOTHING) {
+                                checks.expect(!step.after().equals(step.before()));
+                            }
+                        }
+                    }));
+
+    private ResultInvariants() {}
+
+    private static void checkReferences(TakenStep step, Checks checks) {
+        Machine m = step.before();
+        Op op = step.op();
+        if (op instanceof Reclaim.Drop drop) {
+            checks.expect(step.failed() == (drop.busy() || isMappedOrHeld(m, drop.page())), drop.page());
+        } else if (op instanceof Migrate.Move move) {
+            checks.expect(step.failed() == (move.busy() || isMappedOrHeld(m, move.page())), move.page());
+        } else if (op instanceof Split split) {
+            checks.expect(step.failed() == (split.busy() || isMappedOrHeld(m, split.page())), split.page());
+        } else if (op instanceof Ksm.Protect merge) {
+            checks.expect(
+                    step.failed() == (merge.busy() || mapsHeldPage(m, merge.mm(), merge.va(), 1)),
+                    merge.mm(),
+                    merge.va());
+        } else if (op instanceof Collapse collapse && collapse.page() != null) {
+            boolean isHeld = mapsHeldPage(m, collapse.mm(), collapse.va(), 1 << collapse.order());
+            checks.expect(step.failed() == (collapse.busy() || isHeld), collapse.mm(), collapse.va());
+        }
+    }
+
+    private static boolean isMappedOrHeld(Machine m, Pfn page) {
+        return m.mappingsOfFolio(page) > 0 || isHeld(m, page);
+    }
+
+    private static boolean mapsHeldPage(Machine m, MmId mm, Va first, int len) {
+        return m.alive(mm)
+                && m.bounds().vaIds().stream()
+                        .anyMatch(va -> va.isIn(first, len)
+                                && m.mm(mm).ptes().get(va) instanceof Pte.Present entry
+                                && isHeld(m, entry.page()));
+    }
+
+    /** Whether a device or a call in progress has a reference on the page's folio. */
+    private static boolean isHeld(Machine m, Pfn page) {
+        return m.pinsOfFolio(page) > 0
+                || m.pagesOf(page).stream().anyMatch(subpage -> m.mms().any(mm -> mm.holds(subpage) > 0));
+    }
+
+    /** Of all references, only a pin keeps a page from being unmapped. */
+    private static void checkPins(TakenStep step, Checks checks) {
+        if (step.op() instanceof Migrate.Unmap unmap) {
+            expectBusyOnlyIfPinned(step, unmap.mm(), unmap.va(), checks);
+        } else if (step.op() instanceof Pmd.Unmap unmap) {
+            expectBusyOnlyIfPinned(step, unmap.mm(), unmap.va(), checks);
+        } else if (step.op() instanceof Reclaim.Unmap unmap) {
+            expectBusyOnlyIfPinned(step, unmap.mm(), unmap.va(), checks);
+        }
+    }
+
+    private static void expectBusyOnlyIfPinned(TakenStep step, MmId mm, Va va, Checks checks) {
+        if (step.failedWith(Errno.EBUSY)) {
+            Machine m = step.before();
+            checks.expect(
+                    m.alive(mm)
+                            && m.mm(mm).ptes().get(va) instanceof Pte.Present entry
+                            && m.pinsOfFolio(entry.page()) > 0,
+                    mm,
+                    va);
+        }
+    }
+
+    private static void checkRetry(TakenStep step, Checks checks) {
+        if (!step.failedWith(Errno.EAGAIN)) {
+            return;
+        }
+        step.forChangedMms((id, old, now) -> {
+            if (old.call() instanceof Call.Copying fault && now.call() == null) {
+                Pte.Present entry = old.present(fault.va());
+                checks.expect(
+                        entry == null || !entry.page().equals(fault.from()) || entry.prot() != Prot.RO, id, fault.va());
+            } else if (old.call() instanceof Call.SwappingIn fault && fault.page() != null && now.call() == null) {
+                checks.expect(!isUndisturbed(step.before(), old, fault), id, fault.va());
+            }
+        });
+    }
+
+    /** A folio that nobody maps yet is mapped whole, so all its pages need matching swap entries in one VMA. */
+    private static boolean isUndisturbed(Machine m, Mm mm, Call.SwappingIn fault) {
+        Pfn page = fault.held();
+        Pte.Swap entry = mm.swap(fault.va());
+        if (entry == null || !fault.bypass() && !Objects.equals(fault.slot(), m.slotOf(page))) {
+            return false;
+        }
+        for (Pfn subpage : m.mappingsOfFolio(page) == 0 ? m.pagesOf(page) : List.of(page)) {
+            int distance = subpage.index() - page.index();
+            int index = fault.va().index() + distance;
+            if (index < 0
+                    || index >= m.bounds().vas()
+                    || !Objects.equals(
+                            mm.swap(Va.of(index)), new Pte.Swap(fault.slot().plus(distance), entry.exclusive()))
+                    || !Objects.equals(mm.vmas().get(Va.of(index)), mm.vmas().get(fault.va()))) {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    private static void checkFault(TakenStep step, Checks checks) {
+        Op op = step.op();
+        if (op instanceof Fault fault) {
+            expectAccessible(step, fault.mm(), fault.va(), fault.write(), checks);
+        } else if (op instanceof Shmem.Fault fault) {
+            expectAccessible(step, fault.mm(), fault.va(), fault.write(), checks);
+        } else if (op instanceof ZeroPage.Fault fault) {
+            expectAccessible(step, fault.mm(), fault.va(), /* write= */ false, checks);
+        } else if (op instanceof Large.Fault fault) {
+            expectAccessible(step, fault.mm(), fault.va(), /* write= */ true, checks);
+        } else if (op instanceof Pmd.Fault fault) {
+            expectAccessible(step, fault.mm(), fault.va(), /* write= */ true, checks);
+        } else if (op instanceof ZeroPage.Cow fault) {
+            expectAccessible(step, fault.mm(), fault.va(), /* write= */ true, checks);
+        } else if (op instanceof Cow.Reuse fault) {
+            expectAccessible(step, fault.mm(), fault.va(), /* write= */ true, checks);
+        } else if (op instanceof LargeReuse fault) {
+            expectAccessible(step, fault.mm(), fault.va(), /* write= */ true, checks);
+        } else if (op instanceof Pmd.Reuse fault) {
+            expectAccessible(step, fault.mm(), fault.va(), /* write= */ true, checks);
+        } else if (op instanceof Cow.Map map && step.call(map.mm()) instanceof Call.Copying fault) {
+            expectAccessible(step, map.mm(), fault.va(), !fault.unshare(), checks);
+        }
+    }
+
+    /** A PTE that waits for tag storage takes a further fault. */
+    private static void expectAccessible(TakenStep step, MmId mm, Va va, boolean write, Checks checks) {
+        Pte.Mapped entry = step.after().alive(mm) ? step.after().mm(mm).mapped(va) : null;
+        boolean waits = entry instanceof Pte.Present present && present.waits();
+        checks.expect(waits || entry != null && (!write || entry.prot().writable()), mm, va);
+    }
+}

@@ -1,0 +1,184 @@
+package dev.pagetwin.spec.invariant;
+
+import dev.pagetwin.spec.Accounting;
+import dev.pagetwin.spec.Bounds;
+import dev.pagetwin.spec.Checks;
+import dev.pagetwin.spec.KernelCheck;
+import dev.pagetwin.spec.Machine;
+import dev.pagetwin.spec.Profile;
+import dev.pagetwin.spec.id.FolioLock;
+import dev.pagetwin.spec.id.SlotState;
+import dev.pagetwin.spec.invariant.Invariant.Trait;
+import dev.pagetwin.spec.state.AccessFlag;
+import dev.pagetwin.spec.state.Call;
+import dev.pagetwin.spec.state.Folio;
+import dev.pagetwin.spec.state.Mm;
+import dev.pagetwin.spec.state.MmId;
+import dev.pagetwin.spec.state.Pfn;
+import dev.pagetwin.spec.state.Pte;
+import dev.pagetwin.spec.state.Slot;
+import dev.pagetwin.spec.state.SlotId;
+import dev.pagetwin.spec.state.Va;
+import java.util.BitSet;
+import java.util.List;
+
+/** The fields of a folio, a swap slot or an address space fit together. */
+final class StructureInvariants {
+    private static final KernelCheck MODEL_ONLY = KernelCheck.none("it describes the model's representation");
+
+    static final List<Invariant> ALL = List.of(
+            Invariant.named("FolioIsWellFormed")
+                    .says("A folio is aligned and referenced, and its lock, flags and caches fit together.")
+                    .with(Trait.COUNTS_HOLDERS)
+                    .onKernels(MODEL_ONLY)
+                    .checkedBy((m, accounting, checks) -> m.folios()
+                            .forEach((head, folio) -> checks.expect(
+                                    accounting.references().at(head) > 0
+                                            && isAligned(m, head, folio)
+                                            && lockFits(m, head, folio)
+                                            && flagsFit(m, head, folio)
+                                            && pagesFit(m, accounting, head, folio),
+                                    head))),
+            Invariant.named("SlotIsWellFormed")
+                    .says("A slot's data is in one place, and the swap slot cache is empty during swapoff.")
+                    .with(Trait.COUNTS_HOLDERS)
+                    .onKernels(MODEL_ONLY)
+                    .checkedBy((m, accounting, checks) ->
+                            m.slots().forEach((id, slot) -> checks.expect(slotFits(m, id, slot), id))),
+            Invariant.named("AddressSpaceIsWellFormed")
+                    .says("PMD mappings are aligned, and exactly the private pages have content of their own.")
+                    .onKernels(MODEL_ONLY)
+                    .checkedBy((m, accounting, checks) ->
+                            m.mms().forEach((id, mm) -> checkAddressSpace(m, id, mm, checks))),
+
+            // A contpte block has one access flag for all its PTEs, so core mm may rely on the age only of a whole
+            // folio.
+            Invariant.named("FolioPtesAgeTogether")
+                    .says("If one PTE of a folio is certainly old, so are the others in its address space.")
+                    .onKernels(MODEL_ONLY)
+                    .checkedBy((m, accounting, checks) -> m.mms().forEach((id, mm) -> checkAges(m, id, mm, checks))),
+
+            // This is arm64's mechanism. Refinement lets a design keep its tags in another way.
+            Invariant.named("TagStateIsWellFormed")
+                    .says(
+                            "Only tagged pages and slots in use hold tags, only taggable pages reserve storage, and a clean swap cache page has its tags saved.")
+                    .onKernels(MODEL_ONLY)
+                    .checkedBy((m, accounting, checks) -> checkTagState(m, checks)));
+
+    private StructureInvariants() {}
+
+    private static boolean isAligned(Machine m, Pfn head, Folio folio) {
+        SlotId slot = folio.slot();
+        return folio.order() <= m.bounds().order()
+                && Bounds.aligned(head.index(), folio.order(), m.bounds().pages())
+                && (slot == null
+                        || Bounds.aligned(
+                                slot.index(), folio.order(), m.bounds().slots()));
+    }
+
+    private static boolean lockFits(Machine m, Pfn head, Folio folio) {
+        if (folio.to() != null) {
+            return folio.lock() == FolioLock.MIGRATION && !(folio.moved() && folio.cached());
+        }
+        if ((folio.lock() == FolioLock.COLLAPSE) != m.mms().any(mm -> collapses(m, mm, head))) {
+            return false;
+        }
+        return switch (folio.lock()) {
+            case RECLAIM -> folio.cached();
+            case PAGEOUT -> m.file().holds(head);
+
+            default -> true;
+        };
+    }
+
+    private static boolean collapses(Machine m, Mm mm, Pfn head) {
+        return mm.call() instanceof Call.Collapsing call
+                && mm.ptes().keys().stream()
+                        .anyMatch(va -> call.ptesLocked(va)
+                                && mm.ptes().get(va) instanceof Pte.Present entry
+                                && m.head(entry.page()).equals(head));
+    }
+
+    private static boolean flagsFit(Machine m, Pfn head, Folio folio) {
+        boolean isAnonymous = folio.cached() || folio.ksm() || folio.lazyFree();
+        return !(isAnonymous && m.file().holds(head))
+                && (!folio.writeback() || folio.cached() && !folio.locked())
+                && !(folio.lazyFree() && folio.cached())
+                && !(folio.ksm() && folio.large());
+    }
+
+    private static boolean pagesFit(Machine m, Accounting accounting, Pfn head, Folio folio) {
+        boolean isCopied = folio.to() != null && !folio.awaitsCopy();
+        for (int i = 0; i < folio.pages(); i++) {
+            Pfn page = head.plus(i);
+            boolean isMapped = accounting.mappings().at(page) > 0;
+            boolean isInTwoFolios = i > 0 && m.folios().has(page);
+            boolean isWronglyExclusive = m.page(page).exclusive()
+                    && (!isMapped && !m.installs(page)
+                            || folio.ksm()
+                            || m.file().holds(page));
+            if (isInTwoFolios || isCopied && isMapped || isWronglyExclusive) {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    private static boolean slotFits(Machine m, SlotId id, Slot slot) {
+        boolean dataIsOnDevice = slot.state() == SlotState.IN_USE && m.cachedAt(id) == null;
+        if (!dataIsOnDevice && (slot.expected().data() != 0 || m.claimed(id))) {
+            return false;
+        }
+        return slot.state() != SlotState.IN_SLOT_CACHE || m.bounds().profile().slotCache() && !m.swapoffRunning();
+    }
+
+    private static void checkAddressSpace(Machine m, MmId id, Mm mm, Checks checks) {
+        int order = m.bounds().order();
+        mm.leaves()
+                .forEach((va, leaf) -> checks.expect(
+                        leaf.order() == order
+                                && Bounds.aligned(va.index(), order, m.bounds().vas()),
+                        id,
+                        va));
+
+        for (Va va : m.bounds().vaIds()) {
+            boolean isPrivate = (mm.vmas().has(va) || mm.ptes().has(va)) && m.offset(id, va) == null;
+            if (isPrivate || mm.ghost().has(va)) {
+                checks.expect(isPrivate && mm.ghost().has(va), id, va);
+            }
+        }
+    }
+
+    private static void checkAges(Machine m, MmId id, Mm mm, Checks checks) {
+        BitSet withOldPte = new BitSet();
+        BitSet withOtherPte = new BitSet();
+        for (Va va : m.bounds().vaIds()) {
+            if (mm.ptes().get(va) instanceof Pte.Present entry) {
+                int head = m.head(entry.page()).index();
+                (entry.age() == AccessFlag.OLD ? withOldPte : withOtherPte).set(head);
+                checks.expect(withOldPte.get(head) != withOtherPte.get(head), id, va);
+            }
+        }
+    }
+
+    private static void checkTagState(Machine m, Checks checks) {
+        BitSet dirty = ReclaimInvariants.dirtyPages(m);
+        m.pages().forEach((id, page) -> {
+            SlotId slot = m.slotOf(id);
+            if (!page.tagged()) {
+                checks.expect(page.tags().isZero(), id);
+            } else if (slot != null && !dirty.get(id.index())) {
+                checks.expect(page.tags().equals(m.slot(slot).expected().tags()), id);
+            }
+            if (page.reserved()) {
+                checks.expect(
+                        m.managed() && m.bounds().profile().claim() != Profile.Claim.ALWAYS && m.taggable(id), id);
+            }
+        });
+        m.slots().forEach((id, slot) -> {
+            if (slot.state() != SlotState.IN_USE) {
+                checks.expect(!slot.expected().tagged(), id);
+            }
+        });
+    }
+}

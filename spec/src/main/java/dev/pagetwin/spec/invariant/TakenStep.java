@@ -1,0 +1,76 @@
+package dev.pagetwin.spec.invariant;
+
+import dev.pagetwin.spec.Machine;
+import dev.pagetwin.spec.Outcome;
+import dev.pagetwin.spec.Result;
+import dev.pagetwin.spec.id.Advice;
+import dev.pagetwin.spec.id.Errno;
+import dev.pagetwin.spec.id.ZapReason;
+import dev.pagetwin.spec.op.Fork;
+import dev.pagetwin.spec.op.Madvise;
+import dev.pagetwin.spec.op.Mremap;
+import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.op.Raced;
+import dev.pagetwin.spec.state.Call;
+import dev.pagetwin.spec.state.Mm;
+import dev.pagetwin.spec.state.MmId;
+import dev.pagetwin.spec.state.Va;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * One step, with the states around it. The result and the later state may be those of a wrong implementation.
+ *
+ * @param op the step without its race, which can only make pages young and dirty
+ */
+public record TakenStep(Machine before, Op op, Result result, Machine after) {
+    public TakenStep {
+        op = Raced.without(op);
+    }
+
+    public TakenStep(Machine before, Op op, Outcome outcome) {
+        this(before, op, outcome.result(), outcome.machine());
+    }
+
+    boolean failed() {
+        return result instanceof Result.Failed;
+    }
+
+    boolean failedWith(Errno errno) {
+        return result instanceof Result.Failed failure && failure.errno() == errno;
+    }
+
+    /** Visitor for an address space before and after the step. */
+    interface MmVisitor {
+        void visit(MmId id, Mm old, Mm now);
+    }
+
+    /** Visits the address spaces that exist in both states, except those that are still the same object. */
+    void forChangedMms(MmVisitor visitor) {
+        for (int index = 0;
+                before.mms() != after.mms() && index < before.bounds().mms();
+                index++) {
+            MmId id = MmId.of(index);
+            Mm old = before.mms().get(id);
+            Mm now = after.mms().get(id);
+            if (old != now && old != null && now != null) {
+                visitor.visit(id, old, now);
+            }
+        }
+    }
+
+    /** The fork, moving mremap or MADV_DONTNEED that the step begins in an address space; or else its call in progress, or null. */
+    @Nullable
+    Call call(MmId id) {
+        if (op instanceof Fork fork && fork.mm().equals(id)) {
+            return new Call.Forking(fork.child(), Va.of(0));
+        }
+        if (op instanceof Mremap remap && remap.mm().equals(id)) {
+            Va to = remap.to();
+            return to == null ? null : new Call.Moving(remap.va(), remap.len(), to, remap.size());
+        }
+        if (op instanceof Madvise advice && advice.mm().equals(id) && advice.advice() == Advice.DONTNEED) {
+            return new Call.Zapping(advice.va(), advice.va().plus(advice.len() - 1), ZapReason.DONTNEED);
+        }
+        return before.alive(id) ? before.mm(id).call() : null;
+    }
+}

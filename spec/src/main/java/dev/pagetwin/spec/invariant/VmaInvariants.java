@@ -1,0 +1,174 @@
+package dev.pagetwin.spec.invariant;
+
+import dev.pagetwin.spec.Checks;
+import dev.pagetwin.spec.KernelCheck;
+import dev.pagetwin.spec.Machine;
+import dev.pagetwin.spec.id.ZapReason;
+import dev.pagetwin.spec.op.Exit;
+import dev.pagetwin.spec.op.Fork;
+import dev.pagetwin.spec.op.MadviseFork;
+import dev.pagetwin.spec.op.Mlock;
+import dev.pagetwin.spec.op.Mmap;
+import dev.pagetwin.spec.op.Mprotect;
+import dev.pagetwin.spec.op.Mremap;
+import dev.pagetwin.spec.op.Munlock;
+import dev.pagetwin.spec.op.Munmap;
+import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.op.Shmem;
+import dev.pagetwin.spec.state.Call;
+import dev.pagetwin.spec.state.Mm;
+import dev.pagetwin.spec.state.MmId;
+import dev.pagetwin.spec.state.Pte;
+import dev.pagetwin.spec.state.Va;
+import dev.pagetwin.spec.state.Vma;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.UnaryOperator;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/** PTEs follow their VMAs, and VMAs follow the program's calls. */
+final class VmaInvariants {
+    static final List<Invariant> ALL = List.of(
+            // Hardware reads only the PTE, so a VMA protects nothing by itself.
+            Invariant.named("PteFollowsVma")
+                    .says(
+                            "A PTE has a VMA, with its memory type, its read permission and at most its write permission, unless a call has yet to reach it.")
+                    .onKernels(KernelCheck.none("VMAs are not read"))
+                    .checkedBy((m, accounting, checks) -> m.mms()
+                            .forEach((id, mm) -> mm.ptes().forEach((va, pte) -> {
+                                if (!isPending(mm.call(), va)) {
+                                    Vma vma = mm.vmas().get(va);
+                                    checks.expect(vma != null && follows(m, pte, vma), id, va);
+                                }
+                            }))),
+            Invariant.named("VmasChangeAsRequested")
+                    .says("A system call gives its range the VMAs that it asks for, and no other VMA changes.")
+                    .onKernels(KernelCheck.NEEDS_STEPS)
+                    .checkedOnSteps(VmaInvariants::checkVmas));
+
+    private VmaInvariants() {}
+
+    /** Whether a call has changed the VMA at an address, and has yet to change its PTE. */
+    private static boolean isPending(@Nullable Call call, Va va) {
+        if (call instanceof Call.Protecting protecting) {
+            return va.isBetween(protecting.next(), protecting.last());
+        }
+        if (call instanceof Call.Zapping zapping) {
+            return zapping.reason() != ZapReason.DONTNEED && va.isBetween(zapping.first(), zapping.last());
+        }
+        return call instanceof Call.Moving moving && moving.next() == null && moving.clears(va);
+    }
+
+    private static boolean follows(Machine m, Pte pte, Vma vma) {
+        boolean mapsShmem = pte instanceof Pte.Present present && m.file().holds(present.page());
+        if (!(pte instanceof Pte.Migration) && mapsShmem != vma.shared()) {
+            return false;
+        }
+        if (!(pte instanceof Pte.Mapped entry)) {
+            return true;
+        }
+        boolean waitsForStorage = pte instanceof Pte.Present present && present.waits();
+        return entry.tagged() == vma.mte()
+                && (entry.prot().readable() || waitsForStorage) == vma.prot().readable()
+                && (!entry.prot().writable() || vma.prot().writable());
+    }
+
+    /** The VMA that a call asks for at one page, or null for none. */
+    private interface Change {
+        @Nullable
+        Vma apply(@Nullable Vma old, int pagesIntoRange);
+    }
+
+    private record Request(MmId mm, Va first, int len, Change change) {}
+
+    private static void checkVmas(TakenStep step, Checks checks) {
+        Request request = request(step.op(), step.before());
+        step.after().mms().forEach((id, now) -> {
+            Mm old = step.before().mms().get(id);
+            Request own = request != null && request.mm().equals(id) ? request : null;
+            if (old != null && step.call(id) instanceof Call.Moving move) {
+                checkMove(id, old, now, step.failed() ? move.reversed() : move, checks);
+            } else if (own != null || old == null || old.vmas() != now.vmas()) {
+                for (Va va : now.vmas().universe()) {
+                    Vma expected =
+                            old == null || now.exiting() ? null : old.vmas().get(va);
+                    if (own != null && va.isIn(own.first(), own.len())) {
+                        expected = own.change()
+                                .apply(expected, va.index() - own.first().index());
+                        checks.expect(Objects.equals(expected, now.vmas().get(va)), id, va);
+                    } else if (!Objects.equals(expected, now.vmas().get(va))) {
+                        checks.expect(false, id, va);
+                    }
+                }
+            }
+        });
+    }
+
+    /** The two ranges of a moving mremap are judged when it ends. A rollback returns to VMAs that have stayed. */
+    private static void checkMove(MmId id, Mm old, Mm now, Call.Moving move, Checks checks) {
+        Vma source = old.vmas().get(move.from());
+        for (Va va : now.vmas().universe()) {
+            boolean isSource = va.isIn(move.from(), move.len());
+            boolean isTarget = va.isIn(move.to(), move.size());
+            Vma expected = isSource ? null : old.vmas().get(va);
+            if (isTarget && !move.back() && source != null) {
+                expected = source.plus(va.index() - move.to().index());
+            }
+            if (now.call() == null || !isSource && !isTarget) {
+                checks.expect(Objects.equals(expected, now.vmas().get(va)), id, va);
+            }
+        }
+    }
+
+    /** The request of a step that makes, removes or changes VMAs in place, or null. mmap replaces no VMA. */
+    private static @Nullable Request request(Op op, Machine m) {
+        if (op instanceof Mmap call) {
+            return new Request(
+                    call.mm(), call.va(), call.len(), (old, i) -> old == null ? new Vma(call.prot(), call.mte()) : old);
+        }
+        if (op instanceof Shmem.Mmap call) {
+            Vma first = new Vma(call.prot(), call.mte(), call.off());
+            return new Request(call.mm(), call.va(), call.len(), (old, i) -> old == null ? first.plus(i) : old);
+        }
+        if (op instanceof Munmap call) {
+            return new Request(call.mm(), call.va(), call.len(), (old, i) -> null);
+        }
+        if (op instanceof Exit call) {
+            return new Request(call.mm(), Va.of(0), m.bounds().vas(), (old, i) -> null);
+        }
+        if (op instanceof Fork call && m.alive(call.mm())) {
+            return new Request(call.child(), Va.of(0), m.bounds().vas(), (old, i) -> {
+                Vma inParent = m.mm(call.mm()).vmas().get(Va.of(i));
+                return inParent == null ? null : inParent.inChild();
+            });
+        }
+        if (op instanceof Mremap call && call.to() == null && m.alive(call.mm())) {
+            Vma first = m.mm(call.mm()).vmas().get(call.va());
+            if (first == null || call.size() <= call.len()) {
+                return new Request(call.mm(), call.va(), call.len(), (old, i) -> i < call.size() ? old : null);
+            }
+            return new Request(call.mm(), call.va(), call.size(), (old, i) -> old == null ? first.plus(i) : old);
+        }
+        return attributeRequest(op);
+    }
+
+    private static @Nullable Request attributeRequest(Op op) {
+        if (op instanceof Mprotect call) {
+            return changing(
+                    call.mm(), call.va(), call.len(), old -> old.protectedAs(call.prot(), call.mte() || old.mte()));
+        }
+        if (op instanceof Mlock call) {
+            return changing(call.mm(), call.va(), call.len(), old -> old.withLocked(true));
+        }
+        if (op instanceof Munlock call) {
+            return changing(call.mm(), call.va(), call.len(), old -> old.withLocked(false));
+        }
+        return op instanceof MadviseFork call
+                ? changing(call.mm(), call.va(), call.len(), old -> old.advised(call.advice()))
+                : null;
+    }
+
+    private static Request changing(MmId mm, Va first, int len, UnaryOperator<Vma> change) {
+        return new Request(mm, first, len, (old, i) -> old == null ? null : change.apply(old));
+    }
+}
