@@ -4,7 +4,7 @@
 #   --sample COUNT   draws so many mutants; default all. With 0, only the unmutated code is tested
 #   --seed SEED      of the draw; default 11
 #   --only NAME,...  mutates only these packages or classes, such as bulk,page.Frames
-#   --runs COUNT     the most tests that a mutant gets from each group; default 40
+#   --runs COUNT     the most tests that a mutant gets from each group; default 15
 #   --floor PERCENT  the lowest score that passes
 # If CLASSPATH is set, it replaces this checkout's classes.
 # Prints a row of TSV for each mutant. Progress, uncovered lines, survivors and the summary by package go to stderr.

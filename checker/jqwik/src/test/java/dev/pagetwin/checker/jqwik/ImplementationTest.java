@@ -72,6 +72,13 @@ class ImplementationTest {
         chain.run();
     }
 
+    /** On plain memory the fast loops take every PTE, so the bulk calls really test them. */
+    @Property
+    @SuiteChains(SuitePart.FAST_LOOPS)
+    void fastLoops(@ForAll("chains") ActionChain<Twin> chain) {
+        chain.run();
+    }
+
     /** States that were saved and restored, as in an exhaustive search. */
     @Property
     @SuiteChains(SuitePart.SNAPSHOTS)

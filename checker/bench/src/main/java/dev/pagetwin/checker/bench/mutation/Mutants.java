@@ -42,12 +42,15 @@ final class Mutants {
     }
 
     /** The mutants of a package and those below it. The package's unit tests may be on the class path, and are not mutated. */
-    static Mutants ofPackage(String packageName) {
+    static Mutants of(Target target) {
         List<File> roots = ClassPath.getClassPathElementsAsFiles().stream()
                 .filter(root -> !root.getName().equals("test-classes"))
                 .toList();
         return new Mutants(new ClassPath(roots)
-                .findClasses(name -> name.startsWith(packageName + ".") && !name.endsWith("-info")).stream()
+                        .findClasses(name -> name.startsWith(target.packageName() + ".")
+                                && target.includes(name)
+                                && !name.endsWith("-info"))
+                        .stream()
                         .distinct()
                         .sorted()
                         .toList());

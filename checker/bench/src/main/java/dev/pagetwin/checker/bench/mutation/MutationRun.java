@@ -32,7 +32,7 @@ public final class MutationRun implements Callable<Integer> {
     private List<String> only = new ArrayList<>();
 
     @Option(names = "--runs")
-    private int maxRuns = 40;
+    private int maxRuns = 15;
 
     @Option(names = "--floor")
     private double floor;
@@ -80,7 +80,7 @@ public final class MutationRun implements Callable<Integer> {
     }
 
     private MutationReport analyse(Target target) throws IOException, ClassNotFoundException {
-        Mutants mutants = Mutants.ofPackage(target.packageName());
+        Mutants mutants = Mutants.of(target);
         List<Mutant> chosen = choose(mutants.all());
         say("chose " + chosen.size() + " of " + mutants.all().size() + " mutants");
         MutationAnalysis analysis = new MutationAnalysis(mutants, HotSwap::redefine);

@@ -7,6 +7,7 @@ import dev.pagetwin.checker.model.twin.Oracle;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.Outcome;
 import dev.pagetwin.spec.invariant.TakenStep;
+import dev.pagetwin.spec.op.Bulk;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.Ops;
 import dev.pagetwin.spec.preset.Presets;
@@ -28,6 +29,12 @@ final class SpecTarget implements Target {
     }
 
     /** An exception shows the mistake, but says nothing about the invariants. */
+    /** A bulk call only strings operations together for the tests of the implementation, and no preset has one. */
+    @Override
+    public boolean includes(String className) {
+        return !className.startsWith(Bulk.class.getName());
+    }
+
     @Override
     public boolean crashesKill() {
         return false;

@@ -8,6 +8,11 @@ interface Target {
     /** The package to mutate, with those below it. */
     String packageName();
 
+    /** Whether a class of that package is mutated. */
+    default boolean includes(String className) {
+        return true;
+    }
+
     /** Plans the tests. Each group has its own share of the runs that a mutant gets. */
     List<Group> groups();
 

@@ -2,6 +2,7 @@ package dev.pagetwin.checker.model.twin;
 
 import dev.pagetwin.impl.Kernel;
 import dev.pagetwin.impl.Snapshot;
+import dev.pagetwin.impl.bulk.FastLoop;
 import dev.pagetwin.impl.mm.OtherCpu;
 import dev.pagetwin.spec.Accounting;
 import dev.pagetwin.spec.Bounds;
@@ -204,6 +205,11 @@ public final class Implementation {
     /** The properties that the design's author has added. */
     public OwnProperties ownProperties() {
         return ownProperties;
+    }
+
+    /** The number of PTEs that a fast loop has processed since boot. */
+    public long batchedPtes(FastLoop loop) {
+        return kernel.bulk().batchedPtes(loop);
     }
 
     /** The races that could matter to the last step. */

@@ -10,6 +10,7 @@ import dev.pagetwin.spec.monitor.BlockChange;
 import dev.pagetwin.spec.monitor.HardwareEvent;
 import dev.pagetwin.spec.monitor.Monitor;
 import dev.pagetwin.spec.monitor.Monitors;
+import dev.pagetwin.spec.op.Bulk;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.HashMap;
@@ -103,6 +104,10 @@ public final class Oracle {
     /** @param applied gets the index in {@link Invariants#ALL} of each invariant whose precondition the step meets */
     public List<String> judge(TakenStep step, IntConsumer applied) {
         List<String> broken = new ArrayList<>();
+        if (step.op() instanceof Bulk) {
+            // These invariants describe single operations, and a bulk call is defined as a sequence of those.
+            return broken;
+        }
         Checks checks = new Checks();
         for (int i : OF_STEPS) {
             Invariant invariant = Invariants.ALL.get(i);

@@ -3,6 +3,7 @@ package dev.pagetwin.checker.model.random.suite;
 import dev.pagetwin.impl.arch.Always;
 import dev.pagetwin.impl.arch.PageFlag;
 import dev.pagetwin.impl.arch.mte.Mte;
+import dev.pagetwin.impl.mm.PteCodec;
 import dev.pagetwin.impl.page.NibbleTags;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.id.TagState;
@@ -19,6 +20,18 @@ import java.util.stream.Stream;
 public final class BufferHooks extends Mte {
     private final Map<Integer, byte[]> buffers = new HashMap<>();
     private final BitSet locked = new BitSet();
+
+    /** Leaves the tags of a new page to {@link #setPte}. */
+    @Override
+    public void prepNewPage(int pfn, boolean zero, boolean zeroTags) {}
+
+    /** This override has no {@code Guarantee}, so the fast loops must call it. */
+    @Override
+    public void setPte(int mm, int va, long newPte) {
+        if (PteCodec.exposesTags(newPte)) {
+            initTags(PteCodec.pfn(newPte));
+        }
+    }
 
     @Override
     public void clearTags(int pfn) {

@@ -37,6 +37,7 @@ public enum SuitePart {
     TAG_STORAGE(SuitePart::tagStorage),
     HOOK_ADAPTERS(SuitePart::hookAdapters),
     BULK_CALLS(SuitePart::bulkCalls),
+    FAST_LOOPS(SuitePart::fastLoops),
     SNAPSHOTS(SuitePart::snapshots),
     SIZE_THRESHOLDS(SuitePart::sizeThresholds);
 
@@ -134,6 +135,13 @@ public enum SuitePart {
             runs.scripted("bulk-wave", store, 1, BulkWave.machine(20, 4096), BulkWave::run);
             runs.scripted("bulk-wave", store, 1, BulkWave.machine(36, 1024), BulkWave::run);
             runs.scripted("bulk-wave", store, 1, BulkWave.machine(80, 256), BulkWave::run);
+        }
+    }
+
+    /** The loop of swap-in needs a store that can tell which slots have no tags. */
+    private static void fastLoops(SuiteRuns runs) {
+        for (Design design : List.of(StoreDesign.SLAB, StoreDesign.COMPRESSED)) {
+            runs.scripted("bulk-plain", design, 8, BulkReach::machine, BulkReach::run);
         }
     }
 

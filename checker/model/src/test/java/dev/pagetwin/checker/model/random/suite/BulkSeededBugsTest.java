@@ -1,8 +1,10 @@
 package dev.pagetwin.checker.model.random.suite;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.pagetwin.checker.common.stop.Stop;
+import dev.pagetwin.checker.common.stop.Unsupported;
 import dev.pagetwin.checker.model.cex.CexException;
 import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.cex.Counterexamples;
@@ -11,16 +13,11 @@ import dev.pagetwin.checker.model.design.Designs;
 import dev.pagetwin.checker.model.explain.Hunt;
 import dev.pagetwin.checker.model.random.PlannedRun;
 import dev.pagetwin.checker.model.twin.Compare;
-import dev.pagetwin.checker.model.twin.LiveRun;
-import dev.pagetwin.checker.model.twin.Observer;
-import dev.pagetwin.checker.model.twin.Twin;
-import dev.pagetwin.impl.Kernel;
-import dev.pagetwin.impl.bulk.FastLoop;
 import dev.pagetwin.spec.op.Bulk;
 import java.nio.file.Path;
-import java.util.EnumSet;
-import java.util.Iterator;
-import java.util.Set;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -75,17 +72,16 @@ class BulkSeededBugsTest {
     }
 
     @Test
-    void theBulkCallsEnterEveryFastLoop() {
-        Set<FastLoop> missing = EnumSet.allOf(FastLoop.class);
-        for (Iterator<PlannedRun> runs =
-                        SuitePart.BULK_CALLS.runs(SuitePart.SEED).iterator();
-                runs.hasNext() && !missing.isEmpty(); ) {
-            PlannedRun planned = runs.next();
-            Kernel kernel = planned.design().boot(planned.preset().bounds());
-            planned.execute(new LiveRun(new Twin(planned.preset().bounds(), kernel, planned.compare(), Observer.NONE)));
-            missing.removeIf(loop -> kernel.bulk().batchedPtes(loop) > 0);
+    void aFastLoopThatIsSkippedIsNoPass() throws Exception {
+        try (SeededBulkLoader loader =
+                SeededBulkLoader.compile(directory, "bulk/ZapRuns", "!swapped && !pins &&", "false &&")) {
+            assertThatThrownBy(() -> loader.loadClass(WithBug.class.getName())
+                            .getMethod("runFastLoops")
+                            .invoke(null))
+                    .cause()
+                    .isInstanceOf(Unsupported.class)
+                    .hasMessageContaining("found 0 PTEs in the fast loop ZAP");
         }
-        assertThat(missing).isEmpty();
     }
 
     /** Runs inside a {@link SeededBulkLoader}. */
@@ -100,6 +96,10 @@ class BulkSeededBugsTest {
                     .filter(planned -> planned.execute() != null)
                     .findFirst()
                     .orElse(null);
+        }
+
+        public static void runFastLoops() {
+            SuitePart.FAST_LOOPS.runs(SuitePart.SEED).forEach(PlannedRun::execute);
         }
 
         public static String counterexample() throws CexException {

@@ -1,0 +1,87 @@
+package dev.pagetwin.checker.model.random.suite;
+
+import dev.pagetwin.checker.common.stop.Unsupported;
+import dev.pagetwin.checker.model.cex.OpText;
+import dev.pagetwin.checker.model.random.generate.RandomNumbers;
+import dev.pagetwin.checker.model.twin.Implementation;
+import dev.pagetwin.checker.model.twin.LiveRun;
+import dev.pagetwin.impl.bulk.FastLoop;
+import dev.pagetwin.spec.Bounds;
+import dev.pagetwin.spec.Profile;
+import dev.pagetwin.spec.id.Prot;
+import dev.pagetwin.spec.op.Bulk;
+import dev.pagetwin.spec.op.Mmap;
+import dev.pagetwin.spec.state.MmId;
+import dev.pagetwin.spec.state.Pfn;
+import dev.pagetwin.spec.state.SlotId;
+import dev.pagetwin.spec.state.SwapDeviceId;
+import dev.pagetwin.spec.state.Va;
+
+/**
+ * Bulk calls on plain memory, where the fast loops must do the work. A call falls back to single steps with the same result, so
+ * without this count the other runs could pass without entering a loop.
+ */
+final class BulkReach {
+    private static final MmId MM = MmId.of(0);
+    private static final MmId CHILD = MmId.of(1);
+    private static final int MOST_PAGES = 12;
+
+    private final LiveRun run;
+
+    private BulkReach(LiveRun run) {
+        this.run = run;
+    }
+
+    static Bounds machine(RandomNumbers random) {
+        Profile profile = BulkDraws.profile(random).withTagHandling(Profile.SaveAt.WRITEBACK, /* scrubs= */ false);
+        return new Bounds(2, 3 * MOST_PAGES, 2 * MOST_PAGES, 3 * MOST_PAGES, 1, 2, 2, profile);
+    }
+
+    /** @throws Unsupported if a loop leaves PTEs to the slow path */
+    static void run(LiveRun run, RandomNumbers random) {
+        new BulkReach(run).takeCalls(random);
+    }
+
+    private void takeCalls(RandomNumbers random) {
+        int pages = 4 + random.nextInt(MOST_PAGES - 3);
+        Va low = Va.of(random.nextInt(MOST_PAGES / 2));
+        Va high = low.plus(MOST_PAGES + random.nextInt(MOST_PAGES / 2));
+        Pfn frame = Pfn.of(random.nextInt(MOST_PAGES));
+        boolean mte = random.nextBoolean();
+        run.take(new Mmap(MM, low, pages, Prot.RW, mte));
+        // The first page shows that the VMA allows the fault.
+        expect(new Bulk.Populate(MM, low, pages, frame, 1), FastLoop.POPULATE, pages - 1);
+        expect(new Bulk.Mprotect(MM, low, pages, Prot.NONE, mte), FastLoop.PROTECT, pages);
+        expect(new Bulk.Mprotect(MM, low, pages, Prot.RW, mte), FastLoop.PROTECT_BY_PAGE, pages);
+        expect(new Bulk.Mremap(MM, low, pages, pages, high), FastLoop.MOVE, pages);
+        if (!mte) {
+            SlotId slot = SlotId.of(random.nextInt(MOST_PAGES));
+            expect(new Bulk.SwapOut(MM, high, pages, slot), FastLoop.SWAP_OUT, pages);
+            expect(new Bulk.Mremap(MM, high, pages, pages, low), FastLoop.MOVE, pages);
+            expect(new Bulk.SwapIn(MM, low, pages, frame), FastLoop.SWAP_IN, pages);
+            expect(new Bulk.SwapOut(MM, low, pages, slot), FastLoop.SWAP_OUT, pages);
+            expect(new Bulk.Swapoff(SwapDeviceId.FIRST, frame), FastLoop.SWAP_IN, pages);
+        }
+        Va start = mte ? high : low;
+        expect(new Bulk.Fork(MM, CHILD), FastLoop.FORK, pages);
+        expect(new Bulk.Exit(CHILD), FastLoop.ZAP, pages);
+        // A move zaps its destination and the tail that it cuts off.
+        boolean movesUp = random.nextBoolean();
+        expect(
+                new Bulk.Mremap(MM, movesUp ? start : start.plus(1), 2, 1, movesUp ? start.plus(2) : start),
+                FastLoop.ZAP,
+                2);
+        expect(new Bulk.Munmap(MM, start.plus(3), pages - 3), FastLoop.ZAP, pages - 3);
+    }
+
+    private void expect(Bulk call, FastLoop loop, int ptes) {
+        Implementation impl = run.twin().implementation();
+        long before = impl.batchedPtes(loop);
+        run.take(call);
+        long batched = impl.batchedPtes(loop) - before;
+        if (batched != ptes && !run.isOver()) {
+            throw new Unsupported(OpText.of(call) + ": found " + batched + " PTEs in the fast loop " + loop
+                    + ", expected " + ptes + "; a loop that is skipped is not tested");
+        }
+    }
+}
