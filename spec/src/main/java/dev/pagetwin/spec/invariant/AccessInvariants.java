@@ -56,6 +56,7 @@ final class AccessInvariants {
         Machine m = step.before();
         checks.expect(
                 m.alive(mm)
+                        && m.mm(mm).mapped(va) != null
                         && step.result() instanceof Result.Value read
                         && read.value() == field.applyAsInt(m.stored(mm, va)),
                 mm,

@@ -22,7 +22,8 @@ public final class Invariants {
                     ContentChanges.ALL,
                     ReclaimInvariants.ALL,
                     LockInvariants.ALL,
-                    ResultInvariants.ALL)
+                    FailureInvariants.ALL,
+                    SuccessInvariants.ALL)
             .flatMap(List::stream)
             .toList();
 

@@ -3,15 +3,20 @@ package dev.pagetwin.spec.invariant;
 import dev.pagetwin.spec.Checks;
 import dev.pagetwin.spec.KernelCheck;
 import dev.pagetwin.spec.id.FolioLock;
+import dev.pagetwin.spec.id.SwapDeviceState;
 import dev.pagetwin.spec.op.Migrate;
 import dev.pagetwin.spec.op.Pageout;
 import dev.pagetwin.spec.op.Reclaim;
 import dev.pagetwin.spec.op.SoftOffline;
+import dev.pagetwin.spec.op.Swapoff;
+import dev.pagetwin.spec.op.Swapon;
 import dev.pagetwin.spec.state.Call;
 import dev.pagetwin.spec.state.Folio;
+import dev.pagetwin.spec.state.IdMap;
 import dev.pagetwin.spec.state.Mm;
 import dev.pagetwin.spec.state.MmId;
 import dev.pagetwin.spec.state.Pfn;
+import dev.pagetwin.spec.state.SwapDeviceId;
 import dev.pagetwin.spec.state.Va;
 import java.util.List;
 import java.util.Objects;
@@ -20,10 +25,11 @@ import java.util.Objects;
 final class LockInvariants {
     static final List<Invariant> ALL = List.of(Invariant.named("LocksExcludeOthers")
             .says(
-                    "No step takes a lock that is held, or changes the VMAs, PTEs or folio state that another's lock protects.")
+                    "No step takes a lock that is held, or changes the VMAs, PTEs, folio or swap device that another's lock protects.")
             .onKernels(KernelCheck.NEEDS_STEPS)
             .checkedOnSteps((step, checks) -> {
                 step.forChangedMms((id, old, now) -> checkCall(id, old, now, checks));
+                checkSwapDevices(step, checks);
                 if (step.before().folios() != step.after().folios()) {
                     step.before().folios().forEach((head, folio) -> checkFolio(step, head, folio, checks));
                 }
@@ -65,5 +71,22 @@ final class LockInvariants {
                 && (now.dirty() || !old.dirty())
                 && (now.lazyFree() || !old.lazyFree());
         checks.expect(isHandedOn || now.lock() == old.lock() && (isHoldersStep || isUndisturbed), head);
+    }
+
+    /** A swapoff has its device from its start to its end, and one runs at a time. */
+    private static void checkSwapDevices(TakenStep step, Checks checks) {
+        IdMap<SwapDeviceId, SwapDeviceState> devices = step.before().devices();
+        if (step.op() instanceof Swapoff call) {
+            checks.expect(
+                    devices.at(call.device()) == SwapDeviceState.ON
+                            && !step.before().swapoffRunning(),
+                    call.device());
+        } else if (step.op() instanceof Swapon call) {
+            checks.expect(devices.at(call.device()) == SwapDeviceState.OFF, call.device());
+        } else if (step.op() instanceof Swapoff.Finish call) {
+            checks.expect(devices.at(call.device()) == SwapDeviceState.IN_SWAPOFF, call.device());
+        } else if (step.op() instanceof Swapoff.Interrupt call) {
+            checks.expect(devices.at(call.device()) == SwapDeviceState.IN_SWAPOFF, call.device());
+        }
     }
 }

@@ -149,7 +149,7 @@ class ExampleTest {
     @CsvSource(delimiter = '|', textBlock = """
         FoldOnMap | return PteCodec.withoutCont(pte) | return PteCodec.withCont(pte) | contpte+mremap+mprotect | ContpteBlockIsWhole
         FoldOnMap | env.flush(mm, first, env.contPtes()) | '' | contpte+mremap | BreakBeforeMake
-        FoldOnMap | env.read(mm, first(va) + i) | PteCodec.mkOld(env.read(mm, first(va) + i)) | contpte+aging | PtesReadAsWritten
+        FoldOnMap | env.read(mm, first(va) + i) | PteCodec.mkOld(env.read(mm, first(va) + i)) | contpte+aging | FolioPtesAgeTogether
         CountedBlocks | env.takeBlock(block) | '' | tiny-storage-large | TagBlockCountMatchesUsers
         CountedBlocks | --users[block] == 0 | false | tiny-storage-swap | NoLeakedTagStorage
         CountedBlocks | env.invalidateData(block) | '' | tiny-storage-large | CachesAreCleanAtChangeOfUse

@@ -106,8 +106,9 @@ class CexPageTest {
     void brokenPropertyIsMarkedAtTheLastStepAndNowhereElse() throws Exception {
         CexReportData report = Pages.report(Pages.of("mte", "unuse-forgets-restore"));
         for (Marks row : report.marks()) {
-            boolean broken = Set.of("ProgramReadsItsTags", "TagStateIsWellFormed").contains(row.name());
-assertThat(row.broken()).as(row.name()).isEqualTo(broken);
+            boolean broken =
+                    Set.of("ProgramReadsItsTags", "TagStateIsWellFormed").contains(row.name());
+            assertThat(row.broken()).as(row.name()).isEqualTo(broken);
             assertThat(row.marks()).hasSize(11);
             assertThat(row.marks().subList(0, 10)).doesNotContain(Marks.Mark.BROKEN);
         }
@@ -206,6 +207,9 @@ assertThat(row.broken()).as(row.name()).isEqualTo(broken);
 
     @Test
     void anInvariantOfStepsIsMarkedToo() throws Exception {
-        assertThat(Pages.report(Pages.of("mte", "unmap-ignores-mlock")).marks()).filteredOn(Marks::broken).extracting(Marks::name).containsExactly("MlockedPageStays");
+        assertThat(Pages.report(Pages.of("mte", "unmap-ignores-mlock")).marks())
+                .filteredOn(Marks::broken)
+                .extracting(Marks::name)
+                .containsExactly("MlockedPageStays");
     }
 }

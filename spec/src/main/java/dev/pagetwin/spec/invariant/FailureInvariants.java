@@ -5,21 +5,16 @@ import dev.pagetwin.spec.KernelCheck;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.id.Errno;
 import dev.pagetwin.spec.id.Prot;
+import dev.pagetwin.spec.op.Batch;
 import dev.pagetwin.spec.op.Collapse;
-import dev.pagetwin.spec.op.Cow;
-import dev.pagetwin.spec.op.Ends;
-import dev.pagetwin.spec.op.Fault;
 import dev.pagetwin.spec.op.Ksm;
-import dev.pagetwin.spec.op.Large;
-import dev.pagetwin.spec.op.LargeReuse;
+import dev.pagetwin.spec.op.LazyFree;
 import dev.pagetwin.spec.op.Migrate;
 import dev.pagetwin.spec.op.Op;
-import dev.pagetwin.spec.op.Ops;
+import dev.pagetwin.spec.op.Pageout;
 import dev.pagetwin.spec.op.Pmd;
 import dev.pagetwin.spec.op.Reclaim;
-import dev.pagetwin.spec.op.Shmem;
 import dev.pagetwin.spec.op.Split;
-import dev.pagetwin.spec.op.ZeroPage;
 import dev.pagetwin.spec.state.Call;
 import dev.pagetwin.spec.state.Mm;
 import dev.pagetwin.spec.state.MmId;
@@ -29,34 +24,22 @@ import dev.pagetwin.spec.state.Va;
 import java.util.List;
 import java.util.Objects;
 
-/** A step's result is true. A kernel that always gave up, or did nothing, would keep every invariant of states. */
-final class ResultInvariants {
+/** A step fails only for a cause. A kernel that always gave up would keep every invariant of states. */
+final class FailureInvariants {
     static final List<Invariant> ALL = List.of(
             // The holder of a reference may still use the page. Without a cause, a step that gives up would do so
             // forever.
             Invariant.named("StepGivesUpOnConflict")
                     .says(
-                            "Taking a folio away fails exactly if another holds it, and a fault retries only if its PTEs no longer match its folio.")
+                            "Taking a folio away fails exactly if it is in use or an allocation fails, and a fault retries only if its PTEs no longer match its folio.")
                     .onKernels(KernelCheck.NEEDS_STEPS)
                     .checkedOnSteps((step, checks) -> {
                         checkReferences(step, checks);
-                        checkPins(step, checks);
+                        checkUnmap(step, checks);
                         checkRetry(step, checks);
-                    }),
-            Invariant.named("SuccessHasItsEffect")
-                    .says(
-                            "A fault that succeeds maps its page, writable for a write, and a step that finishes work changes the state.")
-                    .onKernels(KernelCheck.NEEDS_STEPS)
-                    .checkedOnSteps((step, checks) -> {
-                        if (!step.failed()) {
-                            checkFault(step, checks);
-                            if (Ops.kindOf(step.op()).ends() != Ends.NOTHING) {
-                                checks.expect(!step.after().equals(step.before()));
-                            }
-                        }
                     }));
 
-    private ResultInvariants() {}
+    private FailureInvariants() {}
 
     private static void checkReferences(TakenStep step, Checks checks) {
         Machine m = step.before();
@@ -75,6 +58,26 @@ final class ResultInvariants {
         } else if (op instanceof Collapse collapse && collapse.page() != null) {
             boolean isHeld = mapsHeldPage(m, collapse.mm(), collapse.va(), 1 << collapse.order());
             checks.expect(step.failed() == (collapse.busy() || isHeld), collapse.mm(), collapse.va());
+        } else if (op instanceof LazyFree.Discard discard) {
+            checkDiscard(step, discard.mm(), discard.va(), discard.busy(), checks);
+        } else if (op instanceof Batch.Discard discard) {
+            checkDiscard(step, discard.mm(), discard.va(), discard.busy(), checks);
+        }
+    }
+
+    /** A store cancels MADV_FREE. It may race with the step, so the later state tells whether there was one. */
+    private static void checkDiscard(TakenStep step, MmId mm, Va va, boolean busy, Checks checks) {
+        Pfn page = step.before().alive(mm) ? step.before().mm(mm).page(va) : null;
+        if (page != null) {
+            boolean isHeld = busy || isHeld(step.before(), page);
+            checks.expect(
+                    step.failed()
+                            ? isHeld
+                                    || ReclaimInvariants.dirtyPages(step.after())
+                                            .get(page.index())
+                            : !isHeld,
+                    mm,
+                    va);
         }
     }
 
@@ -96,14 +99,17 @@ final class ResultInvariants {
                 || m.pagesOf(page).stream().anyMatch(subpage -> m.mms().any(mm -> mm.holds(subpage) > 0));
     }
 
-    /** Of all references, only a pin keeps a page from being unmapped. */
-    private static void checkPins(TakenStep step, Checks checks) {
+    /** Of all references, only a pin keeps a page from being unmapped. A design chooses whether saving tags allocates. */
+    private static void checkUnmap(TakenStep step, Checks checks) {
         if (step.op() instanceof Migrate.Unmap unmap) {
             expectBusyOnlyIfPinned(step, unmap.mm(), unmap.va(), checks);
         } else if (step.op() instanceof Pmd.Unmap unmap) {
             expectBusyOnlyIfPinned(step, unmap.mm(), unmap.va(), checks);
         } else if (step.op() instanceof Reclaim.Unmap unmap) {
             expectBusyOnlyIfPinned(step, unmap.mm(), unmap.va(), checks);
+            checks.expect(unmap.dup() == Op.Alloc.OK || step.failed(), unmap.mm(), unmap.va());
+        } else if (step.op() instanceof Pageout.Writepage write) {
+            checks.expect(step.failedWith(Errno.ENOSPC) == (write.slot() == null), write.page());
         }
     }
 
@@ -153,37 +159,5 @@ final class ResultInvariants {
             }
         }
         return true;
-    }
-
-    private static void checkFault(TakenStep step, Checks checks) {
-        Op op = step.op();
-        if (op instanceof Fault fault) {
-            expectAccessible(step, fault.mm(), fault.va(), fault.write(), checks);
-        } else if (op instanceof Shmem.Fault fault) {
-            expectAccessible(step, fault.mm(), fault.va(), fault.write(), checks);
-        } else if (op instanceof ZeroPage.Fault fault) {
-            expectAccessible(step, fault.mm(), fault.va(), /* write= */ false, checks);
-        } else if (op instanceof Large.Fault fault) {
-            expectAccessible(step, fault.mm(), fault.va(), /* write= */ true, checks);
-        } else if (op instanceof Pmd.Fault fault) {
-            expectAccessible(step, fault.mm(), fault.va(), /* write= */ true, checks);
-        } else if (op instanceof ZeroPage.Cow fault) {
-            expectAccessible(step, fault.mm(), fault.va(), /* write= */ true, checks);
-        } else if (op instanceof Cow.Reuse fault) {
-            expectAccessible(step, fault.mm(), fault.va(), /* write= */ true, checks);
-        } else if (op instanceof LargeReuse fault) {
-            expectAccessible(step, fault.mm(), fault.va(), /* write= */ true, checks);
-        } else if (op instanceof Pmd.Reuse fault) {
-            expectAccessible(step, fault.mm(), fault.va(), /* write= */ true, checks);
-        } else if (op instanceof Cow.Map map && step.call(map.mm()) instanceof Call.Copying fault) {
-            expectAccessible(step, map.mm(), fault.va(), !fault.unshare(), checks);
-        }
-    }
-
-    /** A PTE that waits for tag storage takes a further fault. */
-    private static void expectAccessible(TakenStep step, MmId mm, Va va, boolean write, Checks checks) {
-        Pte.Mapped entry = step.after().alive(mm) ? step.after().mm(mm).mapped(va) : null;
-        boolean waits = entry instanceof Pte.Present present && present.waits();
-        checks.expect(waits || entry != null && (!write || entry.prot().writable()), mm, va);
     }
 }
