@@ -28,13 +28,13 @@ final class SpecTarget implements Target {
         return Op.class.getPackageName();
     }
 
-    /** An exception shows the mistake, but says nothing about the invariants. */
     /** A bulk call only strings operations together for the tests of the implementation, and no preset has one. */
     @Override
     public boolean includes(String className) {
         return !className.startsWith(Bulk.class.getName());
     }
 
+    /** An exception shows the mistake, but says nothing about the invariants. */
     @Override
     public boolean crashesKill() {
         return false;
