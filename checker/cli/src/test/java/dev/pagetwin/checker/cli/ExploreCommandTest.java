@@ -7,7 +7,13 @@ import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
 import dev.pagetwin.checker.common.result.ExitCode;
 import dev.pagetwin.checker.common.result.Output;
+import dev.pagetwin.checker.model.bug.SeededBugs;
+import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.cex.Counterexamples;
+import dev.pagetwin.checker.model.cex.Minimal;
+import dev.pagetwin.checker.model.twin.Run;
+import dev.pagetwin.spec.op.Bulk;
+import dev.pagetwin.spec.op.Op;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -70,6 +76,23 @@ class ExploreCommandTest {
         CliRun proven = CliRun.of("shrink", "--exhaustive", file);
         assertThat(proven.code()).isEqualTo(ExitCode.PASS);
         assertThat(Counterexamples.load(file).minimal().text()).matches("4 of \\d+ steps, shortest possible");
+    }
+
+    @Test
+    void aFileWithABulkStepIsNotProvenShortest() throws Exception {
+        CliRun.committed(temp, "fork-keeps-write");
+        Path file = temp.resolve("fork-keeps-write.cex");
+        Counterexample plain = Counterexamples.load(file);
+        List<Op> ops = new ArrayList<>(plain.ops());
+        ops.add(0, new Bulk.Snapshot());
+        Run run = Run.of(plain.bounds(), SeededBugs.named(plain.id()).design(), plain.compare(), ops);
+        Files.writeString(
+                file,
+                Counterexamples.print(plain.withRun(run, new Minimal(ops.size(), null, Minimal.Claim.UNFINISHED))));
+
+        CliRun refused = CliRun.of("shrink", "--exhaustive", file);
+        assertThat(refused.code()).isEqualTo(ExitCode.BAD_INPUT);
+        assertThat(refused.err()).contains("found a bulk step");
     }
 
     @Test

@@ -67,6 +67,7 @@ class RunStepsTest {
             mmap;stg                               | 2 | expected tag=
             mmap len=1 len=2                       | 2 | a second len=
             mmpa                                   | 2 | expected an operation
+            mmap;bulk.fork                         | 2 | bulk steps belong in a .cex file
             bounds colour=2;mmap                   | 2 | :1:8: found
             ;profile device=tape;mmap              | 2 | :2:16: found
             bounds vas=1;mmap va=v1                | 2 | expected v0

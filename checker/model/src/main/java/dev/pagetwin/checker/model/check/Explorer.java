@@ -23,6 +23,8 @@ import dev.pagetwin.checker.model.report.html.Throughput;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.Thrown;
+import dev.pagetwin.spec.op.Bulk;
+import dev.pagetwin.spec.op.Raced;
 import dev.pagetwin.spec.preset.Preset;
 import java.io.IOException;
 import java.util.Locale;
@@ -105,6 +107,9 @@ public record Explorer(Options options) {
         if (cex.compare() == Compare.RESULTS) {
             throw new BadInput(file.name() + ": found compare " + Output.lower(cex.compare())
                     + ", expected state: --exhaustive compares states");
+        }
+        if (cex.ops().stream().map(Raced::without).anyMatch(Bulk.class::isInstance)) {
+            throw new BadInput(file.name() + ": found a bulk step, expected none: --exhaustive does not search those");
         }
         Proof proof = new Proof(cex, design);
         Question question = proof.question(!(design instanceof UserDesign));

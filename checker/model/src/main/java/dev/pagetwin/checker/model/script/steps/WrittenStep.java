@@ -5,6 +5,7 @@ import dev.pagetwin.checker.model.cex.StepReader;
 import dev.pagetwin.checker.model.cex.Word;
 import dev.pagetwin.checker.model.cex.Words;
 import dev.pagetwin.spec.Result;
+import dev.pagetwin.spec.op.Bulk;
 import dev.pagetwin.spec.op.Mprotect;
 import dev.pagetwin.spec.op.OpKind;
 import dev.pagetwin.spec.op.Ops;
@@ -82,6 +83,10 @@ record WrittenStep(
         if (kind == null && WholeCalls.named(name.text()) != null) {
             throw name.unexpected(
                     "the call " + name.text(), "a step of pagetwin list ops; make that call in a .litmus file");
+        }
+        if (kind != null && Bulk.class.isAssignableFrom(kind.type())) {
+            // Its guard does not say which arguments and bounds it needs, so they cannot be inferred.
+            throw name.unexpected("a step of pagetwin list ops; bulk steps belong in a .cex file");
         }
         return kind == null ? StepReader.kind(name) : kind;
     }
