@@ -100,9 +100,11 @@ final class StructureInvariants {
     }
 
     private static boolean flagsFit(Machine m, Pfn head, Folio folio) {
-        boolean isAnonymous = folio.cached() || folio.ksm() || folio.lazyFree();
+        // Collapse only reads the page, so it does not wait for the write to end.
+boolean mayBeUnderWriteback = !folio.locked() || folio.lock() == FolioLock.COLLAPSE;
+boolean isAnonymous = folio.cached() || folio.ksm() || folio.lazyFree();
         return !(isAnonymous && m.file().holds(head))
-                && (!folio.writeback() || folio.cached() && !folio.locked())
+                && (!folio.writeback() || folio.cached() && mayBeUnderWriteback)
                 && !(folio.lazyFree() && folio.cached())
                 && !(folio.ksm() && folio.large());
     }
