@@ -17,7 +17,7 @@ import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** The implementation, judged by the tries of the properties in {@code ImplementationTest}. */
-final class ImplTarget implements Target {
+final class ImplTarget implements MutationTarget {
 
     @Override
     public String packageName() {

@@ -30,7 +30,7 @@ final class MutationAnalysis {
     }
 
     /** Runs each test on the original code, and returns the coverage. All mutants get probes, so that no verdict depends on the sample. */
-    IBundleCoverage recordTests(Supplier<List<Target.Group>> plan, Consumer<String> progress)
+    IBundleCoverage recordTests(Supplier<List<MutationTarget.Group>> plan, Consumer<String> progress)
             throws IOException, ClassNotFoundException {
         CodeCoverage coverage = new CodeCoverage();
         Map<String, byte[]> probed = new HashMap<>();
@@ -39,13 +39,13 @@ final class MutationAnalysis {
                     name,
                     coverage.instrument(name, ProbeWriter.instrument(mutants.original(name), mutants.ofClass(name))));
         }
-        Probes.startRecording(mutants.all().size());
-        Probes.limitTo(Probes.Cost.UNLIMITED);
+        MutantProbes.startRecording(mutants.all().size());
+        MutantProbes.limitTo(MutantProbes.Cost.UNLIMITED);
         redefine.accept(probed);
-        for (Target.Group group : plan.get()) {
+        for (MutationTarget.Group group : plan.get()) {
             progress.accept("recording the " + group.tests().size() + " tests of " + group.name());
             List<RecordedTest> recorded = new ArrayList<>();
-            for (Target.Test test : group.tests()) {
+            for (MutationTarget.Test test : group.tests()) {
                 recorded.add(RecordedTest.of(
                         group.name() + " #" + recorded.size(),
                         test,

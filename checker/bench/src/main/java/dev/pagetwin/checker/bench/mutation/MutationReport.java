@@ -17,7 +17,7 @@ import org.jacoco.core.analysis.ISourceFileCoverage;
 /**
  * The uncovered lines, the survivors, and the summary by package.
  *
- * @param crashesKill see {@link Target#crashesKill}
+ * @param crashesKill see {@link MutationTarget#crashesKill}
  */
 record MutationReport(List<MutantResult> results, IBundleCoverage coverage, boolean crashesKill) {
     private static final String ROW = "%-22s %6s %7s %10s %8s %7s %8s %8s %14s %9s %8s%n";

@@ -71,7 +71,7 @@ public final class MutationRun implements Callable<Integer> {
         }
     }
 
-    private Target target() {
+    private MutationTarget target() {
         return switch (targetName) {
             case "impl" -> new ImplTarget();
             case "spec" -> new SpecTarget();
@@ -79,7 +79,7 @@ public final class MutationRun implements Callable<Integer> {
         };
     }
 
-    private MutationReport analyse(Target target) throws IOException, ClassNotFoundException {
+    private MutationReport analyse(MutationTarget target) throws IOException, ClassNotFoundException {
         Mutants mutants = Mutants.of(target);
         List<Mutant> chosen = choose(mutants.all());
         say("chose " + chosen.size() + " of " + mutants.all().size() + " mutants");

@@ -14,7 +14,7 @@ import org.objectweb.asm.tree.MethodInsnNode;
 import org.objectweb.asm.tree.MethodNode;
 import org.pitest.bytecode.analysis.ClassTree;
 
-/** Adds the calls of {@link Probes} to a class. */
+/** Adds the calls of {@link MutantProbes} to a class. */
 final class ProbeWriter {
     private ProbeWriter() {}
 
@@ -98,7 +98,7 @@ final class ProbeWriter {
             code.add(new InsnNode(opcode));
         }
         code.add(new MethodInsnNode(
-                Opcodes.INVOKESTATIC, Type.getInternalName(Probes.class), name, "(" + parameterTypes + ")V"));
+                Opcodes.INVOKESTATIC, Type.getInternalName(MutantProbes.class), name, "(" + parameterTypes + ")V"));
         return code;
     }
 }

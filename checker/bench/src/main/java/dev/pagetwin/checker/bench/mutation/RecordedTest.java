@@ -1,11 +1,11 @@
 package dev.pagetwin.checker.bench.mutation;
 
+import dev.pagetwin.checker.bench.mutation.MutantProbes.Cost;
 import dev.pagetwin.checker.bench.mutation.MutantResult.Status;
-import dev.pagetwin.checker.bench.mutation.Probes.Cost;
 import java.util.BitSet;
 
-/** A test that passes without a mutant, with what the {@link Probes} saw of it. */
-record RecordedTest(String name, Target.Test test, BitSet reached, BitSet differing, Cost cost) {
+/** A test that passes without a mutant, with what the {@link MutantProbes} saw of it. */
+record RecordedTest(String name, MutationTarget.Test test, BitSet reached, BitSet differing, Cost cost) {
     /** A test has failed on the original code, so it can judge no mutant. */
     static final class FailsUnmutated extends RuntimeException {
         private static final long serialVersionUID = 1;
@@ -15,14 +15,15 @@ record RecordedTest(String name, Target.Test test, BitSet reached, BitSet differ
         }
     }
 
-    static RecordedTest of(String name, Target.Test test, int mutants) {
-        Probes.startRecording(mutants);
+    static RecordedTest of(String name, MutationTarget.Test test, int mutants) {
+        MutantProbes.startRecording(mutants);
         requirePass(name, test);
-        return new RecordedTest(name, test, Probes.reached(), Probes.differing(), Probes.spentOf(Cost.UNLIMITED));
+        return new RecordedTest(
+                name, test, MutantProbes.reached(), MutantProbes.differing(), MutantProbes.spentOf(Cost.UNLIMITED));
     }
 
-    static void requirePass(String name, Target.Test test) {
-        Probes.limitTo(Cost.UNLIMITED);
+    static void requirePass(String name, MutationTarget.Test test) {
+        MutantProbes.limitTo(Cost.UNLIMITED);
         String failure = test.run();
         if (failure != null) {
             throw new FailsUnmutated(name + " fails without a mutant: " + failure);
@@ -31,7 +32,7 @@ record RecordedTest(String name, Target.Test test, BitSet reached, BitSet differ
 
     /** Runs the test on the mutant that is swapped in. */
     MutantResult judge(Mutant mutant, int runNumber) {
-        Probes.limitTo(cost.limit());
+        MutantProbes.limitTo(cost.limit());
         Status status;
         String failure;
         try {
@@ -45,7 +46,7 @@ record RecordedTest(String name, Target.Test test, BitSet reached, BitSet differ
             status = Status.THREW;
         }
         // The test may have caught the error with which a probe stopped the mutant.
-        if (Probes.exceededLimit()) {
+        if (MutantProbes.exceededLimit()) {
             return new MutantResult(mutant, Status.RAN_AWAY, runNumber, name);
         }
         return new MutantResult(mutant, status, runNumber, failure == null ? "" : name + ": " + failure);

@@ -19,7 +19,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * The specification's operations, judged by the invariants alone: no implementation runs, and no recorded result is compared. Each
  * step is drawn from those that the mutant enables, so a weakened guard shows too.
  */
-final class SpecTarget implements Target {
+final class SpecTarget implements MutationTarget {
     private static final int RUNS_PER_PRESET = 12;
     private static final int RUNS_PER_SCENARIO = 4;
 

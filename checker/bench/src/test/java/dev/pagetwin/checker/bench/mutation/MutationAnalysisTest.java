@@ -49,10 +49,10 @@ class MutationAnalysisTest {
         }
     }
 
-    private MutationReport analyse(Target.Test test) throws IOException, ClassNotFoundException {
+    private MutationReport analyse(MutationTarget.Test test) throws IOException, ClassNotFoundException {
         MutationAnalysis analysis = new MutationAnalysis(mutants, this::redefine);
         IBundleCoverage coverage =
-                analysis.recordTests(() -> List.of(new Target.Group("group", List.of(test))), line -> {});
+                analysis.recordTests(() -> List.of(new MutationTarget.Group("group", List.of(test))), line -> {});
         List<MutantResult> results = new ArrayList<>();
         analysis.judge(mutants.all(), 1, results::add);
         return new MutationReport(results, coverage, /* crashesKill= */ false);
@@ -86,7 +86,7 @@ class MutationAnalysisTest {
     @Test
     void stateThatAMutantHasSpoiltIsAnError() {
         AtomicBoolean isSpoilt = new AtomicBoolean();
-        Target.Test test = () -> {
+        MutationTarget.Test test = () -> {
             isSpoilt.compareAndSet(false, subject.applyAsInt(2) != 2);
             return isSpoilt.get() ? "wrong" : null;
         };

@@ -3,13 +3,13 @@ package dev.pagetwin.checker.bench.mutation;
 import java.util.BitSet;
 
 /** The methods that instrumented code calls. They record where a mutant would differ, and stop a runaway without a clock. */
-public final class Probes {
+public final class MutantProbes {
     private static boolean[] reached = {};
     private static boolean[] differing = {};
     private static long workLeft = Long.MAX_VALUE;
     private static long elementsLeft = Long.MAX_VALUE;
 
-    private Probes() {}
+    private MutantProbes() {}
 
     /**
      * The cost of a test in the mutated package.

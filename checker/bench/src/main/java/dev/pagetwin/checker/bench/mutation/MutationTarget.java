@@ -4,7 +4,7 @@ import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** The code to mutate, and the tests that judge its mutants. */
-interface Target {
+interface MutationTarget {
     /** The package to mutate, with those below it. */
     String packageName();
 
