@@ -59,12 +59,13 @@ public final class Refinement {
         if (specified.result() instanceof Result.Rejected || specified.result().equals(designResult)) {
             return specified;
         }
-        if (!designResult.equals(NO_MEMORY)) {
-            return withTagAllocation(op, Op.Alloc.OK).step(before);
-        }
-        return storeMayBeFull(op, before)
-                ? withTagAllocation(op, Op.Alloc.FAILS).step(before)
-                : specified;
+        boolean mayChoose = !designResult.equals(NO_MEMORY) || storeMayBeFull(op, before);
+        return mayChoose ? chosen(op, designResult).step(before) : specified;
+    }
+
+    /** The step that a design has in effect taken, if its result differs from the specification's. */
+    public static Op chosen(Op op, Result designResult) {
+        return withTagAllocation(op, designResult.equals(NO_MEMORY) ? Op.Alloc.FAILS : Op.Alloc.OK);
     }
 
     /** The promise that a design breaks with a result that {@link #outcome} does not give. */

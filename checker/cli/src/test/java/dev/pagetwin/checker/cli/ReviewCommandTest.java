@@ -53,8 +53,8 @@ class ReviewCommandTest {
     void postedAdiFailsAllButThePmdQuestionsAndRepairedAdiNone() throws Exception {
         JsonObject json = answered("adi", temp, "--posted");
         assertThat(CliRun.of("replay", temp.resolve("adi-fork.cex")).code())
-                .as("an answer outside the catalogue can be replayed")
-                .isEqualTo(ExitCode.PASS);
+                .as("an answer outside the catalogue can be replayed, and fails on its design")
+                .isEqualTo(ExitCode.FAIL);
         assertThat(strings(json.getAsJsonArray("questions"), "answer")).containsOnly("FAIL", "PASS");
         assertThat(strings(answersIn(json.getAsJsonArray("questions"), "tiny-adi-pmd"), "answer"))
                 .as("nothing is saved for one, and the copy has the tags")

@@ -78,6 +78,22 @@ class RunStepsTest {
     }
 
     @Test
+    void aDesignNeedNotMakeTheAllocationThatFails(@TempDir Path directory) throws IOException {
+        String steps = """
+                bounds order=1 slots=2
+                profile device=sync
+                mmap len=2 mte=yes
+                large.fault
+                reclaim.add-to-swap
+                reclaim.unmap va=0
+                reclaim.unmap va=1
+                large.writeback-fails at=1 = ok
+                """;
+        Path file = Files.writeString(directory.resolve("a.steps"), steps);
+        expect(ExitCode.PASS, "PASS", CliRun.of("run", file, "--design", "mte-with-data", "--out", directory));
+    }
+
+    @Test
     void skipsAProfileThatTheDesignLacks(@TempDir Path directory) throws IOException {
         Path file = Files.writeString(directory.resolve("a.txt"), "profile save=writeback\nmmap\n");
         expect(ExitCode.INCONCLUSIVE, "does not support save=writeback", CliRun.of("run", file, "--design", "adi"));

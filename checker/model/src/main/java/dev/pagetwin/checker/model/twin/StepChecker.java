@@ -93,7 +93,8 @@ public final class StepChecker {
 
         List<String> broken = brokenInvariants(spec, after);
         if (op != null) {
-            broken.addAll(oracle.judge(new TakenStep(before, op, answer, after.machine())));
+            Op taken = allowed.byChoice() ? Refinement.chosen(op, answer) : op;
+            broken.addAll(oracle.judge(new TakenStep(before, taken, answer, after.machine())));
         }
         broken.addAll(oracle.judge(before, events));
         broken.addAll(impl.ownProperties().broken(after.machine()));
