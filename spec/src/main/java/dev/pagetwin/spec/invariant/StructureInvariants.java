@@ -101,8 +101,8 @@ final class StructureInvariants {
 
     private static boolean flagsFit(Machine m, Pfn head, Folio folio) {
         // Collapse only reads the page, so it does not wait for the write to end.
-boolean mayBeUnderWriteback = !folio.locked() || folio.lock() == FolioLock.COLLAPSE;
-boolean isAnonymous = folio.cached() || folio.ksm() || folio.lazyFree();
+        boolean mayBeUnderWriteback = !folio.locked() || folio.lock() == FolioLock.COLLAPSE;
+        boolean isAnonymous = folio.cached() || folio.ksm() || folio.lazyFree();
         return !(isAnonymous && m.file().holds(head))
                 && (!folio.writeback() || folio.cached() && mayBeUnderWriteback)
                 && !(folio.lazyFree() && folio.cached())
