@@ -99,7 +99,7 @@ final class FailureInvariants {
                 || m.pagesOf(page).stream().anyMatch(subpage -> m.mms().any(mm -> mm.holds(subpage) > 0));
     }
 
-    /** Of all references, only a pin keeps a page from being unmapped. A design chooses whether saving tags allocates. */
+    /** A pin is the only reference that keeps a page from being unmapped. A design chooses whether saving tags allocates. */
     private static void checkUnmap(TakenStep step, Checks checks) {
         if (step.op() instanceof Migrate.Unmap unmap) {
             expectBusyOnlyIfPinned(step, unmap.mm(), unmap.va(), checks);
