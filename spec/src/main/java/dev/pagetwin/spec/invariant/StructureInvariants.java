@@ -163,13 +163,18 @@ final class StructureInvariants {
         }
     }
 
+    /** A save at unmap misses a large folio's pages that were zapped before. No swap entry refers to their slots. */
+    private static boolean needsSavedTags(Machine m, SlotId slot) {
+        return m.bounds().profile().save() == Profile.SaveAt.WRITEBACK || m.users(slot) > 0;
+    }
+
     private static void checkTagState(Machine m, Checks checks) {
         BitSet dirty = ReclaimInvariants.dirtyPages(m);
         m.pages().forEach((id, page) -> {
             SlotId slot = m.slotOf(id);
             if (!page.tagged()) {
                 checks.expect(page.tags().isZero(), id);
-            } else if (slot != null && !dirty.get(id.index())) {
+            } else if (slot != null && !dirty.get(id.index()) && needsSavedTags(m, slot)) {
                 checks.expect(page.tags().equals(m.slot(slot).expected().tags()), id);
             }
             if (page.reserved()) {

@@ -64,6 +64,7 @@ class RunStepsTest {
             preset swap@linux-7.3;profile slotcache=on;mmap | 2 | has no swap slot cache
             bounds order=4 cont=16;mmap len=16;large.fault | 0 | v0..v15: writable anon large exclusive PTE_CONT
             bounds cont=16;mmap len=17;fault va=16;large.fault | 0 | order=4 page=p16
+            bounds order=1 slots=2;profile save=unmap;mmap len=2 mte=yes;large.fault;stg tag=1;munmap;reclaim.add-to-swap;reclaim.unmap va=1;reclaim.writeback | 0 | every step agrees
             mmap;stg                               | 2 | expected tag=
             mmap len=1 len=2                       | 2 | a second len=
             mmpa                                   | 2 | expected an operation
