@@ -3,7 +3,6 @@ package dev.pagetwin.spec;
 import dev.pagetwin.spec.state.Call;
 import dev.pagetwin.spec.state.Content;
 import dev.pagetwin.spec.state.Folio;
-import dev.pagetwin.spec.state.Mm;
 import dev.pagetwin.spec.state.MmId;
 import dev.pagetwin.spec.state.Offset;
 import dev.pagetwin.spec.state.Page;
@@ -18,13 +17,10 @@ import java.util.Objects;
 import java.util.function.Predicate;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** Queries on the state in {@link Machine}: PTEs, calls in progress, folios and the shmem file. */
-public interface Derived extends TagStorageQueries, SwapDeviceQueries {
+/** Queries on the state in {@link Machine}: PTEs, folios and the shmem file. */
+public interface Derived extends CallQueries, TagStorageQueries, SwapDeviceQueries {
     /** The shmem file. */
     SharedFile file();
-
-    /** The address space with this id, which must exist. */
-    Mm mm(MmId mm);
 
     /** An untagged page with zero data. */
     Page blank();
@@ -77,44 +73,6 @@ public interface Derived extends TagStorageQueries, SwapDeviceQueries {
         return first == null ? null : first.plus(page.index() - head(page).index());
     }
 
-    /** @throws IllegalStateException if the process has no call of this kind in progress */
-    default <C extends Call> C call(MmId mm, Class<C> kind) {
-        Call call = mm(mm).call();
-        if (!kind.isInstance(call)) {
-            throw new IllegalStateException(mm + " has no call of this kind: " + kind.getSimpleName());
-        }
-        return kind.cast(call);
-    }
-
-    /** Whether the address space is a child that fork has not finished. */
-    default boolean beingForked(MmId mm) {
-        return mms().any(other ->
-                other.call() instanceof Call.Forking f && f.child().equals(mm));
-    }
-
-    /** Whether a new call or fault of the address space has to wait. */
-    default boolean mmapLocked(MmId mm) {
-        return mm(mm).call() != null || beingForked(mm);
-    }
-
-    /** Whether {@code mmap_lock} is held for writing, so that not even swapoff may walk the address space. */
-    default boolean writeLocked(MmId mm) {
-        Call call = mm(mm).call();
-        return (call != null && call.writeLocked()) || beingForked(mm);
-    }
-
-    /** Whether a call in progress holds the page table lock of this PTE. */
-    default boolean pteLocked(MmId mm, Va va) {
-        Call call = mm(mm).call();
-        return call != null && call.ptesLocked(va);
-    }
-
-    /** Whether a swap fault is about to install the PTE for this page; until then its tags are not visible. */
-    default boolean installs(Pfn page) {
-        return mms().any(mm ->
-                mm.call() instanceof Call.Installing fault && fault.page().equals(page));
-    }
-
     /** The content mapped by a present PTE; blank for the zero page. */
     default Page mappedContent(MmId mm, Va va) {
         Pte.Present entry = mm(mm).present(va);
@@ -128,24 +86,20 @@ public interface Derived extends TagStorageQueries, SwapDeviceQueries {
 
     /** How many PTEs map the page: what {@code _mapcount} counts. */
     default int mappings(Pfn page) {
-        return entries(Pte.Present.class, p -> p.page().equals(page));
+        return mms().sum(mm -> mm.mappings(page, 0));
     }
 
     /** How many PTEs map a page of the page's folio. */
     default int mappingsOfFolio(Pfn page) {
-        Predicate<Pfn> inFolio = isInFolioOf(page);
-        return entries(Pte.Present.class, p -> inFolio.test(p.page()));
+        int order = free(page) ? 0 : folio(page).order();
+        return mms().sum(mm -> mm.mappings(page, order));
     }
 
     /** How many pins are on the pages of the page's folio. */
     default int pinsOfFolio(Pfn page) {
-        Predicate<Pfn> inFolio = isInFolioOf(page);
-        return mms().sum(mm -> mm.pins().count(pin -> inFolio.test(pin.page())));
-    }
-
-    private Predicate<Pfn> isInFolioOf(Pfn page) {
-        int order = free(page) ? 0 : folio(page).order();
-        return other -> other.index() >> order == page.index() >> order;
+        return mms().sum(mm -> mm.pins().isEmpty()
+                ? 0
+                : mm.pins().count(pin -> head(pin.page()).equals(head(page))));
     }
 
     /** How many pins are on the page. */
@@ -166,7 +120,7 @@ public interface Derived extends TagStorageQueries, SwapDeviceQueries {
 
     /** How many swap entries refer to the slot, the shmem file's too: what the low bits of {@code swap_map} count. */
     default int users(SlotId slot) {
-        return file().users(slot) + entries(Pte.Swap.class, s -> s.slot().equals(slot));
+        return file().users(slot) + mms().sum(mm -> mm.users(slot));
     }
 
     /**

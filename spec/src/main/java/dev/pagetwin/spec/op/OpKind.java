@@ -25,6 +25,7 @@ public final class OpKind {
 
     // Loaded lazily: show needs only a few kinds, and start-up dominates its run time.
     private @Nullable Operation annotation;
+    private @Nullable Ends ends;
     private volatile @Nullable Constructor<? extends Op> constructor;
 
     OpKind(Class<? extends Op> type) {
@@ -82,7 +83,12 @@ public final class OpKind {
 
     /** The kind of activity that the operation may complete. */
     public Ends ends() {
-        return annotation().ends();
+        Ends known = ends;
+        if (known == null) {
+            known = annotation().ends();
+            ends = known;
+        }
+        return known;
     }
 
     public List<Arg> args() {
@@ -105,6 +111,8 @@ public final class OpKind {
             Constructor<? extends Op> known = constructor;
             if (known == null) {
                 known = type.getDeclaredConstructor(args.stream().map(Arg::type).toArray(Class<?>[]::new));
+                // Otherwise each call walks the stack to find its caller.
+                known.setAccessible(true);
                 constructor = known;
             }
             @SuppressWarnings("nullness:argument") // a record's constructor takes null where its component is nullable

@@ -109,7 +109,12 @@ record UserPage(Machine m, MmId mm, Va va) {
         if (space().call() instanceof Call.Forking call && call.next().equals(va)) {
             return true;
         }
-        return m.mms().keys().stream().anyMatch(other -> !other.equals(mm) && sharesWith(new UserPage(m, other, va)));
+        for (MmId other : m.mms().keys()) {
+            if (!other.equals(mm) && sharesWith(new UserPage(m, other, va))) {
+                return true;
+            }
+        }
+        return false;
     }
 
     private boolean sharesWith(UserPage other) {

@@ -17,18 +17,24 @@ public final class IdMap<K extends Id, V> {
     private final List<K> universe;
     private final @Nullable V[] values;
 
-    private IdMap(List<K> universe, @Nullable V[] values) {
+    /** The number of values. Most maps of pins and PMD mappings are empty, and are then not scanned. */
+    private final int size;
+
+    private IdMap(List<K> universe, @Nullable V[] values, int size) {
         this.universe = universe;
         this.values = values;
+        this.size = size;
     }
 
     /** A map over these ids with the value that is given for each, or nothing where that is null. */
     public static <K extends Id, V> IdMap<K, V> of(List<K> universe, Function<? super K, ? extends @Nullable V> value) {
         @Nullable V[] values = array(universe.size());
+        int size = 0;
         for (int i = 0; i < values.length; i++) {
             values[i] = value.apply(universe.get(i));
+            size += values[i] == null ? 0 : 1;
         }
-        return new IdMap<>(universe, values);
+        return new IdMap<>(universe, values, size);
     }
 
     @SuppressWarnings("unchecked") // an array of a type variable cannot be made; this one never leaves the map
@@ -69,6 +75,12 @@ public final class IdMap<K extends Id, V> {
         return value;
     }
 
+    /** The values by the index of their ids, for a scan without a call for each. The caller must not change them. */
+    @Nullable
+    Object[] byIndex() {
+        return values;
+    }
+
     public boolean has(K id) {
         return values[id.index()] != null;
     }
@@ -88,7 +100,7 @@ public final class IdMap<K extends Id, V> {
         @Nullable V[] copy = array(values.length);
         System.arraycopy(values, 0, copy, 0, values.length);
         copy[index] = value;
-        return new IdMap<>(universe, copy);
+        return new IdMap<>(universe, copy, size + (value == null ? 0 : 1) - (values[index] == null ? 0 : 1));
     }
 
     /** The ids that have a value, in order. */
@@ -100,21 +112,18 @@ public final class IdMap<K extends Id, V> {
 
     /** How many ids have a value. */
     public int size() {
-        int n = 0;
-        for (V value : values) {
-            n += value == null ? 0 : 1;
-        }
-        return n;
+        return size;
     }
 
     public boolean isEmpty() {
-        return !any(value -> true);
+        return size == 0;
     }
 
     /** How many values match the predicate. */
     public int count(Predicate<V> test) {
         int n = 0;
-        for (V value : values) {
+        for (int i = 0; size > 0 && i < values.length; i++) {
+            V value = values[i];
             n += value != null && test.test(value) ? 1 : 0;
         }
         return n;
@@ -145,7 +154,7 @@ public final class IdMap<K extends Id, V> {
 
     /** The first id whose value matches the predicate, or null. */
     public @Nullable K first(Predicate<V> test) {
-        for (int i = 0; i < values.length; i++) {
+        for (int i = 0; size > 0 && i < values.length; i++) {
             V value = values[i];
             if (value != null && test.test(value)) {
                 return universe.get(i);
@@ -156,7 +165,7 @@ public final class IdMap<K extends Id, V> {
 
     /** Visits each key and value, in id order. */
     public void forEach(BiConsumer<? super K, ? super V> visitor) {
-        for (int i = 0; i < values.length; i++) {
+        for (int i = 0; size > 0 && i < values.length; i++) {
             V value = values[i];
             if (value != null) {
                 visitor.accept(universe.get(i), value);
@@ -166,17 +175,12 @@ public final class IdMap<K extends Id, V> {
 
     /** This map with each value changed. */
     public IdMap<K, V> map(Function<V, V> change) {
-        @Nullable V[] copy = values.clone();
-        for (int i = 0; i < copy.length; i++) {
-            V value = copy[i];
-            copy[i] = value == null ? null : change.apply(value);
-        }
-        return new IdMap<>(universe, copy);
+        return of(universe, id -> has(id) ? change.apply(at(id)) : null);
     }
 
     @Override
     public boolean equals(@Nullable Object o) {
-        return o instanceof IdMap<?, ?> that && Arrays.equals(values, that.values);
+        return o == this || o instanceof IdMap<?, ?> that && size == that.size && Arrays.equals(values, that.values);
     }
 
     @Override

@@ -78,7 +78,7 @@ public record Mm(
 
     /** The first page of the PMD mapping that covers this address, or null. */
     public @Nullable Va leafOf(Va va) {
-        for (int i = va.index(); i >= 0; i--) {
+        for (int i = va.index(); i >= 0 && !leaves.isEmpty(); i--) {
             Leaf leaf = leaves.get(Va.of(i));
             if (leaf != null) {
                 return va.index() < i + leaf.pages() ? Va.of(i) : null;
@@ -125,6 +125,24 @@ public record Mm(
             return p.page();
         }
         return pte instanceof Pte.Migration e ? e.page() : null;
+    }
+
+    /** How many PTEs map one of the 2^order aligned pages around this one. */
+    public int mappings(Pfn page, int order) {
+        int count = 0;
+        for (Object pte : ptes.byIndex()) {
+            count += pte instanceof Pte.Present p && p.page().index() >> order == page.index() >> order ? 1 : 0;
+        }
+        return count;
+    }
+
+    /** How many swap entries refer to the slot. */
+    public int users(SlotId slot) {
+        int count = 0;
+        for (Object pte : ptes.byIndex()) {
+            count += pte instanceof Pte.Swap entry && entry.slot().equals(slot) ? 1 : 0;
+        }
+        return count;
     }
 
     /** The first populated PTE from first to last, or null. */

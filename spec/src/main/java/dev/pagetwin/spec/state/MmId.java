@@ -1,6 +1,7 @@
 package dev.pagetwin.spec.state;
 
 import java.util.List;
+import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** An address space ({@code struct mm_struct}). */
 public record MmId(int index) implements Id {
@@ -19,5 +20,16 @@ public record MmId(int index) implements Id {
     @Override
     public String toString() {
         return String.valueOf((char) ('A' + index));
+    }
+
+    /** Written out for the same reason as {@link Pfn#equals}. */
+    @Override
+    public boolean equals(@Nullable Object other) {
+        return other instanceof MmId id && id.index == index;
+    }
+
+    @Override
+    public int hashCode() {
+        return index;
     }
 }

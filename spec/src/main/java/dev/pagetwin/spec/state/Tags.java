@@ -87,7 +87,7 @@ public final class Tags {
 
     @Override
     public boolean equals(@Nullable Object o) {
-        return o instanceof Tags that && Arrays.equals(granules, that.granules);
+        return o == this || o instanceof Tags that && Arrays.equals(granules, that.granules);
     }
 
     @Override

@@ -1,6 +1,7 @@
 package dev.pagetwin.spec.state;
 
 import java.util.List;
+import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** A virtual page number within an address space. The order of the numbers is the order of the addresses. */
 public record Va(int index) implements Id {
@@ -37,5 +38,16 @@ public record Va(int index) implements Id {
     /** Whether this page lies from {@code first} to {@code last}, inclusive. */
     public boolean isBetween(Va first, Va last) {
         return index >= first.index && index <= last.index;
+    }
+
+    /** Written out for the same reason as {@link Pfn#equals}. */
+    @Override
+    public boolean equals(@Nullable Object other) {
+        return other instanceof Va id && id.index == index;
+    }
+
+    @Override
+    public int hashCode() {
+        return index;
     }
 }

@@ -3,8 +3,6 @@ package dev.pagetwin.checker.model.explore;
 import dev.pagetwin.checker.model.explore.engine.SearchResult;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.spec.id.Rejection;
-import dev.pagetwin.spec.invariant.Invariant;
-import dev.pagetwin.spec.invariant.Invariants;
 import dev.pagetwin.spec.invariant.Liveness;
 import dev.pagetwin.spec.monitor.Monitors;
 import dev.pagetwin.spec.op.Op;
@@ -164,11 +162,6 @@ public record ExplorationResult(
         if (question.design() == null) {
             // Hardware monitors need an implementation; the specification has no hardware.
             counts.keySet().removeAll(CoverageCounters.MONITORED);
-        } else {
-            // A search of the specification alone checks these.
-            Invariants.ALL.stream()
-                    .filter(Invariant::isAboutSteps)
-                    .forEach(invariant -> counts.remove(invariant.name()));
         }
         return withoutCount(counts);
     }

@@ -23,6 +23,7 @@ import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.Outcome;
 import dev.pagetwin.spec.id.RacingAccess;
 import dev.pagetwin.spec.id.Rejection;
+import dev.pagetwin.spec.invariant.TakenStep;
 import dev.pagetwin.spec.monitor.HardwareEvent;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.Ops;
@@ -226,7 +227,7 @@ final class PairExpander extends MachineExpander {
         int monitorsMet = quick.step(moves.get(action), moves.op(action), machine, spec.result());
         Set<PteRace> races = hasRaces ? impl.raceWindows().inWrittenBlocks() : Set.of();
         LongArrayList change = races.isEmpty() ? null : lastChange();
-        if (monitorsMet != QuickChecks.WRONG && arrives(action, spec.machine(), sink)) {
+        if (monitorsMet != QuickChecks.WRONG && arrives(action, spec, sink)) {
             countMonitors(monitorsMet, sink);
             descent.see(machine, action, spec.machine());
         } else {
@@ -294,7 +295,7 @@ final class PairExpander extends MachineExpander {
                 return;
             }
             for (Outcome allowed : op.outcomes(machine, mark.contiguous(), op::apply)) {
-                if (allowed.result().equals(run.result()) && arrives(action, allowed.machine(), sink)) {
+                if (allowed.result().equals(run.result()) && arrives(action, allowed, sink)) {
                     countMonitors(run.monitorsMet(), sink);
                     return;
                 }
@@ -328,8 +329,14 @@ final class PairExpander extends MachineExpander {
 
     // ---- successors
 
-    /** Emits the step's resulting state; returns false if the two sides differ. The invariants of steps would judge only the specification here, which {@link SpecExpander} does. */
-    private boolean arrives(int action, Machine spec, Sink sink) {
+    /** Emits the step's resulting state; returns false if the two sides differ, or the step breaks an invariant. */
+    private boolean arrives(int action, Outcome allowed, Sink sink) {
+        if (!coverageCounts
+                .judgeStep(new TakenStep(machine, currentStep(action), allowed), sink)
+                .isEmpty()) {
+            return false;
+        }
+        Machine spec = allowed.machine();
         Machine next = quick.adopted(spec);
         if (next == null) {
             return false;

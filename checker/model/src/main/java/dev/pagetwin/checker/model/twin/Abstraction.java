@@ -286,7 +286,8 @@ final class Abstraction {
             Va va = Va.of(i);
             int at = va.index();
             Pte pte = twin.ptes().get(va);
-            if (!Objects.equals(narrowed(id, pte(mm, at), pte, spec), pte)
+            Pte actual = pte(mm, at);
+            if (!Objects.equals(actual, pte) && !Objects.equals(narrowed(id, actual, pte, spec), pte)
                     || !Objects.equals(vma(mm, at), twin.vmas().get(va))
                     || !Objects.equals(pin(mm, at), twin.pins().get(va))
                     || !Objects.equals(leaf(mm, at, spec), twin.leaves().get(va))) {

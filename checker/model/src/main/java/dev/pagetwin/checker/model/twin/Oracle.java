@@ -3,6 +3,7 @@ package dev.pagetwin.checker.model.twin;
 import dev.pagetwin.spec.Accounting;
 import dev.pagetwin.spec.Checks;
 import dev.pagetwin.spec.Machine;
+import dev.pagetwin.spec.Result;
 import dev.pagetwin.spec.invariant.Invariant;
 import dev.pagetwin.spec.invariant.Invariants;
 import dev.pagetwin.spec.invariant.TakenStep;
@@ -21,6 +22,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.IntConsumer;
 import java.util.function.ObjLongConsumer;
+import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
@@ -29,12 +31,17 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * met, to expose vacuous passes.
  */
 public final class Oracle {
-    private static final Set<String> COUNTING = Invariants.namesWith(Invariant.Trait.COUNTS_HOLDERS);
+    // Indices into Invariants.ALL.
+    private static final int[] OF_STEPS = indices(Invariant::isAboutSteps);
+    private static final int[] OF_STATES = indices(invariant -> !invariant.isAboutSteps());
 
-    /** The indices of the invariants of steps in {@link Invariants#ALL}. */
-    private static final int[] OF_STEPS = IntStream.range(0, Invariants.ALL.size())
-            .filter(i -> Invariants.ALL.get(i).isAboutSteps())
-            .toArray();
+    // A test of a rule's type would take as long as most rules do.
+    private static final Invariant.StateRule[] STATE_RULES = IntStream.of(OF_STATES)
+            .mapToObj(i -> (Invariant.StateRule) Invariants.ALL.get(i).rule())
+            .toArray(Invariant.StateRule[]::new);
+    private static final Invariant.StepRule[] STEP_RULES = IntStream.of(OF_STEPS)
+            .mapToObj(i -> (Invariant.StepRule) Invariants.ALL.get(i).rule())
+            .toArray(Invariant.StepRule[]::new);
 
     private final long[] invariants = new long[Invariants.ALL.size()];
     private final long[] monitors = new long[Monitors.ALL.size()];
@@ -49,6 +56,12 @@ public final class Oracle {
     private @Nullable Accounting judgedAccounting;
     private List<String> judgedBroken = List.of();
     private final long[] reached = new long[Invariants.ALL.size()];
+
+    private static int[] indices(Predicate<Invariant> wanted) {
+        return IntStream.range(0, Invariants.ALL.size())
+                .filter(i -> wanted.test(Invariants.ALL.get(i)))
+                .toArray();
+    }
 
     /** The names of the violated invariants, assuming correct reference counts. */
     public List<String> judge(Machine m) {
@@ -66,7 +79,7 @@ public final class Oracle {
             }
             return new ArrayList<>(judgedBroken);
         }
-        List<String> broken = broken(m, accounting, Set.of());
+        List<String> broken = broken(m, accounting, /* countsHolders= */ true);
         judged = m;
         judgedAccounting = accounting;
         judgedBroken = List.copyOf(broken);
@@ -76,21 +89,21 @@ public final class Oracle {
     /** Like {@link #judge(Machine, Accounting)}, for a large state whose mappings and counters are known to be the specification's. */
     List<String> judgeWithoutCounting(Machine m, Accounting accounting) {
         judged = null;
-        return broken(m, accounting, COUNTING);
+        return broken(m, accounting, /* countsHolders= */ false);
     }
 
-    private List<String> broken(Machine m, Accounting accounting, Set<String> leftOut) {
+    private List<String> broken(Machine m, Accounting accounting, boolean countsHolders) {
         List<String> broken = new ArrayList<>();
-        for (int i = 0; i < invariants.length; i++) {
-            Invariant invariant = Invariants.ALL.get(i);
+        for (int rule = 0; rule < STATE_RULES.length; rule++) {
+            int i = OF_STATES[rule];
             Checks checks = new Checks();
-            if (!leftOut.contains(invariant.name())) {
-                invariant.judge(m, accounting, checks);
+            if (countsHolders || !Invariants.ALL.get(i).traits().contains(Invariant.Trait.COUNTS_HOLDERS)) {
+                STATE_RULES[rule].judge(m, accounting, checks);
             }
             reached[i] = checks.reached();
             invariants[i] += reached[i];
             if (!checks.broken().isEmpty()) {
-                broken.add(invariant.name());
+                broken.add(Invariants.ALL.get(i).name());
             }
         }
         return broken;
@@ -104,19 +117,20 @@ public final class Oracle {
     /** @param applied gets the index in {@link Invariants#ALL} of each invariant whose precondition the step meets */
     public List<String> judge(TakenStep step, IntConsumer applied) {
         List<String> broken = new ArrayList<>();
-        if (step.op() instanceof Bulk) {
-            // These invariants describe single operations, and a bulk call is defined as a sequence of those.
+        // A rejected step has not happened, and a bulk call is defined as a sequence of the operations that these rules
+        // describe.
+        if (step.result() instanceof Result.Rejected || step.op() instanceof Bulk) {
             return broken;
         }
         Checks checks = new Checks();
-        for (int i : OF_STEPS) {
-            Invariant invariant = Invariants.ALL.get(i);
-            invariant.judge(step, checks);
+        for (int rule = 0; rule < STEP_RULES.length; rule++) {
+            int i = OF_STEPS[rule];
+            STEP_RULES[rule].judge(step, checks);
             if (checks.reached() > 0) {
                 invariants[i] += checks.reached();
                 applied.accept(i);
                 if (!checks.broken().isEmpty()) {
-                    broken.add(invariant.name());
+                    broken.add(Invariants.ALL.get(i).name());
                 }
                 checks = new Checks();
             }
