@@ -15,6 +15,7 @@ import dev.pagetwin.spec.op.Pageout;
 import dev.pagetwin.spec.op.Pmd;
 import dev.pagetwin.spec.op.Reclaim;
 import dev.pagetwin.spec.op.Split;
+import dev.pagetwin.spec.op.Storage;
 import dev.pagetwin.spec.state.Call;
 import dev.pagetwin.spec.state.Mm;
 import dev.pagetwin.spec.state.MmId;
@@ -37,6 +38,8 @@ final class FailureInvariants {
                         checkReferences(step, checks);
                         checkUnmap(step, checks);
                         checkRetry(step, checks);
+                        checkSave(step, checks);
+                        checkReservation(step, checks);
                     }));
 
     private FailureInvariants() {}
@@ -94,12 +97,12 @@ final class FailureInvariants {
     }
 
     /** Whether a device or a call in progress has a reference on the page's folio. */
-    private static boolean isHeld(Machine m, Pfn page) {
+    static boolean isHeld(Machine m, Pfn page) {
         return m.pinsOfFolio(page) > 0
                 || m.pagesOf(page).stream().anyMatch(subpage -> m.mms().any(mm -> mm.holds(subpage) > 0));
     }
 
-    /** A pin is the only reference that keeps a page from being unmapped. A design chooses whether saving tags allocates. */
+    /** A pin is the only reference that keeps a page from being unmapped. */
     private static void checkUnmap(TakenStep step, Checks checks) {
         if (step.op() instanceof Migrate.Unmap unmap) {
             expectBusyOnlyIfPinned(step, unmap.mm(), unmap.va(), checks);
@@ -107,9 +110,37 @@ final class FailureInvariants {
             expectBusyOnlyIfPinned(step, unmap.mm(), unmap.va(), checks);
         } else if (step.op() instanceof Reclaim.Unmap unmap) {
             expectBusyOnlyIfPinned(step, unmap.mm(), unmap.va(), checks);
-            checks.expect(unmap.dup() == Op.Alloc.OK || step.failed(), unmap.mm(), unmap.va());
         } else if (step.op() instanceof Pageout.Writepage write) {
             checks.expect(step.failedWith(Errno.ENOSPC) == (write.slot() == null), write.page());
+        }
+    }
+
+    /** A design with a full store, or with no need for memory, is judged on the step that it has chosen. */
+    private static void checkSave(TakenStep step, Checks checks) {
+        boolean hasNoMemory = step.failedWith(Errno.ENOMEM);
+        if (step.op() instanceof Reclaim.Unmap unmap) {
+            boolean isInjected = unmap.dup() == Op.Alloc.FAILS || unmap.tagalloc() == Op.Alloc.FAILS;
+            checks.expect(hasNoMemory == isInjected, unmap.mm(), unmap.va());
+        } else if (step.op() instanceof Reclaim.Writeback write) {
+            checks.expect(hasNoMemory == (write.tagalloc() == Op.Alloc.FAILS), write.page());
+        } else if (step.op() instanceof Pageout.Writepage write) {
+            checks.expect(hasNoMemory == (write.tagalloc() == Op.Alloc.FAILS), write.page());
+        }
+    }
+
+    /** Only a busy block is tried again, and only so often. A signal or a lack of memory is reported as that. */
+    private static void checkReservation(TakenStep step, Checks checks) {
+        if (step.op() instanceof Storage.Fail fail && step.call(fail.mm()) instanceof Call.Reserving call) {
+            Call next =
+                    step.after().alive(fail.mm()) ? step.after().mm(fail.mm()).call() : null;
+            boolean isReported = switch (fail.why()) {
+                case BUSY -> step.failed() && !step.failedWith(Errno.EINTR);
+                case SIGNAL -> step.failedWith(Errno.EINTR);
+                case NOMEM -> step.failedWith(Errno.ENOMEM);
+            };
+            int tries = call.tries() + 1;
+            boolean retries = fail.why() == Storage.Why.BUSY && tries < Storage.TRIES;
+            checks.expect(isReported && Objects.equals(next, retries ? call.at(call.next(), tries) : null), fail.mm());
         }
     }
 

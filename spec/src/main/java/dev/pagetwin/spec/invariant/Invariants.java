@@ -23,7 +23,10 @@ public final class Invariants {
                     ReclaimInvariants.ALL,
                     LockInvariants.ALL,
                     FailureInvariants.ALL,
-                    SuccessInvariants.ALL)
+                    SuccessInvariants.ALL,
+                    AgeInvariants.ALL,
+                    SharingInvariants.ALL,
+                    PmdInvariants.ALL)
             .flatMap(List::stream)
             .toList();
 

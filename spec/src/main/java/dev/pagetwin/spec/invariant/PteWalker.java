@@ -47,10 +47,14 @@ final class PteWalker {
         for (int mm = 0; mm < m.bounds().mms(); mm++) {
             MmId id = MmId.of(mm);
             Mm space = m.mms().get(id);
-            for (int page = 0; space != null && page < m.bounds().vas(); page++) {
+            for (int page = 0;
+                    space != null
+                            && !space.ptes().isEmpty()
+                            && page < m.bounds().vas();
+                    page++) {
                 Va va = Va.of(page);
                 Pte pte = space.ptes().get(va);
-                if (kind.isInstance(pte)) {
+                if (pte != null && pte.getClass() == kind) {
                     visitor.visit(id, va, kind.cast(pte), m.stored(id, va));
                 }
             }

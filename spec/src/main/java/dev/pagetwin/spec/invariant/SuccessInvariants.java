@@ -2,12 +2,10 @@ package dev.pagetwin.spec.invariant;
 
 import dev.pagetwin.spec.Checks;
 import dev.pagetwin.spec.KernelCheck;
+import dev.pagetwin.spec.Machine;
+import dev.pagetwin.spec.id.Prot;
 import dev.pagetwin.spec.op.Batch;
-import dev.pagetwin.spec.op.Cow;
 import dev.pagetwin.spec.op.Ends;
-import dev.pagetwin.spec.op.Fault;
-import dev.pagetwin.spec.op.Large;
-import dev.pagetwin.spec.op.LargeReuse;
 import dev.pagetwin.spec.op.LazyFree;
 import dev.pagetwin.spec.op.Migrate;
 import dev.pagetwin.spec.op.Op;
@@ -15,15 +13,11 @@ import dev.pagetwin.spec.op.Ops;
 import dev.pagetwin.spec.op.Pageout;
 import dev.pagetwin.spec.op.Pmd;
 import dev.pagetwin.spec.op.Reclaim;
-import dev.pagetwin.spec.op.Shmem;
 import dev.pagetwin.spec.op.Split;
-import dev.pagetwin.spec.op.ZeroPage;
-import dev.pagetwin.spec.state.Call;
-import dev.pagetwin.spec.state.MmId;
+import dev.pagetwin.spec.op.WritableSwapIn;
+import dev.pagetwin.spec.state.Pfn;
 import dev.pagetwin.spec.state.Pte;
-import dev.pagetwin.spec.state.Va;
 import java.util.List;
-import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** A step that succeeds has done its work. A kernel that did nothing would keep every invariant of states. */
 final class SuccessInvariants {
@@ -35,7 +29,7 @@ final class SuccessInvariants {
                 if (!step.failed()) {
                     checkFault(step, checks);
                     checkReclaim(step, checks);
-                    if (Ops.kindOf(step.op()).ends() != Ends.NOTHING) {
+                    if (mustChangeState(step.op())) {
                         checks.expect(!step.after().equals(step.before()));
                     }
                 }
@@ -43,65 +37,62 @@ final class SuccessInvariants {
 
     private SuccessInvariants() {}
 
+    /** A PTE that waits for tag storage takes a further fault. */
     private static void checkFault(TakenStep step, Checks checks) {
-        Op op = step.op();
-        if (op instanceof Fault fault) {
-            expectAccessible(step, fault.mm(), fault.va(), fault.write(), checks);
-        } else if (op instanceof Shmem.Fault fault) {
-            expectAccessible(step, fault.mm(), fault.va(), fault.write(), checks);
-        } else if (op instanceof ZeroPage.Fault fault) {
-            expectAccessible(step, fault.mm(), fault.va(), /* write= */ false, checks);
-        } else if (op instanceof Large.Fault fault) {
-            expectAccessible(step, fault.mm(), fault.va(), /* write= */ true, checks);
-        } else if (op instanceof Pmd.Fault fault) {
-            expectAccessible(step, fault.mm(), fault.va(), /* write= */ true, checks);
-        } else if (op instanceof ZeroPage.Cow fault) {
-            expectAccessible(step, fault.mm(), fault.va(), /* write= */ true, checks);
-        } else if (op instanceof Cow.Reuse fault) {
-            expectAccessible(step, fault.mm(), fault.va(), /* write= */ true, checks);
-        } else if (op instanceof LargeReuse fault) {
-            expectAccessible(step, fault.mm(), fault.va(), /* write= */ true, checks);
-        } else if (op instanceof Pmd.Reuse fault) {
-            expectAccessible(step, fault.mm(), fault.va(), /* write= */ true, checks);
-        } else if (op instanceof Cow.Map map && step.call(map.mm()) instanceof Call.Copying fault) {
-            expectAccessible(step, map.mm(), fault.va(), !fault.unshare(), checks);
+        PageFault fault = PageFault.of(step);
+        if (fault != null) {
+            Machine m = step.after();
+            Pte.Mapped entry = m.alive(fault.mm()) ? m.mm(fault.mm()).mapped(fault.va()) : null;
+            boolean waits = entry instanceof Pte.Present present && present.waits();
+            Prot prot = entry == null ? Prot.NONE : entry.prot();
+            checks.expect(waits || (fault.write() ? prot.writable() : prot.readable()), fault.mm(), fault.va());
+        } else if (step.op() instanceof WritableSwapIn) {
+            step.forChangedMms((id, old, now) -> now.ptes().forEach((va, pte) -> {
+                if (pte instanceof Pte.Present entry && !entry.waits() && old.present(va) == null) {
+                    boolean mayWrite = step.after().page(entry.page()).exclusive()
+                            && now.vmas().has(va)
+                            && now.vmas().at(va).prot().writable();
+                    checks.expect(entry.prot().writable() == mayWrite, id, va);
+                }
+            }));
         }
     }
 
-    /** A PTE that waits for tag storage takes a further fault. */
-    private static void expectAccessible(TakenStep step, MmId mm, Va va, boolean write, Checks checks) {
-        Pte.Mapped entry = step.after().alive(mm) ? step.after().mm(mm).mapped(va) : null;
-        boolean waits = entry instanceof Pte.Present present && present.waits();
-        checks.expect(
-                waits
-                        || entry != null
-                                && (write
-                                        ? entry.prot().writable()
-                                        : entry.prot().readable()),
-                mm,
-                va);
+    /** A batch moves its call on by several PTEs. */
+    private static boolean mustChangeState(Op op) {
+        return Ops.kindOf(op).ends() != Ends.NOTHING
+                || op instanceof Batch.Fork
+                || op instanceof Batch.Zap
+                || op instanceof Batch.Move
+                || op instanceof Batch.Protect;
     }
 
     private static void checkReclaim(TakenStep step, Checks checks) {
         Op op = step.op();
         if (op instanceof Reclaim.Unmap unmap) {
-            checks.expect(presentAfter(step, unmap.mm(), unmap.va()) == null, unmap.mm(), unmap.va());
+            checks.expect(step.presentAfter(unmap.mm(), unmap.va()) == null, unmap.mm(), unmap.va());
         } else if (op instanceof Pageout.Unmap unmap) {
-            checks.expect(presentAfter(step, unmap.mm(), unmap.va()) == null, unmap.mm(), unmap.va());
+            checks.expect(step.presentAfter(unmap.mm(), unmap.va()) == null, unmap.mm(), unmap.va());
         } else if (op instanceof Migrate.Unmap unmap) {
-            checks.expect(presentAfter(step, unmap.mm(), unmap.va()) == null, unmap.mm(), unmap.va());
+            checks.expect(step.presentAfter(unmap.mm(), unmap.va()) == null, unmap.mm(), unmap.va());
         } else if (op instanceof Pmd.Unmap unmap) {
-            checks.expect(presentAfter(step, unmap.mm(), unmap.va()) == null, unmap.mm(), unmap.va());
+            checks.expect(step.presentAfter(unmap.mm(), unmap.va()) == null, unmap.mm(), unmap.va());
         } else if (op instanceof LazyFree.Discard unmap) {
-            checks.expect(presentAfter(step, unmap.mm(), unmap.va()) == null, unmap.mm(), unmap.va());
+            checks.expect(step.presentAfter(unmap.mm(), unmap.va()) == null, unmap.mm(), unmap.va());
         } else if (op instanceof Batch.Discard unmap) {
-            checks.expect(presentAfter(step, unmap.mm(), unmap.va()) == null, unmap.mm(), unmap.va());
+            checks.expect(step.presentAfter(unmap.mm(), unmap.va()) == null, unmap.mm(), unmap.va());
         } else if (op instanceof Split split) {
-            checks.expect(step.after().pagesOf(split.page()).size() == 1 << split.into(), split.page());
+            checkSplit(step, split, checks);
         }
     }
 
-    private static Pte.@Nullable Present presentAfter(TakenStep step, MmId mm, Va va) {
-        return step.after().alive(mm) ? step.after().mm(mm).present(va) : null;
+    /** An uneven split halves the folio again and again, and leaves each half without the page whole, unless that is of order 1. */
+    private static void checkSplit(TakenStep step, Split split, Checks checks) {
+        checks.expect(step.after().pagesOf(split.page()).size() == 1 << split.into(), split.page());
+        for (int half = step.before().pagesOf(split.page()).size() / 2; half >= 1 << split.into(); half /= 2) {
+            Pfn buddy = Pfn.of(split.page().index() ^ half);
+            int expected = split.uneven() && half > 2 ? half : 1 << split.into();
+            checks.expect(step.after().pagesOf(buddy).size() == expected, buddy);
+        }
     }
 }

@@ -14,17 +14,20 @@ import dev.pagetwin.spec.op.Raced;
 import dev.pagetwin.spec.state.Call;
 import dev.pagetwin.spec.state.Mm;
 import dev.pagetwin.spec.state.MmId;
+import dev.pagetwin.spec.state.Pfn;
+import dev.pagetwin.spec.state.Pte;
 import dev.pagetwin.spec.state.Va;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * One step, with the states around it. The result and the later state may be those of a wrong implementation.
  *
- * @param op the step without its race, which can only make pages young and dirty
+ * @param op the step without its race
+ * @param hasRace whether another CPU has accessed a page meanwhile, which can only make pages young and dirty
  */
-public record TakenStep(Machine before, Op op, Result result, Machine after) {
-    public TakenStep {
-        op = Raced.without(op);
+public record TakenStep(Machine before, Op op, boolean hasRace, Result result, Machine after) {
+    public TakenStep(Machine before, Op op, Result result, Machine after) {
+        this(before, Raced.without(op), op instanceof Raced, result, after);
     }
 
     public TakenStep(Machine before, Op op, Outcome outcome) {
@@ -37,6 +40,18 @@ public record TakenStep(Machine before, Op op, Result result, Machine after) {
 
     boolean failedWith(Errno errno) {
         return result instanceof Result.Failed failure && failure.errno() == errno;
+    }
+
+    /** The page that a present PTE mapped before the step, or null. */
+    @Nullable
+    Pfn pageBefore(MmId mm, Va va) {
+        Pte.Present entry = before.alive(mm) ? before.mm(mm).present(va) : null;
+        return entry == null ? null : entry.page();
+    }
+
+    /** A PTE after the step if it is present, else null. */
+    Pte.@Nullable Present presentAfter(MmId mm, Va va) {
+        return after.alive(mm) ? after.mm(mm).present(va) : null;
     }
 
     /** Visitor for an address space before and after the step. */

@@ -13,6 +13,7 @@ import dev.pagetwin.spec.monitor.HardwareEvent;
 import dev.pagetwin.spec.op.Large;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.Pageout;
+import dev.pagetwin.spec.op.Raced;
 import dev.pagetwin.spec.op.Reclaim;
 import dev.pagetwin.spec.state.Call;
 import dev.pagetwin.spec.state.FileEntry;
@@ -63,8 +64,11 @@ public final class Refinement {
         return mayChoose ? chosen(op, designResult).step(before) : specified;
     }
 
-    /** The step that a design has in effect taken, if its result differs from the specification's. */
+    /** The step that a design has in effect taken: one whose tag allocation fails exactly if the design reports ENOMEM. */
     public static Op chosen(Op op, Result designResult) {
+        if (op instanceof Raced raced) {
+            return new Raced(chosen(raced.alone(), designResult), raced.race());
+        }
         return withTagAllocation(op, designResult.equals(NO_MEMORY) ? Op.Alloc.FAILS : Op.Alloc.OK);
     }
 

@@ -3,27 +3,35 @@ package dev.pagetwin.spec.invariant;
 import static dev.pagetwin.spec.Scenario.A;
 import static dev.pagetwin.spec.Scenario.B;
 import static dev.pagetwin.spec.Scenario.P0;
+import static dev.pagetwin.spec.Scenario.P1;
 import static dev.pagetwin.spec.Scenario.S0;
 import static dev.pagetwin.spec.Scenario.V0;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.Scenario;
 import dev.pagetwin.spec.id.Advice;
 import dev.pagetwin.spec.id.Prot;
 import dev.pagetwin.spec.op.Age;
+import dev.pagetwin.spec.op.Cow;
+import dev.pagetwin.spec.op.Exit;
 import dev.pagetwin.spec.op.Fault;
 import dev.pagetwin.spec.op.Fork;
+import dev.pagetwin.spec.op.LazyFree;
 import dev.pagetwin.spec.op.Ldg;
 import dev.pagetwin.spec.op.Madvise;
 import dev.pagetwin.spec.op.Migrate;
 import dev.pagetwin.spec.op.Mlock;
 import dev.pagetwin.spec.op.Mmap;
 import dev.pagetwin.spec.op.Mprotect;
+import dev.pagetwin.spec.op.Munlock;
 import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.op.Pmd;
 import dev.pagetwin.spec.op.Reclaim;
 import dev.pagetwin.spec.op.Stg;
 import dev.pagetwin.spec.op.Store;
 import dev.pagetwin.spec.op.Swapoff;
+import dev.pagetwin.spec.op.Zap;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DynamicTest;
@@ -36,6 +44,13 @@ class StepWitnessTest {
             Scenario.boot().tagged(A, V0, P0).store(A, V0, 5).stg(A, V0, 6);
     private static final Scenario ISOLATED = OWNER.addToSwap(P0, S0);
     private static final Scenario UNMAPPED = ISOLATED.unmap(A, V0);
+    private static final Scenario LAST_OWNER = OWNER.then(new Fork(A, B))
+            .then(new Fork.CopyPte(A, Op.Alloc.OK))
+            .then(new Exit(B))
+            .then(new Zap(B));
+    private static final Scenario THP = Scenario.from(Machine.boot(Scenario.BOUNDS.withOrder(1)))
+            .then(new Mmap(A, V0, 2, Prot.RW, true))
+            .then(new Pmd.Fault(A, V0, P0));
     private static final Op DROP = new Reclaim.Drop(P0, /* busy= */ false);
 
     private record Witness(String property, TakenStep step) {}
@@ -68,6 +83,21 @@ class StepWitnessTest {
                 unguarded("LocksExcludeOthers", ISOLATED, new Migrate.Isolate(P0)),
                 unguarded("LocksExcludeOthers", OWNER.then(new Fork(A, B)), new Mlock(A, V0, 1)),
                 actsAs("StepGivesUpOnConflict", UNMAPPED.write(P0), DROP, new Reclaim.Drop(P0, /* busy= */ true)),
+                actsAs("AccessFlagFollowsUse", OWNER, new Munlock(A, V0, 1), new Age.Reference(A, V0)),
+                actsAs("AccessFlagFollowsUse", OWNER, new Age.Reference(A, V0), new Age.Touch(A, V0)),
+                actsAs(
+                        "AccessFlagFollowsUse",
+                        OWNER.then(new Age.Reference(A, V0)),
+                        new Munlock(A, V0, 1),
+                        new Age.Touch(A, V0)),
+                unguarded("OnlySharedPageIsCopied", LAST_OWNER, new Cow.Copy(A, V0, P1, /* busy= */ false)),
+                actsAs("MadvFreeMarksOwnFolio", OWNER, new LazyFree.Mark(A, V0), new Age.Touch(A, V0)),
+                actsAs("PmdIsSplitOnlyIfNeeded", THP, new Age.Touch(A, V0), new Pmd.Split(A, V0, /* freeze= */ false)),
+                actsAs(
+                        "StepGivesUpOnConflict",
+                        UNMAPPED,
+                        new Reclaim.Writeback(P0, Op.Alloc.OK),
+                        new Reclaim.Writeback(P0, Op.Alloc.FAILS)),
                 actsAs(
                         "SuccessHasItsEffect",
                         Scenario.boot().then(new Mmap(A, V0, 1, Prot.RW, true)),

@@ -54,7 +54,7 @@ final class ContpteAgeBugs {
                             return PteCodec.isYoung(word) ? pte : PteCodec.mkOld(pte);
                         }
                     }),
-            contpte("reference-clears-one", "contpte+aging", AGREEMENT)
+            contpte("reference-clears-one", "contpte+aging", "AccessFlagFollowsUse")
                     .inTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
                         @Override
                         protected void clearYoungOfBlock(int mm, int va) {

@@ -4,6 +4,7 @@ import static dev.pagetwin.checker.model.bug.Row.bug;
 import static dev.pagetwin.checker.model.bug.Row.visible;
 
 import dev.pagetwin.impl.mm.PteCodec;
+import dev.pagetwin.impl.path.Mremap;
 import dev.pagetwin.impl.path.Pmd;
 import java.util.List;
 
@@ -81,6 +82,16 @@ final class HugeBugs {
                     k.mms.setLeaf(mm, from, true);
                 }
             }),
+            bug("pmd-move-splits-aligned", "mremap+thp", "PmdIsSplitOnlyIfNeeded")
+                    .in(Mremap.class, k -> new Mremap(k) {
+                        @Override
+                        protected void splitHuge(int mm, int va, int len, int size, int to) {
+                            super.splitHuge(mm, va, len, size, to);
+                            if (k.mms.leaf(mm, va)) {
+                                k.pmd.splitPmd(mm, va);
+                            }
+                        }
+                    }),
             visible("pmd-protect-loses-dirty", "mprotect+thp+madv-free", "EmptyEntryReadsZero")
                     .from("fixed in Linux 6.12.111 by \"x86/mm: Fix user-space data loss with MADV_FREE and THP\"")
                     .in(Pmd.class, k -> new Pmd(k) {

@@ -51,6 +51,13 @@ final class MadviseBugs {
                             return !needsLock || super.mappedOnce(pfn);
                         }
                     }),
+            bug("madv-free-skips-swap-cache", "swap+fork+madv-free", "MadvFreeMarksOwnFolio")
+                    .in(LazyFree.class, k -> new LazyFree(k) {
+                        @Override
+                        protected boolean mappedOnce(int pfn) {
+                            return !k.frames.cached(pfn) && super.mappedOnce(pfn);
+                        }
+                    }),
             bug("willneed-frees-saved-tags", "swap+fork", "NoLostTags").in(Willneed.class, k -> new Willneed(k) {
                 @Override
                 protected void read(int slot, int pfn) {

@@ -66,7 +66,7 @@ final class MigrateBugs {
                             k.mms.setPte(child, va, pte);
                         }
                     }),
-            bug("reuse-ignores-isolation", "swap+fork+migration", "WritablePageHasOneOwner")
+            bug("reuse-ignores-isolation", "swap+fork+migration", "OnlySharedPageIsCopied")
                     .in(Cow.class, k -> new Cow(k) {
                         @Override
                         protected boolean reusable(int pfn) {

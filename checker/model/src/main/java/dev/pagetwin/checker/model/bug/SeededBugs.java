@@ -31,7 +31,8 @@ public final class SeededBugs {
                     BlockBugs.ALL,
                     StorageBugs.ALL,
                     ParkedTagsBugs.ALL,
-                    SeriesBugs.ALL)
+                    SeriesBugs.ALL,
+                    ServiceBugs.ALL)
             .flatMap(List::stream)
             .sorted(Comparator.comparing(SeededBug::id))
             .toList();

@@ -93,7 +93,7 @@ public final class StepChecker {
 
         List<String> broken = brokenInvariants(spec, after);
         if (op != null) {
-            Op taken = allowed.byChoice() ? Refinement.chosen(op, answer) : op;
+            Op taken = compare.refines() ? Refinement.chosen(op, answer) : op;
             broken.addAll(oracle.judge(new TakenStep(before, taken, answer, after.machine())));
         }
         broken.addAll(oracle.judge(before, events));

@@ -1,0 +1,95 @@
+package dev.pagetwin.spec.invariant;
+
+import dev.pagetwin.spec.Checks;
+import dev.pagetwin.spec.KernelCheck;
+import dev.pagetwin.spec.Machine;
+import dev.pagetwin.spec.op.Age;
+import dev.pagetwin.spec.op.Batch;
+import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.state.AccessFlag;
+import dev.pagetwin.spec.state.Mm;
+import dev.pagetwin.spec.state.MmId;
+import dev.pagetwin.spec.state.Pfn;
+import dev.pagetwin.spec.state.Pte;
+import dev.pagetwin.spec.state.Va;
+import java.util.List;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/** The access flag tells reclaim which folios are in use. */
+final class AgeInvariants {
+    // A folio that stays young is never reclaimed, and one that turns old by itself is reclaimed while in use.
+    static final List<Invariant> ALL = List.of(Invariant.named("AccessFlagFollowsUse")
+            .says("Aging a folio makes its PTEs old, nothing else does, and only an access makes an old PTE young.")
+            .onKernels(KernelCheck.NEEDS_STEPS)
+            .checkedOnSteps((step, checks) -> {
+                checkAging(step, checks);
+                step.forChangedMms((id, old, now) -> checkChanges(step, id, old, now, checks));
+            }));
+
+    private AgeInvariants() {}
+
+    /** {@code MADV_COLD} passes over a folio that others map too. */
+    private static void checkAging(TakenStep step, Checks checks) {
+        if (step.op() instanceof Age.Reference aging) {
+            expectOld(step, aging.mm(), aging.va(), checks);
+        } else if (step.op() instanceof Age.Cold advice) {
+            Machine m = step.before();
+            Pfn page = step.pageBefore(advice.mm(), advice.va());
+            if (page != null && m.mappingsOfFolio(page) == m.pagesOf(page).size()) {
+                expectOld(step, advice.mm(), advice.va(), checks);
+            }
+        }
+    }
+
+    private static void expectOld(TakenStep step, MmId mm, Va va, Checks checks) {
+        Pte.Present entry = step.presentAfter(mm, va);
+        checks.expect(step.hasRace() || entry != null && entry.age() == AccessFlag.OLD, mm, va);
+    }
+
+    private static void checkChanges(TakenStep step, MmId id, Mm old, Mm now, Checks checks) {
+        if (old.ptes() == now.ptes()) {
+            return;
+        }
+        old.ptes().forEach((va, pte) -> {
+            if (pte instanceof Pte.Present was
+                    && now.ptes().get(va) instanceof Pte.Present entry
+                    && entry.age() != was.age()
+                    && entry.page().equals(was.page())) {
+                if (entry.age() == AccessFlag.OLD) {
+                    checks.expect(isSameFolio(step, agedPage(step, id), was.page()), id, va);
+                } else if (entry.age() == AccessFlag.YOUNG && was.age() == AccessFlag.OLD) {
+                    checks.expect(step.hasRace() || isSameFolio(step, accessedPage(step, id), was.page()), id, va);
+                }
+            }
+        });
+    }
+
+    /** A page of the folio that the step ages in this address space, or null. */
+    private static @Nullable Pfn agedPage(TakenStep step, MmId id) {
+        Op op = step.op();
+        if (op instanceof Age.Reference aging && aging.mm().equals(id)) {
+            return step.pageBefore(id, aging.va());
+        }
+        if (op instanceof Age.Cold advice && advice.mm().equals(id)) {
+            return step.pageBefore(id, advice.va());
+        }
+        return op instanceof Batch.Free advice && advice.mm().equals(id) ? step.pageBefore(id, advice.va()) : null;
+    }
+
+    /** The page that the step accesses in this address space, or null. */
+    private static @Nullable Pfn accessedPage(TakenStep step, MmId id) {
+        MemoryAccess access = MemoryAccess.of(step);
+        if (access != null && access.mm().equals(id)) {
+            return step.pageBefore(id, access.va());
+        }
+        PageFault fault = PageFault.reusing(step.op());
+        if (fault != null && fault.mm().equals(id)) {
+            return step.pageBefore(id, fault.va());
+        }
+        return step.op() instanceof Age.Cold advice && advice.races() ? agedPage(step, id) : null;
+    }
+
+    private static boolean isSameFolio(TakenStep step, @Nullable Pfn page, Pfn other) {
+        return page != null && step.before().head(page).equals(step.before().head(other));
+    }
+}

@@ -1,0 +1,106 @@
+package dev.pagetwin.spec.invariant;
+
+import dev.pagetwin.spec.Checks;
+import dev.pagetwin.spec.KernelCheck;
+import dev.pagetwin.spec.Machine;
+import dev.pagetwin.spec.op.Batch;
+import dev.pagetwin.spec.op.Cow;
+import dev.pagetwin.spec.op.LazyFree;
+import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.op.Unshare;
+import dev.pagetwin.spec.state.Folio;
+import dev.pagetwin.spec.state.MmId;
+import dev.pagetwin.spec.state.Pfn;
+import dev.pagetwin.spec.state.Pte;
+import dev.pagetwin.spec.state.SlotId;
+import dev.pagetwin.spec.state.Va;
+import java.util.List;
+
+/** A process takes a folio for itself exactly if nobody shares it. */
+final class SharingInvariants {
+    static final List<Invariant> ALL = List.of(
+            // A reuse of a shared page shows a store to others. A needless copy leaves a device with the old page.
+            Invariant.named("OnlySharedPageIsCopied")
+                    .says(
+                            "A write or unshare fault reuses a page only if nobody else refers to it, and copies a small page only if somebody does.")
+                    .onKernels(KernelCheck.NEEDS_STEPS)
+                    .checkedOnSteps(SharingInvariants::checkFault),
+
+            // The expected content allows either outcome, so only this rule sees an advice that is ignored.
+            Invariant.named("MadvFreeMarksOwnFolio")
+                    .says("MADV_FREE makes a whole, unlocked folio lazyfree exactly if nobody else has it.")
+                    .onKernels(KernelCheck.NEEDS_STEPS)
+                    .checkedOnSteps((step, checks) -> {
+                        if (step.op() instanceof LazyFree.Mark advice) {
+                            checkAdvice(step, advice.mm(), advice.va(), /* large= */ false, checks);
+                        } else if (step.op() instanceof Batch.Free advice) {
+                            checkAdvice(step, advice.mm(), advice.va(), /* large= */ true, checks);
+                        }
+                    }));
+
+    private SharingInvariants() {}
+
+    private static void checkFault(TakenStep step, Checks checks) {
+        Op op = step.op();
+        PageFault reuse = PageFault.reusing(op);
+        if (reuse != null) {
+            checkReuse(step, reuse.mm(), reuse.va(), checks);
+        } else if (op instanceof Unshare.Reuse fault) {
+            checkReuse(step, fault.mm(), fault.va(), checks);
+        } else if (op instanceof Cow.Copy fault && !fault.busy()) {
+            checkCopy(step, fault.mm(), fault.va(), checks);
+        } else if (op instanceof Unshare.Copy fault && !fault.busy()) {
+            checkCopy(step, fault.mm(), fault.va(), checks);
+        }
+    }
+
+    /** A swap cache page that becomes exclusive gives up its slot, whose copy a store would outdate. */
+    private static void checkReuse(TakenStep step, MmId mm, Va va, Checks checks) {
+        Machine m = step.before();
+        Pfn page = step.pageBefore(mm, va);
+        if (page != null && !m.page(page).exclusive()) {
+            checks.expect(!hasOtherUser(m, mm, page) && step.after().slotOf(page) == null, mm, va);
+        }
+    }
+
+    /** Releases differ in when they copy a page of a large folio. */
+    private static void checkCopy(TakenStep step, MmId mm, Va va, Checks checks) {
+        Machine m = step.before();
+        Pfn page = step.pageBefore(mm, va);
+        if (page != null) {
+            checks.expect(!m.page(page).exclusive() && (m.folio(page).large() || hasOtherUser(m, mm, page)), mm, va);
+        }
+    }
+
+    private static void checkAdvice(TakenStep step, MmId mm, Va va, boolean large, Checks checks) {
+        Machine m = step.before();
+        Pfn page = step.pageBefore(mm, va);
+        if (page != null && !m.folio(page).locked() && !m.folio(page).lazyFree()) {
+            boolean isOwn = m.folio(page).large() == large && !hasOtherOwner(m, mm, page);
+            checks.expect(!step.after().free(page) && step.after().folio(page).lazyFree() == isOwn, mm, va);
+        }
+    }
+
+    private static boolean hasOtherUser(Machine m, MmId mm, Pfn page) {
+        return hasOtherOwner(m, mm, page) || m.folio(page).locked() || FailureInvariants.isHeld(m, page);
+    }
+
+    /** Whether another process, a swap entry, KSM or the swap device needs the folio's content. A former KSM page may be at two addresses of one process. */
+    private static boolean hasOtherOwner(Machine m, MmId mm, Pfn page) {
+        Folio folio = m.folio(page);
+        Pfn head = m.head(page);
+        int ownMappings = m.mm(mm)
+                .ptes()
+                .count(Pte.Present.class, pte -> m.head(pte.page()).equals(head));
+        if (folio.ksm() || folio.writeback() || m.mappingsOfFolio(page) > Math.min(ownMappings, folio.pages())) {
+            return true;
+        }
+        for (Pfn subpage : m.pagesOf(page)) {
+            SlotId slot = m.slotOf(subpage);
+            if (slot != null && m.users(slot) > 0) {
+                return true;
+            }
+        }
+        return false;
+    }
+}
