@@ -58,10 +58,24 @@ class ImplementationTest {
         chain.run();
     }
 
+    /** Calls on any part of large folios and THPs, which may be shared, pinned, migrating or in swap. */
+    @Property
+    @SuiteChains(SuitePart.LARGE_FOLIOS)
+    void largeFolios(@ForAll("chains") ActionChain<Twin> chain) {
+        chain.run();
+    }
+
     /** The code between core mm and a user's design. */
     @Property
     @SuiteChains(SuitePart.HOOK_ADAPTERS)
     void hookAdapters(@ForAll("chains") ActionChain<Twin> chain) {
+        chain.run();
+    }
+
+    /** Core mm calls each hook where it should, with the right arguments. */
+    @Property
+    @SuiteChains(SuitePart.HOOK_CALLS)
+    void hookCalls(@ForAll("chains") ActionChain<Twin> chain) {
         chain.run();
     }
 
@@ -93,11 +107,12 @@ class ImplementationTest {
         chain.run();
     }
 
-    /** The implementation also models buggy designs, and must show their bugs as recorded. */
+    /** The implementation also models buggy designs, and must show their bugs and the harm as recorded. */
     @Property(generation = GenerationMode.EXHAUSTIVE)
     void seededBugs(@ForAll("bugs") String id) throws IOException, CexException {
         SeededBug bug = SeededBugs.named(id);
-        assertThat(new Replay(Run::of).reproduces(Counterexamples.load(bug.file()), bug.design(), Designs.reference()))
+        assertThat(new Replay(Run::of)
+                        .reproducesWithHarm(Counterexamples.load(bug.file()), bug.design(), Designs.reference()))
                 .as("pagetwin replay %s", id)
                 .isTrue();
     }

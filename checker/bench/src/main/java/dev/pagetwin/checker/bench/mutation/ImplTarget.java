@@ -36,13 +36,13 @@ final class ImplTarget implements MutationTarget {
             groups.add(group(part.text(), part.runs(SuitePart.SEED)));
         }
         groups.add(new Group(
-                "seeded bugs", SeededBugs.ALL.stream().map(ImplTarget::replayOf).toList()));
+                "seeded bugs", SeededBugs.ALL.stream().map(ImplTarget::replayOf).toList(), /* isSampled= */ false));
         return groups;
     }
 
     private static Test replayOf(SeededBug bug) {
         Counterexample cex = CexFiles.read(bug.file()).counterexample();
-        return () -> new Replay(Run::of).reproduces(cex, bug.design(), Designs.reference()) ? null : bug.id();
+        return () -> new Replay(Run::of).reproducesWithHarm(cex, bug.design(), Designs.reference()) ? null : bug.id();
     }
 
     private static Group group(String name, List<PlannedRun> plans) {

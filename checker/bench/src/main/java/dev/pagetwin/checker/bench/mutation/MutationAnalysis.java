@@ -51,7 +51,7 @@ final class MutationAnalysis {
                         test,
                         mutants.all().size()));
             }
-            groups.add(new RecordedGroup(recorded));
+            groups.add(new RecordedGroup(recorded, group.isSampled()));
         }
         restore(mutants.classNames());
         // A class that was first initialised under a mutant would keep its wrong constants.

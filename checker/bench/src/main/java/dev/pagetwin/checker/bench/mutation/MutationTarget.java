@@ -19,7 +19,12 @@ interface MutationTarget {
     /** Whether a mutant that throws or runs away is killed. Otherwise it is left out of the score. */
     boolean crashesKill();
 
-    record Group(String name, List<Test> tests) {}
+    /** @param isSampled whether a mutant gets only some of the tests, since they are many and alike */
+    record Group(String name, List<Test> tests, boolean isSampled) {
+        Group(String name, List<Test> tests) {
+            this(name, tests, /* isSampled= */ true);
+        }
+    }
 
     /** A test that does the same each time, on the calling thread. */
     interface Test {

@@ -14,9 +14,11 @@ final class RecordedGroup {
 
     private final List<RecordedTest> tests = new ArrayList<>();
     private final double meanWork;
+    private final boolean isSampled;
 
     /** Tests that add to the coverage of cheaper ones come first. Neighbours are alike, so both parts are shuffled. */
-    RecordedGroup(List<RecordedTest> recorded) {
+    RecordedGroup(List<RecordedTest> recorded, boolean isSampled) {
+        this.isSampled = isSampled;
         List<RecordedTest> cheapestFirst = new ArrayList<>(recorded);
         cheapestFirst.sort(Comparator.comparingLong(test -> test.cost().work()));
         List<RecordedTest> redundant = new ArrayList<>();
@@ -37,13 +39,14 @@ final class RecordedGroup {
         return tests.stream().anyMatch(test -> test.reached().get(mutant.number()));
     }
 
-    /** Up to {@code maxRuns} tests in which the mutant differs, within the cost of as many average tests. */
+    /** The tests in which the mutant differs. A sample has up to {@code maxRuns} of them, within the cost of as many average tests. */
     List<RecordedTest> testsFor(Mutant mutant, int maxRuns) {
         List<RecordedTest> chosen = new ArrayList<>();
         double workLeft = maxRuns * meanWork;
         for (RecordedTest test : tests) {
             boolean isAffordable = chosen.size() < MIN_RUNS || test.cost().work() <= workLeft;
-            if (chosen.size() < maxRuns && isAffordable && test.differing().get(mutant.number())) {
+            boolean fits = !isSampled || chosen.size() < maxRuns && isAffordable;
+            if (fits && test.differing().get(mutant.number())) {
                 chosen.add(test);
                 workLeft -= test.cost().work();
             }

@@ -15,6 +15,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.stream.Stream;
+import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** Verifies a counterexample: it must reproduce as recorded, pass on the reference design and be minimal. */
 public final class Replay {
@@ -79,6 +80,17 @@ public final class Replay {
                 && found.step() == recorded.step()
                 && found.differences().equals(recorded.differences())
                 && stillBreaks(recorded.broken(), found.broken());
+    }
+
+    /** {@link #reproduces}, and the steps after the divergence do the recorded harm. This holds for the files of this version. */
+    public boolean reproducesWithHarm(Counterexample cex, Design buggy, Design reference) {
+        End recorded = cex.end();
+        return reproduces(cex, buggy, reference) && (recorded == null || recorded.equals(end(cex, buggy, recorded)));
+    }
+
+    private static @Nullable End end(Counterexample cex, Design design, End recorded) {
+        List<Op> ops = recorded.steps().stream().map(Step::op).toList();
+        return ops.isEmpty() ? End.of(cex, design) : End.of(cex, design, ops);
     }
 
     /** A promise is named only if no invariant is broken, so a later version's invariant may stand in its place. */
@@ -150,7 +162,7 @@ public final class Replay {
             return;
         }
         List<Op> ops = recorded.steps().stream().map(Step::op).toList();
-        End found = ops.isEmpty() ? End.of(cex, design) : End.of(cex, design, ops);
+        End found = end(cex, design, recorded);
         if (!Objects.equals(recorded, found)) {
             findings.add("the harm is " + (found == null ? "none" : found.harm().words()) + "; the file says "
                     + recorded.harm().words());

@@ -92,7 +92,9 @@ record BulkDraws(Bounds bounds, Places places, RandomNumbers random) {
         int from = random.pick(places.addresses);
         int to = random.pick(places.addresses);
         Va va = Va.of(Math.min(from, to));
-        int len = Math.min(bounds.vas(), Math.max(1, Math.abs(to - from) + random.nextInt(2)));
+        // Now and then the range ends beyond the address space.
+        int extra = random.nextInt(random.oneIn(REDRAWS) ? bounds.vas() : 2);
+        int len = Math.min(bounds.vas(), Math.max(1, Math.abs(to - from) + extra));
         Pfn page = Pfn.of(random.pick(places.frames));
         return switch (kind) {
             case FORK ->

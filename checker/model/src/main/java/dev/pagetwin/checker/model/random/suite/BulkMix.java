@@ -2,8 +2,10 @@ package dev.pagetwin.checker.model.random.suite;
 
 import dev.pagetwin.checker.model.random.generate.Generator;
 import dev.pagetwin.checker.model.random.generate.RandomNumbers;
+import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.LiveRun;
 import dev.pagetwin.checker.model.twin.ModelSize;
+import dev.pagetwin.checker.model.twin.ending.KernelGoals;
 import dev.pagetwin.checker.model.twin.ending.RunEnding;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Profile;
@@ -11,7 +13,9 @@ import dev.pagetwin.spec.id.Prot;
 import dev.pagetwin.spec.op.Bulk;
 import dev.pagetwin.spec.op.Large;
 import dev.pagetwin.spec.op.Mmap;
+import dev.pagetwin.spec.op.Pmd;
 import dev.pagetwin.spec.op.Shmem;
+import dev.pagetwin.spec.op.Stg;
 import dev.pagetwin.spec.state.MmId;
 import dev.pagetwin.spec.state.Offset;
 import dev.pagetwin.spec.state.Pfn;
@@ -26,15 +30,16 @@ final class BulkMix {
     private static final int VAS = 8;
     private static final int FRAMES = 12;
     private static final int SLOTS = 8;
+    private static final int OFFSETS = 4;
 
-    private static final int ROUNDS_PER_SNAPSHOT = 6;
+    private static final int ROUNDS_PER_SNAPSHOT = 3;
 
     private BulkMix() {}
 
     /** A small machine with shmem and large folios. */
     static Bounds machine(RandomNumbers random) {
         return new Bounds(MMS, VAS, FRAMES, SLOTS, 3, 16, 16, BulkDraws.profile(random))
-                .withOffsets(2)
+                .withOffsets(OFFSETS)
                 .withOrder(random.nextInt(3))
                 .withDevices(1 + random.nextInt(2));
     }
@@ -64,22 +69,50 @@ final class BulkMix {
         run.take(new Bulk.Populate(mm, Va.of(0), VAS, Pfn.of(0), 2));
         run.take(new Bulk.SetTags(mm, Va.of(0), VAS, random.pick(List.of(1, bounds.granules())), 15));
         run.take(new Bulk.Munmap(mm, Va.of(0), VAS));
-        int mapped = bounds.vas() - random.nextInt(3);
+        int mapped = bounds.vas() - random.nextInt(OFFSETS + 1);
         run.take(new Mmap(mm, Va.of(0), mapped, Prot.RW, /* mte= */ random.nextBoolean()));
         if (bounds.order() > 0 && random.nextBoolean()) {
-            run.take(new Large.Fault(mm, Va.of(0), bounds.order(), Pfn.of(1 << bounds.order())));
+            // A second folio, if it fits, is in another word or bit of the implementation's tables.
+            int pages = 1 << bounds.order();
+            for (int va = 0; va + pages <= mapped && (va == 0 || random.nextBoolean()); va += pages) {
+                Pfn page = Pfn.of((va + pages) % FRAMES);
+                run.take(
+                        random.nextBoolean()
+                                ? new Pmd.Fault(mm, Va.of(va), page)
+                                : new Large.Fault(mm, Va.of(va), bounds.order(), page));
+            }
         } else {
             run.take(new Bulk.Populate(mm, Va.of(0), 1 + random.nextInt(mapped), Pfn.of(0), 1));
             run.take(new Bulk.SetTags(mm, Va.of(0), mapped, bounds.granules(), 14));
         }
-        run.takeIfEnabled(new Shmem.Mmap(mm, Va.of(bounds.vas() - 1), 1, Offset.of(0), Prot.RW, /* mte= */ true));
+        fillWithShmem(run, Va.of(mapped), VAS - mapped, random);
         for (int round = 0; round < ROUNDS; round++) {
-            steps.take(run, random.nextInt(6), /* testsRejections= */ false);
+            steps.take(run, random.nextInt(6), /* testsRejections= */ run.twin().comparison() == Compare.STATE);
             if (random.nextBoolean()) {
                 ending.finishCalls();
             }
             run.take(draws.call(run.machine()));
             run.take(round % ROUNDS_PER_SNAPSHOT == 0 ? new Bulk.Snapshot() : draws.call(run.machine()));
+        }
+    }
+
+    /** Maps the file from any offset. Each page stays a hole, gets tags, or goes to swap with them. */
+    private static void fillWithShmem(LiveRun run, Va start, int pages, RandomNumbers random) {
+        MmId mm = MmId.of(0);
+        Offset first = Offset.of(random.nextInt(OFFSETS - pages + 1));
+        if (pages == 0 || !run.takeIfEnabled(new Shmem.Mmap(mm, start, pages, first, Prot.RW, /* mte= */ true))) {
+            return;
+        }
+        KernelGoals goals = new KernelGoals(run.machine().bounds(), run::allows);
+        for (int i = 0; i < pages; i++) {
+            Va va = start.plus(i);
+            if (!random.oneIn(3) && run.reach(goals.access(mm, va, /* write= */ true))) {
+                run.takeIfEnabled(new Stg(mm, va, 0, 1 + i));
+                Pfn page = run.machine().mm(mm).page(va);
+                if (page != null && random.nextBoolean()) {
+                    run.reach(goals.swapOut(page));
+                }
+            }
         }
     }
 }

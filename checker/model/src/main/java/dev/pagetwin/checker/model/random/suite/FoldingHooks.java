@@ -1,8 +1,10 @@
 package dev.pagetwin.checker.model.random.suite;
 
+import dev.pagetwin.impl.arch.Always;
 import dev.pagetwin.impl.arch.PageTableEnv;
 import dev.pagetwin.impl.arch.PageTableHooks;
 import dev.pagetwin.impl.mm.PteCodec;
+import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.id.Cpu;
 import java.util.function.LongUnaryOperator;
 import java.util.stream.IntStream;
@@ -26,11 +28,22 @@ public final class FoldingHooks implements PageTableHooks {
         return PteCodec.isCont(pte) ? PteCodec.withoutCont(pte) : pte;
     }
 
-    /** GUP-fast may always fall back to the slow path. */
+    /** GUP-fast needs no flags of the neighbours, and one read cannot be torn. */
     @Override
     public long getLockless(int mm, int va) {
-        long pte = env.read(mm, va);
-        return PteCodec.isCont(pte) ? PteCodec.NONE : pte;
+        return env.read(mm, va);
+    }
+
+    /** A PTE that only gains flags needs no flush of other CPUs. */
+    @Override
+    public void setAccessFlags(int mm, int va, long pte) {
+        long old = env.read(mm, va);
+        boolean onlyGainsFlags = !PteCodec.isCont(old) && PteCodec.common(old) == PteCodec.common(pte);
+        if (onlyGainsFlags && env.compareAndExchange(mm, va, old, PteCodec.withFlagsOf(old, pte)) == old) {
+            env.flushLocal(mm, va, 1);
+        } else {
+            PageTableHooks.super.setAccessFlags(mm, va, pte);
+        }
     }
 
     @Override
@@ -55,6 +68,20 @@ public final class FoldingHooks implements PageTableHooks {
         if (va - blockOf(va) == env.contPtes() - 1 && canFold(mm, blockOf(va))) {
             convert(mm, blockOf(va), PteCodec::withCont);
         }
+    }
+
+    /** What the services tell a design is what the specification says. */
+    @Always
+    boolean servicesDescribeTheMachine(Machine spec) {
+        Cpu cpu = spec.bounds().profile().cpu();
+        return env.contPtes() == Math.max(1, spec.bounds().cont())
+                && env.bbmLevel() == cpu.bbmLevel()
+                && env.managesDirty() == cpu.managesDirty()
+                && spec.bounds().pfns().stream()
+                        .allMatch(pfn ->
+                                env.folioHead(pfn.index()) == spec.head(pfn).index()
+                                        && env.folioPages(pfn.index())
+                                                == spec.pagesOf(pfn).size());
     }
 
     private boolean canFold(int mm, int block) {

@@ -14,6 +14,8 @@ import dev.pagetwin.checker.model.random.RunSchedule;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.impl.arch.DesignHooks;
+import dev.pagetwin.impl.arch.mte.MteScrubbing;
+import dev.pagetwin.impl.arch.mte.MteSpilled;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Profile;
 import dev.pagetwin.spec.Profile.Claim;
@@ -35,7 +37,9 @@ public enum SuitePart {
     TAG_STORES(SuitePart::tagStores),
     CONTPTE(SuitePart::contpte),
     TAG_STORAGE(SuitePart::tagStorage),
+    LARGE_FOLIOS(SuitePart::largeFolios),
     HOOK_ADAPTERS(SuitePart::hookAdapters),
+    HOOK_CALLS(SuitePart::hookCalls),
     BULK_CALLS(SuitePart::bulkCalls),
     FAST_LOOPS(SuitePart::fastLoops),
     SNAPSHOTS(SuitePart::snapshots),
@@ -81,6 +85,7 @@ public enum SuitePart {
             runs.sample(RunSchedule.focused(design, Compare.REFINEMENT, SWAPS), 30);
         }
         runs.sample(RunSchedule.focused(AdiDesign.REPAIRED, Compare.REFINEMENT, IS_SPARC), 200);
+        runs.sample(RunSchedule.focused(AdiDesign.REPAIRED, Compare.REFINEMENT, SWAPS), 60);
         // The series of 2020 is correct for the kernel of its time, which frees a swap slot only after it has set the
         // PTE.
         List<Preset> of2020 = Stream.of("tiny-swap", "swap+fork+migration@linux-5.10", "swapoff+shmem")
@@ -111,15 +116,29 @@ public enum SuitePart {
         return SuiteRuns.preset("tag-layout", bounds.withOrder(2).withOffsets(2).withRegions(List.of(regions)));
     }
 
+    private static void largeFolios(SuiteRuns runs) {
+        runs.scripted("large-folios", Reference.MTE, 200, LargeFolioMix::machine, LargeFolioMix::run);
+    }
+
     private static void hookAdapters(SuiteRuns runs) {
         Design buffers = loaded(BufferHooks.class);
         runs.sample(RunSchedule.focused(buffers, Compare.REFINEMENT, preset -> true), 40);
         runs.scripted("bulk-mix", buffers, 30, BulkMix::machine, BulkMix::run);
         runs.sample(RunSchedule.focused(loaded(FoldingHooks.class), Compare.REFINEMENT, FOLDS), 60);
+        runs.sample(RunSchedule.focused(loaded(MteScrubbing.class), Compare.REFINEMENT, SWAPS), 10);
+        runs.sample(RunSchedule.focused(loaded(EagerBlockHooks.class), Compare.STATE, HAS_TAG_STORAGE), 30);
         Design lazyBlocks = loaded(LazyBlockHooks.class);
         runs.withSnapshots(RunSchedule.focused(lazyBlocks, Compare.REFINEMENT, HAS_TAG_STORAGE), 80);
         // Only the progress check reclaims all idle blocks at once.
         runs.search(RunSchedule.focused(lazyBlocks, Compare.PROGRESS, HAS_TAG_STORAGE), 4);
+    }
+
+    private static void hookCalls(SuiteRuns runs) {
+        Design tracking = loaded(TrackingHooks.class);
+        runs.sample(RunSchedule.focused(tracking, Compare.REFINEMENT, preset -> true), 200);
+        runs.scripted("large-folios", tracking, 40, LargeFolioMix::machine, LargeFolioMix::run);
+        runs.scripted("bulk-mix", tracking, 60, BulkMix::machine, BulkMix::run);
+        runs.scripted("bulk-edges", tracking, 10, BulkEdges::machine, BulkEdges::run);
     }
 
     private static void bulkCalls(SuiteRuns runs) {
@@ -151,11 +170,18 @@ public enum SuitePart {
             runs.scripted("bulk-mix", store, 15, BulkMix::machine, BulkMix::run);
         }
         runs.withSnapshots(RunSchedule.focused(Mte2020Design.CACHED, Compare.REFINEMENT, SWAPS), 60);
+        runs.scripted("bulk-mix", Mte2020Design.CACHED, 30, BulkMix::machine, BulkMix::run);
         runs.withSnapshots(strictly(ContpteDesign.MERGED, FOLDS), 30);
         runs.withSnapshots(RunSchedule.focused(AdiDesign.REPAIRED, Compare.REFINEMENT, IS_SPARC), 60);
     }
 
     private static void sizeThresholds(SuiteRuns runs) {
+        // The spill store keeps its pages in memory in a queue, which grows at 16.
+        for (int pagesInMemory : List.of(0, 3, 24)) {
+            Design store = loaded(MteSpilled.class, "(" + pagesInMemory + ")");
+            runs.scripted("bulk-wave", store, 2, BulkWave.machine(80, 4), BulkWave::run);
+            runs.scripted("bulk-mix", store, 10, BulkMix::machine, BulkMix::run);
+        }
         runs.scripted("slab-of-tags", Reference.MTE, 8, LargeForms::slabOfTags, BulkMix::run);
         runs.scripted(
                 "slab-of-tags",
@@ -172,8 +198,12 @@ public enum SuitePart {
     }
 
     private static Design loaded(Class<? extends DesignHooks> hooks) {
+        return loaded(hooks, "");
+    }
+
+    private static Design loaded(Class<? extends DesignHooks> hooks, String parameters) {
         try {
-            return UserDesign.load(hooks.getName(), List.of());
+            return UserDesign.load(hooks.getName() + parameters, List.of());
         } catch (DesignException e) {
             throw new IllegalStateException(e);
         }

@@ -1,6 +1,7 @@
 package dev.pagetwin.checker.model.random.suite;
 
 import dev.pagetwin.checker.model.design.DesignPresets;
+import dev.pagetwin.checker.model.design.Mte2020Design;
 import dev.pagetwin.checker.model.design.UserDesign;
 import dev.pagetwin.checker.model.random.PlannedRun;
 import dev.pagetwin.checker.model.random.RunBatch;
@@ -86,7 +87,8 @@ final class SuiteRuns {
         for (int number = 0; number < count; number++) {
             long runSeed = nextSeed();
             Preset preset = DesignPresets.fitting(preset(name, machine.apply(RandomNumbers.of(~runSeed))), design);
-            Compare compare = design instanceof UserDesign ? Compare.REFINEMENT : Compare.STATE;
+            Compare compare =
+                    design instanceof UserDesign || design == Mte2020Design.CACHED ? Compare.REFINEMENT : Compare.STATE;
             runs.add(new PlannedRun(PlannedRun.Origin.FRESH, design, compare, preset, MAX_STEPS, run -> {
                 if (ModelSize.isLarge(preset.bounds())) {
                     run.compareEvery(ModelSize.stepsPerComparison(preset.bounds()));

@@ -60,7 +60,7 @@ public class KernelGoals {
     private final Placement slots;
 
     /** Goals that take the lowest free frame and slot. */
-    KernelGoals(Bounds bounds, Predicate<Op> allowed) {
+    public KernelGoals(Bounds bounds, Predicate<Op> allowed) {
         this(allowed, new Placement(bounds.pages(), 0, 0), new Placement(bounds.slots(), 0, 0));
     }
 

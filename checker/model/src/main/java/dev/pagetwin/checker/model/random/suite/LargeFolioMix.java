@@ -1,0 +1,173 @@
+package dev.pagetwin.checker.model.random.suite;
+
+import dev.pagetwin.checker.model.random.generate.Generator;
+import dev.pagetwin.checker.model.random.generate.RandomNumbers;
+import dev.pagetwin.checker.model.twin.Compare;
+import dev.pagetwin.checker.model.twin.LiveRun;
+import dev.pagetwin.checker.model.twin.ending.KernelGoals;
+import dev.pagetwin.checker.model.twin.ending.RunEnding;
+import dev.pagetwin.spec.Bounds;
+import dev.pagetwin.spec.id.Advice;
+import dev.pagetwin.spec.id.ForkAdvice;
+import dev.pagetwin.spec.id.Prot;
+import dev.pagetwin.spec.op.Fork;
+import dev.pagetwin.spec.op.Large;
+import dev.pagetwin.spec.op.LargeSwapIn;
+import dev.pagetwin.spec.op.Madvise;
+import dev.pagetwin.spec.op.MadviseFork;
+import dev.pagetwin.spec.op.Migrate;
+import dev.pagetwin.spec.op.Mlock;
+import dev.pagetwin.spec.op.Mmap;
+import dev.pagetwin.spec.op.Mprotect;
+import dev.pagetwin.spec.op.Mremap;
+import dev.pagetwin.spec.op.Munmap;
+import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.op.Pin;
+import dev.pagetwin.spec.op.Pmd;
+import dev.pagetwin.spec.op.Stg;
+import dev.pagetwin.spec.op.SwapIn;
+import dev.pagetwin.spec.state.MmId;
+import dev.pagetwin.spec.state.Pfn;
+import dev.pagetwin.spec.state.Va;
+import java.util.List;
+
+/**
+ * Calls whose ranges begin and end anywhere in a row of large folios. The presets have room for one or two folios, and their random
+ * steps soon split those. Here each round builds three new ones, in a random place and state, and then makes its calls.
+ */
+final class LargeFolioMix {
+    private static final int ROUNDS = 4;
+    private static final int FOLIOS = 3;
+    private static final int VAS = 24;
+    private static final MmId PARENT = MmId.of(0);
+    private static final MmId CHILD = MmId.of(1);
+
+    private final LiveRun run;
+    private final RandomNumbers random;
+    private final RunEnding ending;
+    private final KernelGoals goals;
+    private final Generator.RandomRun steps;
+    private final int order;
+    private final int folioPages;
+
+    /** The first address of this round's folios. */
+    private Va start = Va.of(0);
+
+    private LargeFolioMix(LiveRun run, RandomNumbers random) {
+        Bounds bounds = run.machine().bounds();
+        this.run = run;
+        this.random = random;
+        this.ending = RunEnding.of(run);
+        this.goals = new KernelGoals(bounds, run::allows);
+        this.steps = new Generator(SuiteRuns.preset("large-folios", bounds)).randomRun(random.nextLong());
+        this.order = bounds.order();
+        this.folioPages = 1 << order;
+    }
+
+    static Bounds machine(RandomNumbers random) {
+        int order = 1 + random.nextInt(2);
+        return new Bounds(2, VAS, (FOLIOS + 1) << order, FOLIOS << order, 1, 16, 2, BulkDraws.profile(random))
+                .withOrder(order)
+                .withCont(random.oneIn(4) ? 2 : 0);
+    }
+
+    static void run(LiveRun run, RandomNumbers random) {
+        LargeFolioMix mix = new LargeFolioMix(run, random);
+        for (int round = 0; round < ROUNDS && !run.isOver(); round++) {
+            mix.playRound();
+        }
+    }
+
+    private void playRound() {
+        MmId owner = run.machine().mms().keys().get(0);
+        start = Va.of(random.nextInt(VAS / folioPages - FOLIOS + 1) * folioPages);
+        fill(owner);
+        if (random.nextBoolean()) {
+            ending.call(new Fork(owner, owner.equals(PARENT) ? CHILD : PARENT));
+        }
+        for (int folio = 0; folio < FOLIOS; folio++) {
+            vary(anyProcess(), start.plus(folio * folioPages));
+        }
+        for (int calls = 1 + random.nextInt(3); calls > 0; calls--) {
+            MmId mm = anyProcess();
+            run.take(rangeCall(mm));
+            takeRandomSteps();
+            run.reach(goals.finishCall(mm));
+        }
+        ending.append();
+    }
+
+    /** Maps the folios, each with a PMD or with PTEs, and tags some of their pages. */
+    private void fill(MmId mm) {
+        run.take(new Mmap(mm, start, FOLIOS * folioPages, Prot.RW, /* mte= */ !random.oneIn(3)));
+        for (int first = 0; first < FOLIOS * folioPages; first += folioPages) {
+            Va va = start.plus(first);
+            Pfn page = Pfn.of(first);
+            run.take(random.oneIn(3) ? new Large.Fault(mm, va, order, page) : new Pmd.Fault(mm, va, page));
+            run.takeIfEnabled(new Stg(mm, va.plus(random.nextInt(folioPages)), 0, 1 + first));
+        }
+    }
+
+    /** Perhaps pins a folio, begins to migrate it, or takes it through swap. */
+    private void vary(MmId mm, Va first) {
+        Pfn page = run.machine().alive(mm) ? run.machine().mm(mm).page(first) : null;
+        Va va = first.plus(random.nextInt(folioPages));
+        if (page == null) {
+            return;
+        }
+        int choice = random.nextInt(6);
+        if (choice == 0) {
+            run.takeIfEnabled(new Pin(mm, va, /* write= */ random.nextBoolean()));
+        } else if (choice == 1) {
+            run.takeIfEnabled(new Migrate.Isolate(page));
+            run.takeIfEnabled(new Pmd.Unmap(mm, first));
+        } else if (choice == 2) {
+            // A part of the folio gets tags, or loses write access.
+            ending.call(new Mprotect(mm, va, 1, random.pick(List.of(Prot.RW, Prot.RO)), /* mte= */ true));
+            run.machine()
+                    .mms()
+                    .keys()
+                    .forEach(owner -> run.takeIfEnabled(new Pmd.Split(owner, first, /* freeze= */ false)));
+            run.reach(goals.swapOut(page));
+            swapIn(mm, va, page);
+        }
+    }
+
+    /** Reads a large folio for a fault on any of its pages. Other steps may change its swap entries before it is mapped. */
+    private void swapIn(MmId mm, Va va, Pfn page) {
+        if (run.takeIfEnabled(new SwapIn.Lookup(mm, va))) {
+            run.take(new LargeSwapIn.Read(mm, page, order, /* bypass= */ random.nextBoolean()));
+            takeRandomSteps();
+            run.take(new LargeSwapIn.Map(mm));
+            run.reach(goals.finishCall(mm));
+        }
+    }
+
+    private Op rangeCall(MmId mm) {
+        int pages = FOLIOS * folioPages;
+        // Half of the ends lie at the edge of a folio.
+        int from = random.nextInt(pages) & (random.nextBoolean() ? -1 : -folioPages);
+        int len = Math.min(pages - from, random.nextBoolean() ? 1 + random.nextInt(pages) : folioPages);
+        Va va = start.plus(from);
+        return switch (random.nextInt(8)) {
+            case 0, 1 ->
+                new Mprotect(mm, va, len, random.pick(List.of(Prot.values())), /* mte= */ random.nextBoolean());
+            case 2 -> random.nextBoolean() ? new Munmap(mm, va, len) : new Madvise(mm, va, len, Advice.DONTNEED);
+            case 3 -> new Mlock(mm, va, len);
+            case 4 -> new MadviseFork(mm, va, len, ForkAdvice.DONTFORK);
+            default -> {
+                int distance = random.nextInt(VAS) & (random.nextBoolean() ? -1 : -folioPages);
+                int size = random.nextBoolean() ? len : 1 + random.nextInt(len + 1);
+                yield new Mremap(mm, va, len, size, Va.of((va.index() + distance) % VAS));
+            }
+        };
+    }
+
+    private void takeRandomSteps() {
+        steps.take(run, random.nextInt(3), /* testsRejections= */ run.twin().comparison() == Compare.STATE);
+    }
+
+    private MmId anyProcess() {
+        return random.pick(run.machine().mms().keys());
+    }
+}

@@ -1,0 +1,281 @@
+package dev.pagetwin.checker.model.random.suite;
+
+import dev.pagetwin.impl.Geometry;
+import dev.pagetwin.impl.arch.Always;
+import dev.pagetwin.impl.arch.mte.MteSwapTags;
+import dev.pagetwin.impl.mm.PteCodec;
+import dev.pagetwin.spec.Machine;
+import dev.pagetwin.spec.id.FolioLock;
+import dev.pagetwin.spec.id.SlotState;
+import dev.pagetwin.spec.state.Mm;
+import dev.pagetwin.spec.state.MmId;
+import dev.pagetwin.spec.state.Offset;
+import dev.pagetwin.spec.state.Pfn;
+import dev.pagetwin.spec.state.Pte;
+import dev.pagetwin.spec.state.Va;
+import java.util.Arrays;
+import java.util.BitSet;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * The reference's tag hooks, with a picture of page tables, frames and swap that only the hooks' arguments have drawn. The picture
+ * must be the specification's. So core mm fails if it leaves out a hook or gives it a wrong argument, also one that arm64 does not need.
+ */
+public final class TrackingHooks extends MteSwapTags {
+    /** In {@link #targets}: no PTE, or the zero page, which no hook announces. */
+    private static final int NOTHING = -1;
+
+    /** In {@link #targets}: slot 0. Further slots count down from here. */
+    private static final int FIRST_SLOT = -2;
+
+    /** For each PTE, the frame that it maps or migrates, its swap slot, or {@link #NOTHING}. */
+    private int[] targets = {};
+
+    // By PTE.
+    private final BitSet exposesTags = new BitSet();
+    private final BitSet copied = new BitSet();
+    private final BitSet lazyFree = new BitSet();
+    private int[] shmemOffsets = {};
+
+    /** The target that a PTE is losing in this step. Unfolding its contpte block still sets the PTE once more. */
+    private int[] leaving = {};
+
+    // By address space.
+    private final BitSet alive = new BitSet();
+    private final BitSet beingForked = new BitSet();
+
+    // By frame.
+    private final BitSet allocated = new BitSet();
+
+    // By slot.
+    private final BitSet onlyOnDevice = new BitSet();
+    private final BitSet read = new BitSet();
+
+    // ---- address spaces
+
+    @Override
+    public void initNewContext(int mm) {
+        if (targets.length == 0) {
+            Geometry geometry = env().geometry();
+            targets = new int[geometry.mms() * geometry.vas()];
+            shmemOffsets = new int[targets.length];
+            leaving = new int[targets.length];
+            Arrays.fill(targets, NOTHING);
+            Arrays.fill(leaving, NOTHING);
+        }
+        alive.set(mm);
+        beingForked.set(mm);
+        copied.clear(index(mm, 0), index(mm + 1, 0));
+    }
+
+    @Override
+    public void destroyContext(int mm) {
+        alive.clear(mm);
+    }
+
+    // ---- PTEs
+
+    @Override
+    public void setPte(int mm, int va, long newPte) {
+        if (env().geometry().cont() == 1 || leaving[index(mm, va)] != targetOf(newPte)) {
+            require(targets[index(mm, va)] > FIRST_SLOT, "setPte over a swap entry without restoreOne");
+            note(mm, va, newPte);
+        }
+        super.setPte(mm, va, newPte);
+    }
+
+    @Override
+    public void copyPte(int mm, int child, int va, long pte) {
+        requireKnown(mm, va, targetOf(pte));
+        note(child, va, pte);
+        copied.set(index(child, va));
+    }
+
+    @Override
+    public void movePte(int mm, int from, int to, long pte) {
+        requireKnown(mm, from, targetOf(pte));
+        note(mm, from, PteCodec.NONE);
+        note(mm, to, pte);
+    }
+
+    @Override
+    public void zapPte(int mm, int va, long oldPte) {
+        requireKnown(mm, va, targetOf(oldPte));
+        note(mm, va, PteCodec.NONE);
+    }
+
+    @Override
+    public boolean unmapOne(int mm, int va, long oldPte, int pfn, int slot) {
+        requireMapped(mm, va, oldPte, pfn);
+        retarget(index(mm, va), FIRST_SLOT - slot);
+        return true;
+    }
+
+    @Override
+    public boolean migrateOne(int mm, int va, long oldPte, int pfn) {
+        requireMapped(mm, va, oldPte, pfn);
+        // A PTE that stays, or comes back, needs remapOne or setPte.
+        exposesTags.clear(index(mm, va));
+        return true;
+    }
+
+    @Override
+    public void remapOne(int mm, int va, long oldPte, int pfn) {
+        note(mm, va, oldPte);
+        requireKnown(mm, va, pfn);
+    }
+
+    @Override
+    public void restoreOne(int mm, int va, long newPte, int slot, int pfn) {
+        requireKnown(mm, va, FIRST_SLOT - slot);
+        require(PteCodec.pfn(newPte) == pfn, "restoreOne with the PTE of another page");
+        note(mm, va, PteCodec.NONE);
+    }
+
+    @Override
+    public void doSwapPage(int mm, int va, long newPte, int slot, int pfn) {
+        requireMapped(mm, va, newPte, pfn);
+    }
+
+    // ---- frames and slots
+
+    @Override
+    public void prepNewPage(int pfn, boolean zero, boolean zeroTags) {
+        allocated.set(pfn);
+        super.prepNewPage(pfn, zero, zeroTags);
+    }
+
+    @Override
+    public void freePagesPrepare(int pfn) {
+        allocated.clear(pfn);
+        super.freePagesPrepare(pfn);
+    }
+
+    @Override
+    public void swapCacheDropped(int pfn, int slot) {
+        onlyOnDevice.set(slot, slot + env().folioPages(pfn));
+        read.clear(slot, slot + env().folioPages(pfn));
+    }
+
+    @Override
+    public void swapSlotRead(int slot) {
+        read.set(slot);
+    }
+
+    @Override
+    public void swapCacheRead(int slot, int pfn) {
+        require(read.get(slot) && allocated.get(pfn), "swapCacheRead without swapSlotRead, or into a free frame");
+        onlyOnDevice.clear(slot);
+    }
+
+    @Override
+    public void swapInvalidatePage(int slot) {
+        onlyOnDevice.clear(slot);
+        super.swapInvalidatePage(slot);
+    }
+
+    // ---- the comparison
+
+    @Always
+    boolean hooksReportEachFrameAndSlot(Machine spec) {
+        return spec.bounds().pfns().stream().allMatch(pfn -> allocated.get(pfn.index()) == isInUse(spec, pfn))
+                && spec.bounds().slotIds().stream()
+                        .filter(slot -> spec.slot(slot).state() == SlotState.IN_USE)
+                        .allMatch(slot -> onlyOnDevice.get(slot.index()) == (spec.cachedAt(slot) == null)
+                                && (read.get(slot.index()) || !spec.claimed(slot)));
+    }
+
+    /** Soft offline frees a page, and then takes it from the allocator. */
+    private static boolean isInUse(Machine spec, Pfn pfn) {
+        return !spec.free(pfn) && spec.folio(pfn).lock() != FolioLock.OFFLINE;
+    }
+
+    /** Also notes what no hook reports: that a step or a fork has ended, and which PTEs reclaim may drop. */
+    @Always
+    boolean hooksReportEachPte(Machine spec) {
+        boolean agrees = true;
+        for (MmId id : spec.bounds().mmIds()) {
+            Mm mm = spec.mms().get(id);
+            agrees &= alive.get(id.index()) == (mm != null);
+            for (Va va : spec.bounds().vaIds()) {
+                Pte pte = mm == null ? null : mm.ptes().get(va);
+                int at = index(id.index(), va.index());
+                // The child's copy of a pinned page is a new mapping, and not a copied PTE.
+                boolean isOwnPage = pte instanceof Pte.Present entry
+                        && spec.page(entry.page()).exclusive();
+                boolean needsCopyPte = pte != null && beingForked.get(id.index()) && !isOwnPage;
+                agrees &= agrees(spec, at, pte) && (copied.get(at) || !needsCopyPte);
+                leaving[at] = NOTHING;
+                Offset offset = pte instanceof Pte.Present entry ? spec.file().offsetOf(entry.page()) : null;
+                shmemOffsets[at] = offset == null ? NOTHING : offset.index();
+                lazyFree.set(
+                        at,
+                        pte instanceof Pte.Present entry
+                                && spec.folio(entry.page()).lazyFree());
+            }
+            beingForked.set(id.index(), spec.beingForked(id));
+        }
+        return agrees;
+    }
+
+    private boolean agrees(Machine spec, int at, @Nullable Pte pte) {
+        if (pte instanceof Pte.Present entry) {
+            return targets[at] == entry.page().index() && exposesTags.get(at) == entry.exposesTags();
+        }
+        if (pte instanceof Pte.Migration entry) {
+            return targets[at] == entry.page().index();
+        }
+        if (pte instanceof Pte.Swap entry) {
+            return targets[at] == FIRST_SLOT - entry.slot().index();
+        }
+        // The zero page replaces a page without a hook, and reclaim drops a clean page or a shmem page without one.
+        boolean isStillInFile = shmemOffsets[at] != NOTHING
+                && shmemOffsets[at] < spec.bounds().offsets()
+                && spec.file().entries().has(Offset.of(shmemOffsets[at]));
+        if (pte instanceof Pte.Zero || lazyFree.get(at) || isStillInFile) {
+            targets[at] = NOTHING;
+        }
+        return targets[at] == NOTHING;
+    }
+
+    private void note(int mm, int va, long pte) {
+        retarget(index(mm, va), targetOf(pte));
+        exposesTags.set(index(mm, va), PteCodec.exposesTags(pte));
+    }
+
+    private void retarget(int at, int target) {
+        if (target != targets[at]) {
+            leaving[at] = targets[at];
+            targets[at] = target;
+        }
+    }
+
+    private int targetOf(long pte) {
+        if (PteCodec.isSwap(pte)) {
+            return FIRST_SLOT - env().geometry().slot(PteCodec.swapType(pte), PteCodec.swapOffset(pte));
+        }
+        if (PteCodec.isMigration(pte)) {
+            return PteCodec.migrationPfn(pte);
+        }
+        return PteCodec.isPresent(pte) ? PteCodec.pfn(pte) : NOTHING;
+    }
+
+    private int index(int mm, int va) {
+        return mm * env().geometry().vas() + va;
+    }
+
+    private void requireMapped(int mm, int va, long pte, int pfn) {
+        requireKnown(mm, va, pfn);
+        requireKnown(mm, va, targetOf(pte));
+    }
+
+    private void requireKnown(int mm, int va, int target) {
+        require(targets[index(mm, va)] == target, "a PTE that earlier hooks have not put at this address");
+    }
+
+    private static void require(boolean holds, String found) {
+        if (!holds) {
+            throw new IllegalStateException("found " + found);
+        }
+    }
+}
