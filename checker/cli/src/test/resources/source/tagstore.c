@@ -41,8 +41,8 @@ int mte_save_tags(struct page *page)
         kfree(tags);
     }
     old = xa_store(&records, page_swap_entry(page).val, record, GFP_KERNEL);
-    forget(old);
-    return 0;
+    forget(xa_is_err(old) ? record : old);
+    return xa_err(old);
 }
 
 void mte_restore_tags(swp_entry_t entry, struct page *page)

@@ -3,6 +3,7 @@
 
 #define EXPORT(name) __attribute__((export_name(#name)))
 
+int pt_atomic;
 static struct mm_struct mms[26];
 
 int adi_save_tags(struct mm_struct *, struct vm_area_struct *, unsigned long, pte_t);

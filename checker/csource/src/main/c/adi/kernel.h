@@ -35,16 +35,15 @@ enum {
 #define EXPORT_SYMBOL(name)
 #define ASI_MCD_REAL 0x90
 #define _PAGE_PADDR_4V (~(PAGE_SIZE - 1))
-#define spin_lock_irqsave(lock, flags) ((void)((flags) = 0))
-#define spin_unlock_irqrestore(lock, flags) ((void)(flags))
 
 #define HOST(name) __attribute__((import_module("pt"), import_name(#name)))
 HOST(alloc) void *pt_alloc(size_t size, int may_fail);
 HOST(free) void pt_free(const void *block);
 HOST(done) void pt_done(void);
+#include <pt/locks.h>
 static inline void *kzalloc(size_t size, gfp_t gfp)
 {
-	return pt_alloc(size, 0);
+	return pt_alloc(size, 1);
 }
 static inline void kfree(const void *block)
 {

@@ -5,26 +5,19 @@
  */
 #include <pt/kernel.h>
 
-int pt_locks;
+int pt_atomic;
 
 #define EXPORT(name) __attribute__((export_name(#name)))
 
 HOST(done) void pt_done(void); /* lets the host inspect the C state */
 
-static void leave(void)
-{
-	if (pt_locks)
-		pt_wrong("returns with a lock held");
-	pt_done();
-}
-
 /* Atomic context: the page table lock or swap device lock is held. */
-#define LOCKED(...)           \
-	do {                  \
-		pt_locks = 1; \
-		__VA_ARGS__;  \
-		pt_locks--;   \
-		leave();      \
+#define LOCKED(...)            \
+	do {                   \
+		pt_atomic = 1; \
+		__VA_ARGS__;   \
+		pt_atomic = 0; \
+		pt_done();     \
 	} while (0)
 
 #if defined(HAS_mte_save_tags) || defined(HAS_SWAP_HOOK)
@@ -64,7 +57,7 @@ EXPORT(prepare_to_swap) int pt_prepare_to_swap(unsigned long pfn)
 {
 	int error = arch_prepare_to_swap(page_folio(pfn_to_page(pfn)));
 
-	leave();
+	pt_done();
 	return error;
 }
 
@@ -89,7 +82,7 @@ void copy_highpage(struct page *to, struct page *from);
 EXPORT(copy_highpage) void pt_copy_highpage(unsigned long to, unsigned long from)
 {
 	copy_highpage(pfn_to_page(to), pfn_to_page(from));
-	leave();
+	pt_done();
 }
 #endif
 

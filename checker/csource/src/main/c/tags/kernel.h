@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 OR GPL-2.0-only */
 /*
- * wasm32 stubs for arm64's MTE files. There is one CPU and one task, so locks
- * are only counted, to detect sleeping in atomic context.
+ * wasm32 stubs for arm64's MTE files. There is one CPU and one task, so no lock
+ * waits: see locks.h.
  */
 #ifndef PT_KERNEL_H
 #define PT_KERNEL_H
@@ -114,13 +114,15 @@ static inline int memcmp(const void *a, const void *b, size_t n)
 HOST(alloc) void *pt_alloc(size_t size, int may_fail);
 HOST(free) void pt_free(const void *block);
 HOST(wrong) void pt_wrong(const char *message); /* does not return */
+HOST(warn) void pt_warn(const char *message);   /* returns only after an injected failure */
+HOST(node_fails) int pt_node_fails(void);
 
-#define WARN(condition, ...)                              \
-	({                                                \
-		bool w_ = !!(condition);                  \
-		if (w_)                                   \
-			pt_wrong("WARN(" #condition ")"); \
-		w_;                                       \
+#define WARN(condition, ...)                             \
+	({                                               \
+		bool w_ = !!(condition);                 \
+		if (w_)                                  \
+			pt_warn("WARN(" #condition ")"); \
+		w_;                                      \
 	})
 #define WARN_ON(condition) WARN(condition)
 #define WARN_ONCE(condition, ...) WARN(condition)
@@ -149,11 +151,11 @@ HOST(wrong) void pt_wrong(const char *message); /* does not return */
 #define pr_info_once(...)
 #define pr_warn_once(...)
 
-/* ---- sleep */
-extern int pt_locks;
+/* ---- locks and sleep */
+#include <pt/locks.h>
 static inline void might_sleep(void)
 {
-	if (pt_locks)
+	if (pt_atomic)
 		pt_wrong("sleeps in atomic context");
 }
 #define might_sleep_if(condition)      \
@@ -163,32 +165,12 @@ static inline void might_sleep(void)
 	} while (0)
 #define cond_resched() might_sleep()
 #define schedule() might_sleep()
-#define mutex_lock(lock) ((void)(lock), might_sleep())
-#define mutex_unlock(lock) ((void)(lock))
+#define mutex_lock(lock) (might_sleep(), (void)pt_lock(lock, 0, PT_PLACE(#lock)))
+#define mutex_trylock(lock) pt_lock(lock, PT_TRY, PT_PLACE(#lock))
+#define mutex_unlock(lock) pt_unlock(lock, PT_PLACE(#lock))
 #define mutex_init(lock) ((void)(lock))
 #define DEFINE_MUTEX(name) struct mutex name
-static inline void pt_lock(void)
-{
-	pt_locks++;
-}
-static inline void pt_unlock(void)
-{
-	if (--pt_locks < 0)
-		pt_wrong("releases a lock that is not held");
-}
 HOST(own_lock) void pt_own_lock(void);
-#define DEFINE_SPINLOCK(name) spinlock_t name
-#define spin_lock_init(lock) ((void)(lock))
-#define spin_lock(lock) ((void)(lock), pt_own_lock(), pt_lock())
-#define spin_unlock(lock) ((void)(lock), pt_unlock())
-#define spin_lock_irq(lock) spin_lock(lock)
-#define spin_unlock_irq(lock) spin_unlock(lock)
-#define spin_lock_bh(lock) spin_lock(lock)
-#define spin_unlock_bh(lock) spin_unlock(lock)
-#define spin_lock_irqsave(lock, flags) ((void)((flags) = 0), spin_lock(lock))
-#define spin_unlock_irqrestore(lock, flags) ((void)(flags), spin_unlock(lock))
-#define rcu_read_lock() pt_lock()
-#define rcu_read_unlock() pt_unlock()
 #define rcu_dereference(p) (p)
 #define rcu_assign_pointer(p, value) ((p) = (value))
 #define atomic_read(a) ((a)->counter)
@@ -198,7 +180,7 @@ HOST(own_lock) void pt_own_lock(void);
 #define atomic_dec_and_test(a) (!--(a)->counter)
 
 /*
- * ---- allocation: the test step decides whether a sleeping allocation fails
+ * ---- allocation: the test step decides which allocations fail
  */
 #define GFP_KERNEL 1u
 #define GFP_ATOMIC 0u
@@ -398,8 +380,8 @@ struct xa_state {
 #define XA_STATE(name, array, index) struct xa_state name = { array, index }
 #define xa_init(xa) ((void)((xa)->first = NULL))
 #define xa_empty(xa) (!(xa)->first)
-#define xa_lock(xa) ((void)(xa), pt_own_lock(), pt_lock())
-#define xa_unlock(xa) ((void)(xa), pt_unlock())
+#define xa_lock(xa) spin_lock(xa)
+#define xa_unlock(xa) spin_unlock(xa)
 #define xa_mk_value(n) ((void *)((unsigned long)(n) << 1 | 1))
 #define xa_to_value(entry) ((unsigned long)(entry) >> 1)
 #define xa_is_value(entry) ((unsigned long)(entry) & 1)
@@ -411,9 +393,11 @@ static inline int xa_err(void *entry)
 {
 	return xa_is_err(entry) ? (long)entry : 0;
 }
-void *xa_store(struct xarray *, unsigned long index, void *entry, gfp_t);
+void *pt_xa_store(struct xarray *, unsigned long index, void *entry, gfp_t, const char *place);
+void *pt_xa_erase(struct xarray *, unsigned long index, const char *place);
+#define xa_store(xa, index, entry, gfp) pt_xa_store(xa, index, entry, gfp, PT_PLACE(#xa))
+#define xa_erase(xa, index) pt_xa_erase(xa, index, PT_PLACE(#xa))
 void *xa_load(struct xarray *, unsigned long index);
-void *xa_erase(struct xarray *, unsigned long index);
 void *__xa_store(struct xarray *, unsigned long index, void *entry, gfp_t);
 void *__xa_erase(struct xarray *, unsigned long index);
 void *pt_find(struct xa_state *, unsigned long max);

@@ -30,12 +30,17 @@ void *__xa_erase(struct xarray *xa, unsigned long index)
 	return old;
 }
 
-void *xa_erase(struct xarray *xa, unsigned long index)
+void *pt_xa_erase(struct xarray *xa, unsigned long index, const char *place)
 {
-	return __xa_erase(xa, index);
+	void *old;
+
+	pt_spin_lock(xa, 0, place);
+	old = __xa_erase(xa, index);
+	pt_spin_unlock(xa, place);
+	return old;
 }
 
-/* xarray node allocation failures are not modelled. */
+/* Any new index may need a node. */
 void *__xa_store(struct xarray *xa, unsigned long index, void *entry, gfp_t gfp)
 {
 	struct pt_node **at = find(xa, index), *node = *at;
@@ -45,6 +50,8 @@ void *__xa_store(struct xarray *xa, unsigned long index, void *entry, gfp_t gfp)
 		return __xa_erase(xa, index);
 	if (node && node->index == index) {
 		old = node->entry;
+	} else if (pt_node_fails()) {
+		return (void *)-ENOMEM;
 	} else {
 		node = pt_alloc(sizeof(*node), 0);
 		*node = (struct pt_node){ index, NULL, *at };
@@ -54,10 +61,15 @@ void *__xa_store(struct xarray *xa, unsigned long index, void *entry, gfp_t gfp)
 	return old;
 }
 
-void *xa_store(struct xarray *xa, unsigned long index, void *entry, gfp_t gfp)
+void *pt_xa_store(struct xarray *xa, unsigned long index, void *entry, gfp_t gfp, const char *place)
 {
+	void *old;
+
 	might_sleep_if(gfp & GFP_KERNEL);
-	return __xa_store(xa, index, entry, gfp);
+	pt_spin_lock(xa, 0, place);
+	old = __xa_store(xa, index, entry, gfp);
+	pt_spin_unlock(xa, place);
+	return old;
 }
 
 void *pt_find(struct xa_state *xas, unsigned long max)

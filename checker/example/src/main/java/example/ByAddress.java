@@ -1,9 +1,11 @@
 package example;
 
+import dev.pagetwin.impl.arch.Symmetric;
 import dev.pagetwin.impl.arch.mte.Mte;
 import java.util.TreeMap;
 
 /** Saves a swapped-out page's tags by virtual address at unmap, and restores them on a fault. */
+@Symmetric
 public class ByAddress extends Mte {
     private final TreeMap<String, byte[]> saved = new TreeMap<>();
 

@@ -2,12 +2,14 @@ package example;
 
 import dev.pagetwin.impl.arch.Always;
 import dev.pagetwin.impl.arch.Sometimes;
+import dev.pagetwin.impl.arch.Symmetric;
 import dev.pagetwin.impl.arch.mte.Mte;
 import dev.pagetwin.impl.page.NibbleTags;
 import java.util.HashMap;
 import java.util.Map;
 
 /** A correct design: saves a page's tags by swap slot at writeback, and frees them with the slot. */
+@Symmetric
 public class BySlot extends Mte {
     private final Map<Integer, byte[]> saved = new HashMap<>();
 

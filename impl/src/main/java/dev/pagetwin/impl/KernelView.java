@@ -219,8 +219,13 @@ public final class KernelView {
      * @param tagsOut receives one tag per granule
      */
     public void tags(@PfnNo int pfn, byte[] packed, byte[] tagsOut) {
-        k.tagAccess.readTags(pfn, packed);
+        packedTags(pfn, packed);
         NibbleTags.unpack(packed, tagsOut);
+    }
+
+    /** The tags that a load from the page would see, two to a byte. */
+    public void packedTags(@PfnNo int pfn, byte[] packed) {
+        k.tagAccess.readTags(pfn, packed);
     }
 
     /** The raw tag memory of a granule. */

@@ -1,5 +1,6 @@
 package dev.pagetwin.impl;
 
+import dev.pagetwin.impl.path.FailNth;
 import dev.pagetwin.spec.id.Advice;
 import dev.pagetwin.spec.id.Prot;
 import java.util.ArrayList;
@@ -49,8 +50,8 @@ public final class RandomSteps {
                 k -> k.swapIn.retry(mm()),
                 k -> k.reclaim.addToSwap(pfn(), slot()),
                 k -> k.reclaim.isolate(pfn()),
-                k -> k.reclaim.unmap(mm(), va(), rarely(), rarely()),
-                k -> k.reclaim.writeback(pfn(), rarely()),
+                k -> k.reclaim.unmap(mm(), va(), rarely(), tagalloc()),
+                k -> k.reclaim.writeback(pfn(), tagalloc()),
                 k -> k.reclaim.endWriteback(pfn()),
                 k -> k.reclaim.drop(pfn(), rarely()),
                 k -> rarely() ? k.reclaim.putback(pfn()) : ResultCode.OK,
@@ -90,7 +91,7 @@ public final class RandomSteps {
         sometimes(k -> k.zeroPage.fault(mm(), va()), k -> k.zeroPage.cow(mm(), va(), pfn()));
         sometimes(
                 k -> k.large.fault(mm(), va(), order(), pfn()),
-                k -> k.large.writebackFails(pfn(), random.nextInt(1 << g.order())),
+                k -> k.reclaim.writeback(pfn(), new FailNth(1 + random.nextInt(1 << g.order()), /* lasting= */ true)),
                 k -> k.split.split(pfn(), rarely(), 0, /* uneven= */ false),
                 k -> k.collapse.collapse(mm(), va(), order(), pfn(), rarely()),
                 k -> k.collapse.copy(mm()),
@@ -113,7 +114,7 @@ public final class RandomSteps {
                     k -> k.shmem.unuse(offset()),
                     k -> k.pageout.isolate(pfn()),
                     k -> k.pageout.unmap(mm(), va()),
-                    k -> k.pageout.writepage(pfn(), slot(), rarely()),
+                    k -> k.pageout.writepage(pfn(), slot(), tagalloc()),
                     k -> rarely() ? k.pageout.putback(pfn()) : ResultCode.OK);
         }
         if (!g.regions().isEmpty()) {
@@ -162,6 +163,10 @@ public final class RandomSteps {
 
     private boolean flip() {
         return random.nextBoolean();
+    }
+
+    private FailNth tagalloc() {
+        return rarely() ? FailNth.ALWAYS : FailNth.NEVER;
     }
 
     private boolean rarely() {

@@ -65,8 +65,8 @@ public interface ArchEnv {
     // ---- allocation and swap state
 
     /**
-     * Whether allocating a buffer for one page's tags succeeds; {@code tagalloc=fails} injects a failure. Call it
-     * wherever a kernel would allocate; a design that needs no memory does not. Allowed only
+     * Whether an allocation succeeds: of a buffer for one page's tags, a table or a node. A step's {@code tagalloc} makes
+     * its nth call fail, once or from then on. Call it wherever a kernel would allocate; a design that needs no memory does not. Allowed only
      * in hooks that can report a failed save, and in {@link ArchHooks#swapCacheDropped}.
      *
      * @throws IllegalStateException in any other hook, which must not sleep or cannot fail

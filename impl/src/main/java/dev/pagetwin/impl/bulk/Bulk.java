@@ -7,6 +7,7 @@ import dev.pagetwin.impl.mm.CallKind;
 import dev.pagetwin.impl.mm.PteCodec;
 import dev.pagetwin.impl.page.NibbleTags;
 import dev.pagetwin.impl.path.Core;
+import dev.pagetwin.impl.path.FailNth;
 import dev.pagetwin.impl.path.KernelPaths;
 import dev.pagetwin.spec.id.PfnNo;
 import dev.pagetwin.spec.id.Prot;
@@ -308,11 +309,10 @@ public final class Bulk {
         if (isolated != ResultCode.OK) {
             return;
         }
-        boolean unmapped =
-                steps.reclaim.unmap(mm, va, /* dupFails= */ false, /* tagallocFails= */ false) == ResultCode.OK
-                        && k.frames.mapcount(pfn) == 0;
+        boolean unmapped = steps.reclaim.unmap(mm, va, /* dupFails= */ false, FailNth.NEVER) == ResultCode.OK
+                && k.frames.mapcount(pfn) == 0;
         if (unmapped && k.frames.dirty(pfn)) {
-            unmapped = steps.reclaim.writeback(pfn, /* tagallocFails= */ false) == ResultCode.OK && !k.frames.free(pfn);
+            unmapped = steps.reclaim.writeback(pfn, FailNth.NEVER) == ResultCode.OK && !k.frames.free(pfn);
             if (unmapped && k.frames.writeback(pfn)) {
                 steps.reclaim.endWriteback(pfn);
                 unmapped = steps.reclaim.isolate(pfn) == ResultCode.OK;

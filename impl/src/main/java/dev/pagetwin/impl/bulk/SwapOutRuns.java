@@ -7,6 +7,7 @@ import dev.pagetwin.impl.mm.PteCodec;
 import dev.pagetwin.impl.mm.VmaFlags;
 import dev.pagetwin.impl.page.FrameWord;
 import dev.pagetwin.impl.path.Core;
+import dev.pagetwin.impl.path.FailNth;
 import dev.pagetwin.impl.swap.SwapMap;
 import dev.pagetwin.spec.id.PfnNo;
 import dev.pagetwin.spec.id.SlotNo;
@@ -104,9 +105,9 @@ final class SwapOutRuns extends PteRuns {
 
     /** Writes out and frees an unmapped page. If saving its tags fails, it stays in the swap cache. */
     private void writeAndFree(@PfnNo int pfn, @SlotNo int slot) {
-        k.tagAccess.setBuffersFail(false);
+        k.tagAccess.beginAllocations(FailNth.NEVER);
         boolean saved = k.arch.prepareToSwapFolio(pfn, slot, 1);
-        k.tagAccess.endBuffers();
+        k.tagAccess.endAllocations();
         if (saved) {
             swap.setData(slot, frames.data(pfn));
             zap.free(pfn);
@@ -157,21 +158,21 @@ final class SwapOutRuns extends PteRuns {
         k.release.addToSwapCache(pfn, slot);
         frames.setDirty(pfn, true);
         swap.duplicate(slot);
-        k.tagAccess.setBuffersFail(false);
+        k.tagAccess.beginAllocations(FailNth.NEVER);
         boolean safe = k.arch.unmapOne(mm, va, pte, pfn, slot);
-        k.tagAccess.endBuffers();
+        k.tagAccess.endAllocations();
         if (!safe) {
             k.release.swapFree(slot);
             return;
         }
         k.mms.setPte(mm, va, swap.entry(slot, frames.anonExclusive(pfn)));
         frames.drop(pfn, /* dirty= */ false);
-        k.tagAccess.setBuffersFail(false);
+        k.tagAccess.beginAllocations(FailNth.NEVER);
         if (k.arch.prepareToSwapFolio(pfn, slot, 1)) {
             swap.setData(slot, frames.data(pfn));
             k.arch.swapCacheDropped(pfn, slot);
             k.release.deleteFromSwapCache(pfn);
         }
-        k.tagAccess.endBuffers();
+        k.tagAccess.endAllocations();
     }
 }

@@ -49,11 +49,11 @@ public class Age extends KernelPath {
         if (rejection != null) {
             return ResultCode.rejected(rejection);
         }
+        // folio_referenced_one calls the accessor for each PTE, also within a contpte block.
         for (int i = 0; i < k.geometry.vas(); i++) {
             @VpnNo int page = Ids.vpn(i);
             if (maps(mm, page, head)) {
                 k.mms.tables().clearFlushYoung(mm, page);
-                i += k.mms.tables().batchHint(mm, page) - 1;
             }
         }
         return ResultCode.OK;

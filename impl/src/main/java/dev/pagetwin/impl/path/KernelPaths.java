@@ -89,7 +89,7 @@ public class KernelPaths {
         cow = paths.make(Cow.class, core, Cow::new);
         swapIn = paths.make(SwapIn.class, core, SwapIn::new);
         reclaim = paths.make(Reclaim.class, core, Reclaim::new);
-        large = paths.make(Large.class, core, k -> new Large(k, reclaim));
+        large = paths.make(Large.class, core, Large::new);
         readahead = paths.make(Readahead.class, core, Readahead::new);
         freeSwap = paths.make(FreeSwap.class, core, FreeSwap::new);
         flushSlot = paths.make(FlushSlot.class, core, FlushSlot::new);

@@ -10,11 +10,8 @@ import dev.pagetwin.spec.id.VpnNo;
 
 /** Operations specific to large folios. */
 public class Large extends KernelPath {
-    private final Reclaim reclaim;
-
-    public Large(Core k, Reclaim reclaim) {
+    public Large(Core k) {
         super(k);
-        this.reclaim = reclaim;
     }
 
     /**
@@ -34,26 +31,5 @@ public class Large extends KernelPath {
         k.pages.alloc(pfn, order, /* zero= */ true, mte);
         k.mapping.mapNewFolio(mm, va, pfn, mte);
         return ResultCode.OK;
-    }
-
-    /**
-     * {@code swap_writepage} with a tag buffer allocation failure partway through the folio.
-     *
-     * @param at index in the folio of the page that fails
-     */
-    public long writebackFails(@PfnNo int page, int at) {
-        @PfnNo int pfn = k.frames.head(page);
-        Rejection rejection = reclaim.writebackGuard(pfn, /* tagallocFails= */ true);
-        if (rejection != null) {
-            return ResultCode.rejected(rejection);
-        }
-        if (at >= k.frames.pages(pfn) || !k.storage.tagged(Ids.pfn(pfn + at))) {
-            return ResultCode.rejected(Rejection.CANNOT_FAIL);
-        }
-        int before = 0;
-        for (int i = 0; i < at; i++) {
-            before += k.storage.tagged(Ids.pfn(pfn + i)) ? 1 : 0;
-        }
-        return reclaim.write(pfn, before);
     }
 }

@@ -92,9 +92,9 @@ public class Migrate extends KernelPath {
         if (rejection != null) {
             return ResultCode.rejected(rejection);
         }
-        k.tagAccess.setBuffersFail(false);
+        k.tagAccess.beginAllocations(FailNth.NEVER);
         boolean saved = k.arch.migrateOne(mm, va, pte, pfn);
-        k.tagAccess.endBuffers();
+        k.tagAccess.endAllocations();
         if (!saved) {
             return ResultCode.failed(Errno.ENOMEM);
         }

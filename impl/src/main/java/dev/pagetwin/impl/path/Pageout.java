@@ -70,10 +70,10 @@ public class Pageout extends KernelPath {
      * {@code shmem_writepage}: moves the page to the swap cache, leaving a swap entry in the file. Fails with ENOSPC
      * without a slot, or ENOMEM if saving tags fails.
      *
-     * @param tagallocFails whether tag buffer allocation fails; only if tags are saved at unmap
+     * @param tagalloc the allocations that fail; only if tags are saved at unmap
      */
-    public long writepage(@PfnNo int pfn, @SlotNo int slot, boolean tagallocFails) {
-        Rejection rejection = writepageGuard(pfn, slot, tagallocFails);
+    public long writepage(@PfnNo int pfn, @SlotNo int slot, FailNth tagalloc) {
+        Rejection rejection = writepageGuard(pfn, slot, tagalloc);
         if (rejection != null) {
             return ResultCode.rejected(rejection);
         }
@@ -82,9 +82,9 @@ public class Pageout extends KernelPath {
             return ResultCode.failed(Errno.ENOSPC);
         }
         int off = k.cache.offset(pfn);
-        k.tagAccess.setBuffersFail(tagallocFails);
+        k.tagAccess.beginAllocations(tagalloc);
         boolean saved = k.arch.shmemWritepage(off, slot, pfn);
-        k.tagAccess.endBuffers();
+        k.tagAccess.endAllocations();
         if (!saved) {
             k.release.unlock(pfn);
             return ResultCode.failed(Errno.ENOMEM);
@@ -95,7 +95,7 @@ public class Pageout extends KernelPath {
         return ResultCode.OK;
     }
 
-    private @Nullable Rejection writepageGuard(@PfnNo int pfn, @SlotNo int slot, boolean tagallocFails) {
+    private @Nullable Rejection writepageGuard(@PfnNo int pfn, @SlotNo int slot, FailNth tagalloc) {
         Rejection rejection = isolated(pfn);
         if (rejection != null) {
             return rejection;
@@ -108,7 +108,7 @@ public class Pageout extends KernelPath {
             return rejection;
         }
         boolean saves = slot != Ids.NO_SLOT && k.arch.savesAtUnmap() && k.storage.tagged(pfn);
-        return tagallocFails && !saves ? Rejection.CANNOT_FAIL : null;
+        return tagalloc.injects() && !saves ? Rejection.CANNOT_FAIL : null;
     }
 
     protected @Nullable Rejection canAllocSlot(@SlotNo int slot) {

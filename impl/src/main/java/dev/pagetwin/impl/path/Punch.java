@@ -54,7 +54,7 @@ public class Punch extends KernelPath {
 
     /** {@code unmap_mapping_folio}: the page leaves every page table. */
     protected void unmapMapping(@PfnNo int pfn) {
-        for (int mm = 0; mm < k.geometry.mms(); mm++) {
+        for (int mm = 0; mm < k.geometry.mms() && k.frames.mapcount(pfn) > 0; mm++) {
             for (int i = 0; i < k.geometry.vas() && k.mms.tables().mayMap(mm, pfn); i++) {
                 @VpnNo int va = Ids.vpn(i);
                 if (maps(mm, va, pfn)) {

@@ -105,10 +105,10 @@ public class Reclaim extends KernelPath {
      * {@code try_to_unmap_one}: replaces a PTE with a swap entry. Fails with ENOMEM, or EBUSY if the page is pinned.
      *
      * @param dupFails whether {@code swap_duplicate} fails
-     * @param tagallocFails whether tag buffer allocation fails; only if tags are saved at unmap
+     * @param tagalloc the allocations that fail; only if tags are saved at unmap
      */
-    public long unmap(int mm, @VpnNo int va, boolean dupFails, boolean tagallocFails) {
-        Rejection rejection = unmapGuard(mm, va, dupFails, tagallocFails);
+    public long unmap(int mm, @VpnNo int va, boolean dupFails, FailNth tagalloc) {
+        Rejection rejection = unmapGuard(mm, va, dupFails, tagalloc);
         if (rejection != null) {
             return ResultCode.rejected(rejection);
         }
@@ -119,7 +119,7 @@ public class Reclaim extends KernelPath {
             return ResultCode.failed(Errno.ENOMEM);
         }
         boolean exclusive = k.frames.anonExclusive(pfn);
-        Errno failed = saveAndShare(mm, va, pte, pfn, slot, tagallocFails);
+        Errno failed = saveAndShare(mm, va, pte, pfn, slot, tagalloc);
         if (failed != null) {
             return ResultCode.failed(failed);
         }
@@ -132,8 +132,8 @@ public class Reclaim extends KernelPath {
      * that this needs no rollback. Returns the errno, or null.
      */
     protected @Nullable Errno saveAndShare(
-            int mm, @VpnNo int va, long pte, @PfnNo int pfn, @SlotNo int slot, boolean tagallocFails) {
-        if (!save(mm, va, pte, pfn, slot, tagallocFails)) {
+            int mm, @VpnNo int va, long pte, @PfnNo int pfn, @SlotNo int slot, FailNth tagalloc) {
+        if (!save(mm, va, pte, pfn, slot, tagalloc)) {
             undoSwapDuplicate(slot);
             return Errno.ENOMEM;
         }
@@ -145,10 +145,10 @@ public class Reclaim extends KernelPath {
         return null;
     }
 
-    protected boolean save(int mm, @VpnNo int va, long pte, @PfnNo int pfn, @SlotNo int slot, boolean tagallocFails) {
-        k.tagAccess.setBuffersFail(tagallocFails);
+    protected boolean save(int mm, @VpnNo int va, long pte, @PfnNo int pfn, @SlotNo int slot, FailNth tagalloc) {
+        k.tagAccess.beginAllocations(tagalloc);
         boolean saved = k.arch.unmapOne(mm, va, pte, pfn, slot);
-        k.tagAccess.endBuffers();
+        k.tagAccess.endAllocations();
         return saved;
     }
 
@@ -157,7 +157,7 @@ public class Reclaim extends KernelPath {
         return k.mapping.tryShare(pfn);
     }
 
-    private @Nullable Rejection unmapGuard(int mm, @VpnNo int va, boolean dupFails, boolean tagallocFails) {
+    private @Nullable Rejection unmapGuard(int mm, @VpnNo int va, boolean dupFails, FailNth tagalloc) {
         Rejection rejection = k.guards.canUnmapPte(mm, va);
         if (rejection != null) {
             return rejection;
@@ -172,7 +172,7 @@ public class Reclaim extends KernelPath {
             return rejection;
         }
         boolean saves = k.arch.savesAtUnmap() && k.storage.tagged(pfn) && k.arch.savesForPte(pte, pfn) && !dupFails;
-        return tagallocFails && !saves ? Rejection.CANNOT_FAIL : null;
+        return tagalloc.injects() && !saves ? Rejection.CANNOT_FAIL : null;
     }
 
     /** Requires a VMA without {@code VM_LOCKED}. */
@@ -207,19 +207,14 @@ public class Reclaim extends KernelPath {
      * {@code swap_writepage}: saves the tags and writes the data, or frees the swap cache if the swap count is 0. Fails
      * with ENOMEM if saving tags fails.
      *
-     * @param tagallocFails whether tag buffer allocation fails; only if tags are saved at writeback
+     * @param tagalloc the allocations that fail; only if tags are saved at writeback
      */
-    public long writeback(@PfnNo int page, boolean tagallocFails) {
+    public long writeback(@PfnNo int page, FailNth tagalloc) {
         @PfnNo int pfn = k.frames.head(page);
-        Rejection rejection = writebackGuard(pfn, tagallocFails);
+        Rejection rejection = writebackGuard(pfn, tagalloc);
         if (rejection != null) {
             return ResultCode.rejected(rejection);
         }
-        return write(pfn, tagallocFails ? 0 : Integer.MAX_VALUE);
-    }
-
-    /** The body of {@link #writeback}. At most {@code buffers} tag buffer allocations succeed. */
-    long write(@PfnNo int pfn, int buffers) {
         if (hasNoSwapEntries(pfn)) {
             k.frames.setLock(pfn, FolioLock.NONE);
             k.release.freeSwap(pfn);
@@ -227,9 +222,9 @@ public class Reclaim extends KernelPath {
             return ResultCode.OK;
         }
         @SlotNo int slot = k.frames.slot(pfn);
-        k.tagAccess.setBuffers(buffers);
+        k.tagAccess.beginAllocations(tagalloc);
         boolean saved = prepareToSwap(pfn, slot);
-        k.tagAccess.endBuffers();
+        k.tagAccess.endAllocations();
         if (!saved) {
             // Keeps the folio dirty, since it was not written.
             k.frames.setDirty(pfn, true);
@@ -258,8 +253,7 @@ public class Reclaim extends KernelPath {
         k.swap.setData(slot, data);
     }
 
-    @Nullable
-    Rejection writebackGuard(@PfnNo int pfn, boolean tagallocFails) {
+    private @Nullable Rejection writebackGuard(@PfnNo int pfn, FailNth tagalloc) {
         Rejection rejection = isolated(pfn);
         if (rejection != null) {
             return rejection;
@@ -271,7 +265,7 @@ public class Reclaim extends KernelPath {
             return Rejection.CLEAN;
         }
         boolean saves = !k.arch.savesAtUnmap() && anyTagged(pfn) && !hasNoSwapEntries(pfn);
-        return tagallocFails && !saves ? Rejection.CANNOT_FAIL : null;
+        return tagalloc.injects() && !saves ? Rejection.CANNOT_FAIL : null;
     }
 
     private boolean anyTagged(@PfnNo int pfn) {
@@ -343,9 +337,9 @@ public class Reclaim extends KernelPath {
 
     /** Removes the folio from the swap cache, leaving its only copy in swap. */
     protected void removeMapping(@PfnNo int pfn) {
-        k.tagAccess.setBuffersFail(false);
+        k.tagAccess.beginAllocations(FailNth.NEVER);
         k.arch.swapCacheDropped(pfn, k.frames.slot(pfn));
-        k.tagAccess.endBuffers();
+        k.tagAccess.endAllocations();
         k.release.deleteFromSwapCache(pfn);
         k.release.unlock(pfn);
     }

@@ -23,9 +23,6 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** Implements the kernel services available to the arch hooks. */
 public final class TagAccess implements ArchEnv {
-    private static final int UNLIMITED = Integer.MAX_VALUE;
-    private static final int NOT_ALLOCATING = -1;
-
     private final Geometry geometry;
     private final Frames frames;
     private final SwapMap swap;
@@ -41,7 +38,11 @@ public final class TagAccess implements ArchEnv {
 
     private final byte[] held = new byte[1];
     private @Nullable Predicate<Set<byte[]>> anyLost;
-    private int buffers = NOT_ALLOCATING;
+
+    /** The failing allocations of the running hook, or null if that hook must not allocate. */
+    private @Nullable FailNth failing;
+
+    private int allocations;
 
     TagAccess(Geometry geometry, Frames frames, SwapMap swap, AddressSpaces mms, PageCache cache, TagStorage storage) {
         this.geometry = geometry;
@@ -52,19 +53,20 @@ public final class TagAccess implements ArchEnv {
         this.storage = storage;
     }
 
-    /** Permits tag buffer allocation until {@link #endBuffers}. If {@code value}, every allocation fails. */
-    public void setBuffersFail(boolean value) {
-        setBuffers(value ? 0 : UNLIMITED);
+    /** Permits allocations until {@link #endAllocations}, and starts to count them. */
+    public void beginAllocations(FailNth injected) {
+        failing = injected;
+        allocations = 0;
     }
 
-    /** Forbids tag buffer allocation. */
-    public void endBuffers() {
-        buffers = NOT_ALLOCATING;
+    /** Forbids allocations. */
+    public void endAllocations() {
+        failing = null;
     }
 
-    /** Lets the next {@code count} tag buffer allocations succeed. */
-    void setBuffers(int count) {
-        buffers = count;
+    /** The number of allocations that the last save has tried. */
+    public int allocations() {
+        return allocations;
     }
 
     @Override
@@ -185,15 +187,13 @@ public final class TagAccess implements ArchEnv {
     /** @throws IllegalStateException if the running hook must not sleep or cannot fail */
     @Override
     public boolean allocTagBuffer() {
-        if (buffers == NOT_ALLOCATING) {
+        FailNth injected = failing;
+        if (injected == null) {
             throw new IllegalStateException("allocates memory in a hook that must not sleep, or cannot fail");
         }
         hasAllocated = true;
-        if (buffers == 0) {
-            return false;
-        }
-        buffers -= buffers == UNLIMITED ? 0 : 1;
-        return true;
+        allocations++;
+        return !injected.fails(allocations);
     }
 
     @Override
@@ -278,9 +278,9 @@ public final class TagAccess implements ArchEnv {
         if (!taken.isEmpty()) {
             taken.clear();
         }
-        setBuffersFail(false);
+        beginAllocations(FailNth.NEVER);
         design.load(in.rest());
-        endBuffers();
+        endAllocations();
         leakedBuffers = Math.max(held[0] - taken.size(), 0);
     }
 

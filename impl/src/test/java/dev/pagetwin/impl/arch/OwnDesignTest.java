@@ -9,6 +9,7 @@ import dev.pagetwin.impl.ResultCode;
 import dev.pagetwin.impl.Tuning;
 import dev.pagetwin.impl.arch.mte.Mte;
 import dev.pagetwin.impl.page.NibbleTags;
+import dev.pagetwin.impl.path.FailNth;
 import dev.pagetwin.spec.id.Prot;
 import java.util.HashMap;
 import java.util.Map;
@@ -75,8 +76,8 @@ class OwnDesignTest {
         k.fault.fault(0, 0, /* write= */ true, 0);
         k.stg.stg(0, 0, 1, 6);
         k.reclaim.addToSwap(0, 0);
-        k.reclaim.unmap(0, 0, /* dupFails= */ false, /* tagallocFails= */ false);
-        k.reclaim.writeback(0, /* tagallocFails= */ false);
+        k.reclaim.unmap(0, 0, /* dupFails= */ false, FailNth.NEVER);
+        k.reclaim.writeback(0, FailNth.NEVER);
         assertThat(k.reclaim.drop(0, /* busy= */ false)).isEqualTo(ResultCode.OK);
         k.swapIn.lookup(0, 0);
         k.swapIn.read(0, 0, /* bypass= */ true);

@@ -7,6 +7,7 @@ import dev.pagetwin.impl.KernelView;
 import dev.pagetwin.impl.ResultCode;
 import dev.pagetwin.impl.mm.CallKind;
 import dev.pagetwin.impl.mm.PteCodec;
+import dev.pagetwin.impl.path.FailNth;
 import dev.pagetwin.spec.id.Prot;
 import dev.pagetwin.spec.id.Rejection;
 import dev.pagetwin.spec.id.SlotState;
@@ -111,12 +112,11 @@ final class StepByStep {
     }
 
     private boolean reclaimed(int mm, int va, int pfn) {
-        if (k.reclaim.unmap(mm, va, /* dupFails= */ false, /* tagallocFails= */ false) != ResultCode.OK
-                || view.mapcount(pfn) > 0) {
+        if (k.reclaim.unmap(mm, va, /* dupFails= */ false, FailNth.NEVER) != ResultCode.OK || view.mapcount(pfn) > 0) {
             return false;
         }
         if (view.dirty(pfn)) {
-            if (k.reclaim.writeback(pfn, /* tagallocFails= */ false) != ResultCode.OK || view.free(pfn)) {
+            if (k.reclaim.writeback(pfn, FailNth.NEVER) != ResultCode.OK || view.free(pfn)) {
                 return false;
             }
             if (view.writeback(pfn)) {

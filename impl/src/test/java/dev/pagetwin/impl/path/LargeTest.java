@@ -47,7 +47,7 @@ class LargeTest {
         Kernel k = owner();
         ok(k.reclaim.addToSwap(6, 0));
         for (int va = 0; va < 4; va++) {
-            ok(k.reclaim.unmap(0, va, /* dupFails= */ false, /* tagallocFails= */ false));
+            ok(k.reclaim.unmap(0, va, /* dupFails= */ false, FailNth.NEVER));
         }
         k.checkRep();
         return k;
@@ -99,7 +99,8 @@ class LargeTest {
     @Test
     void aFailedSaveLeavesNoSavedTags() {
         Kernel k = unmapped();
-        assertThat(k.large.writebackFails(5, 3)).isEqualTo(ResultCode.failed(Errno.ENOMEM));
+        assertThat(k.reclaim.writeback(5, new FailNth(3, /* lasting= */ false)))
+                .isEqualTo(ResultCode.failed(Errno.ENOMEM));
         assertThat(k.view().dirty(4)).isTrue();
         for (int slot = 0; slot < 4; slot++) {
             assertThat(hasSavedTags(k, slot)).as("slot %d", slot).isFalse();
@@ -110,7 +111,7 @@ class LargeTest {
     @Test
     void thePagesAreSwappedInOneByOne() {
         Kernel k = unmapped();
-        ok(k.reclaim.writeback(7, /* tagallocFails= */ false));
+        ok(k.reclaim.writeback(7, FailNth.NEVER));
         assertThat(hasSavedTags(k, 0)).isFalse();
         assertThat(hasSavedTags(k, 3)).isTrue();
         ok(k.reclaim.drop(5, /* busy= */ false));

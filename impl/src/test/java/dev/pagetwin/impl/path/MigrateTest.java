@@ -122,7 +122,7 @@ class MigrateTest {
     void theSlotMovesWithThePage() {
         Kernel k = tagged(new MteSwapTags());
         ok(k.reclaim.addToSwap(0, 0));
-        ok(k.reclaim.unmap(0, 0, /* dupFails= */ false, /* tagallocFails= */ false));
+        ok(k.reclaim.unmap(0, 0, /* dupFails= */ false, FailNth.NEVER));
         ok(k.reclaim.putback(0));
         ok(k.migrate.isolate(0));
         move(k);

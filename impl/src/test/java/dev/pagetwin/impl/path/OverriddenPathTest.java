@@ -43,8 +43,8 @@ class OverriddenPathTest {
         k.fault.fault(0, 0, /* write= */ true, 0);
         k.stg.stg(0, 0, 0, 7);
         k.reclaim.addToSwap(0, 0);
-        k.reclaim.unmap(0, 0, /* dupFails= */ false, /* tagallocFails= */ false);
-        k.reclaim.writeback(0, /* tagallocFails= */ false);
+        k.reclaim.unmap(0, 0, /* dupFails= */ false, FailNth.NEVER);
+        k.reclaim.writeback(0, FailNth.NEVER);
         k.reclaim.drop(0, /* busy= */ false);
         k.swapoff.swapoff(0);
         k.readahead.readahead(0, 1);

@@ -46,7 +46,7 @@ class PinTest {
         ok(k.reclaim.addToSwap(0, 0));
         ok(k.pin.pin(0, 0, /* write= */ true));
         long before = k.view().pte(0, 0);
-        assertThat(k.reclaim.unmap(0, 0, /* dupFails= */ false, /* tagallocFails= */ false))
+        assertThat(k.reclaim.unmap(0, 0, /* dupFails= */ false, FailNth.NEVER))
                 .isEqualTo(ResultCode.failed(Errno.EBUSY));
         k.checkRep();
         assertThat(k.view().pte(0, 0)).isEqualTo(before);
@@ -70,7 +70,7 @@ class PinTest {
     void anUnmapThatSucceedsRevertsNothing() {
         pinned();
         ok(k.reclaim.addToSwap(0, 0));
-        ok(k.reclaim.unmap(0, 0, /* dupFails= */ false, /* tagallocFails= */ false));
+        ok(k.reclaim.unmap(0, 0, /* dupFails= */ false, FailNth.NEVER));
         assertThat(reverted).isEmpty();
         assertThat(PteCodec.swapExclusive(k.view().pte(0, 0))).isTrue();
     }

@@ -46,9 +46,9 @@ class ShmemTest {
         Kernel k = tagged(design);
         ok(k.pageout.isolate(0));
         ok(k.pageout.unmap(0, 0));
-        ok(k.pageout.writepage(0, 0, /* tagallocFails= */ false));
+        ok(k.pageout.writepage(0, 0, FailNth.NEVER));
         k.checkRep();
-        ok(k.reclaim.writeback(0, /* tagallocFails= */ false));
+        ok(k.reclaim.writeback(0, FailNth.NEVER));
         ok(k.reclaim.drop(0, /* busy= */ false));
         k.checkRep();
         return k;
@@ -106,7 +106,7 @@ class ShmemTest {
         ok(k.pageout.isolate(0));
         assertThat(k.view().lock(0)).isEqualTo(FolioLock.PAGEOUT);
         ok(k.pageout.unmap(0, 0));
-        ok(k.pageout.writepage(0, 0, /* tagallocFails= */ false));
+        ok(k.pageout.writepage(0, 0, FailNth.NEVER));
         assertThat(k.view().lock(0)).isEqualTo(FolioLock.RECLAIM);
         assertThat(k.view().refcount(0)).isEqualTo(2);
     }
@@ -117,7 +117,7 @@ class ShmemTest {
             Kernel k = tagged(design);
             ok(k.pageout.isolate(0));
             ok(k.pageout.unmap(0, 0));
-            assertThat(k.pageout.writepage(0, 0, /* tagallocFails= */ true)).isEqualTo(ResultCode.failed(Errno.ENOMEM));
+            assertThat(k.pageout.writepage(0, 0, FailNth.ALWAYS)).isEqualTo(ResultCode.failed(Errno.ENOMEM));
             assertThat(k.view().filePage(0)).isZero();
             assertThat(k.view().slotState(0)).isEqualTo(SlotState.FREE);
             ok(k.shmem.fault(0, 0, /* write= */ false));

@@ -119,12 +119,17 @@ final class FailureInvariants {
     private static void checkSave(TakenStep step, Checks checks) {
         boolean hasNoMemory = step.failedWith(Errno.ENOMEM);
         if (step.op() instanceof Reclaim.Unmap unmap) {
-            boolean isInjected = unmap.dup() == Op.Alloc.FAILS || unmap.tagalloc() == Op.Alloc.FAILS;
+            boolean isInjected = unmap.dup().injects() || unmap.tagalloc().failsAmong(1);
             checks.expect(hasNoMemory == isInjected, unmap.mm(), unmap.va());
         } else if (step.op() instanceof Reclaim.Writeback write) {
-            checks.expect(hasNoMemory == (write.tagalloc() == Op.Alloc.FAILS), write.page());
+            Machine before = step.before();
+            int tagged = (int) before.pagesOf(write.page()).stream()
+                    .filter(page -> before.page(page).tagged())
+                    .count();
+            // A design may also allocate for a folio without tags.
+            checks.expect(hasNoMemory == write.tagalloc().failsAmong(Math.max(1, tagged)), write.page());
         } else if (step.op() instanceof Pageout.Writepage write) {
-            checks.expect(hasNoMemory == (write.tagalloc() == Op.Alloc.FAILS), write.page());
+            checks.expect(hasNoMemory == write.tagalloc().failsAmong(1), write.page());
         }
     }
 

@@ -10,6 +10,7 @@ import dev.pagetwin.spec.op.Reclaim;
 import dev.pagetwin.spec.op.SoftOffline;
 import dev.pagetwin.spec.op.Swapoff;
 import dev.pagetwin.spec.op.Swapon;
+import dev.pagetwin.spec.op.Unuse;
 import dev.pagetwin.spec.state.Call;
 import dev.pagetwin.spec.state.Folio;
 import dev.pagetwin.spec.state.IdMap;
@@ -30,6 +31,10 @@ final class LockInvariants {
             .checkedOnSteps((step, checks) -> {
                 step.forChangedMms((id, old, now) -> checkCall(id, old, now, checks));
                 checkSwapDevices(step, checks);
+                if (step.op() instanceof Unuse unuse) {
+                    // Swapoff takes mmap_lock for reading, though it is no call of the process.
+                    checks.expect(!step.before().writeLocked(unuse.mm()), unuse.mm());
+                }
                 if (step.before().folios() != step.after().folios()) {
                     step.before().folios().forEach((head, folio) -> checkFolio(step, head, folio, checks));
                 }

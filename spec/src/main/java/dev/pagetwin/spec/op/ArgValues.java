@@ -23,6 +23,10 @@ final class ArgValues {
         if (type == boolean.class) {
             return name.equals("uneven") && b.order() < 3 ? List.of(false) : List.of(false, true);
         }
+        if (type == Op.Alloc.class) {
+            // How many allocations a step makes depends on the design. A search that counts them tries each.
+            return List.of(Op.Alloc.OK, Op.Alloc.FAILS);
+        }
         Object[] constants = type.getEnumConstants();
         if (constants != null) {
             return Arrays.asList(constants);
@@ -35,7 +39,6 @@ final class ArgValues {
                         .filter(order -> order != 1)
                         .boxed()
                         .toList();
-            case "at" -> IntStream.range(1, 1 << b.order()).boxed().toList();
             case "granule" -> IntStream.range(0, b.granules()).boxed().toList();
             case "objects" -> IntStream.rangeClosed(1, b.granules()).boxed().toList();
             case "tag" -> IntStream.range(0, b.tags()).boxed().toList();

@@ -57,7 +57,9 @@ public final class Finishing {
     }
 
     private static boolean isInjected(@Nullable Object argument) {
-        return argument == Op.Alloc.FAILS || argument == Storage.Why.SIGNAL || argument == Storage.Why.NOMEM;
+        return argument instanceof Op.Alloc alloc && alloc.injects()
+                || argument == Storage.Why.SIGNAL
+                || argument == Storage.Why.NOMEM;
     }
 
     /**

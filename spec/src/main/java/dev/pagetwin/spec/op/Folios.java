@@ -179,6 +179,26 @@ final class Folios {
         return savesTagsAt(m, site, page) ? m.withSlot(slot, m.slot(slot).withExpected(expected)) : m;
     }
 
+    /** The pages of a folio that have tags. */
+    static List<Pfn> taggedPages(Machine m, Pfn page) {
+        return m.pagesOf(page).stream()
+                .filter(subpage -> m.page(subpage).tagged())
+                .toList();
+    }
+
+    /** The rollback in {@code arch_prepare_to_swap}: frees the saved tags of the folio's pages before the one that has failed. */
+    static Machine freeTagsSavedBefore(Machine m, Pfn failed) {
+        Machine out = m;
+        for (Pfn earlier :
+                m.pagesOf(failed).subList(0, failed.index() - m.head(failed).index())) {
+            SlotId id = slot(m, earlier);
+            Slot slot = m.slot(id);
+            out = out.withSlot(
+                    id, slot.withExpected(m.blank().withData(slot.expected().data())));
+        }
+        return out;
+    }
+
     /** Whether writeback saves tags of the folio. */
     static boolean hasTagsToSave(Machine m, Pfn page) {
         return m.pagesOf(page).stream().anyMatch(subpage -> savesTagsAt(m, SaveAt.WRITEBACK, subpage))

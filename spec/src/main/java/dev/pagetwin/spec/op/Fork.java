@@ -112,7 +112,7 @@ public record Fork(MmId mm, MmId child) implements Op {
             if (!(m.mm(mm).call() instanceof Forking call)) {
                 return NO_SUCH_CALL;
             }
-            if (dup == Alloc.FAILS && m.mm(mm).swap(call.next()) == null) {
+            if (dup.injects() && m.mm(mm).swap(call.next()) == null) {
                 return CANNOT_FAIL;
             }
             Pte.Present entry = m.mm(mm).present(call.next());
@@ -123,7 +123,7 @@ public record Fork(MmId mm, MmId child) implements Op {
         @Override
         public Outcome step(Machine m) {
             Forking call = m.call(mm, Forking.class);
-            if (dup == Alloc.FAILS) {
+            if (dup.injects()) {
                 return abort(m, mm);
             }
             Va va = call.next();

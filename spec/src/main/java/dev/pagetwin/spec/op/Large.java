@@ -5,7 +5,6 @@ import static dev.pagetwin.spec.id.Rejection.*;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.Outcome;
-import dev.pagetwin.spec.Profile.SaveAt;
 import dev.pagetwin.spec.id.Errno;
 import dev.pagetwin.spec.id.Prot;
 import dev.pagetwin.spec.id.Rejection;
@@ -14,8 +13,6 @@ import dev.pagetwin.spec.state.Mm;
 import dev.pagetwin.spec.state.MmId;
 import dev.pagetwin.spec.state.Pfn;
 import dev.pagetwin.spec.state.Pte;
-import dev.pagetwin.spec.state.Slot;
-import dev.pagetwin.spec.state.SlotId;
 import dev.pagetwin.spec.state.Va;
 import dev.pagetwin.spec.state.Vma;
 import org.checkerframework.checker.nullness.qual.Nullable;
@@ -74,39 +71,6 @@ public final class Large {
                     .withPte(mm, va.plus(i), TagStorageUse.withStorageCheck(out, entry));
         }
         return out;
-    }
-
-    /**
-     * Saving tags fails partway through a folio ({@code arch_prepare_to_swap}, ENOMEM). The tags saved for earlier
-     * pages are freed, and the folio stays dirty in the swap cache. {@code reclaim.writeback} models a failure with
-     * nothing saved. Locks: folio lock.
-     *
-     * @param at the page within the folio, from 0, whose tag buffer allocation fails
-     */
-    @Operation(kernel = "arch_prepare_to_swap", text = "saving tags fails partway through folio {page}")
-    public record WritebackFails(Pfn page, int at) implements Op {
-        @Override
-        public @Nullable Rejection guard(Machine m) {
-            Rejection rejection = new Reclaim.Writeback(page, Alloc.FAILS).guard(m);
-            if (rejection != null) {
-                return rejection;
-            }
-            boolean saves =
-                    at < m.folio(page).pages() && m.page(m.head(page).plus(at)).tagged();
-            return saves && m.bounds().profile().save() == SaveAt.WRITEBACK ? null : CANNOT_FAIL;
-        }
-
-        @Override
-        public Outcome step(Machine m) {
-            Machine out = new Reclaim.Writeback(page, Alloc.FAILS).step(m).machine();
-            for (Pfn before : m.pagesOf(page).subList(0, at)) {
-                SlotId id = Folios.slot(m, before);
-                Slot slot = m.slot(id);
-                out = out.withSlot(
-                        id, slot.withExpected(m.blank().withData(slot.expected().data())));
-            }
-            return Outcome.failed(Errno.ENOMEM, out);
-        }
     }
 
     /** Requires a naturally aligned range within one private VMA. */

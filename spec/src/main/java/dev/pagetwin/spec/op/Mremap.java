@@ -204,13 +204,13 @@ public record Mremap(
             if (call == null || call.next() == null) {
                 return NO_SUCH_CALL;
             }
-            return table == Alloc.FAILS && call.back() ? CANNOT_FAIL : null;
+            return table.injects() && call.back() ? CANNOT_FAIL : null;
         }
 
         @Override
         public Outcome step(Machine m) {
             Moving call = m.call(mm, Moving.class);
-            if (table == Alloc.FAILS) {
+            if (table.injects()) {
                 Moving rollback = call.reversed();
                 return Outcome.failed(Errno.ENOMEM, proceed(m, mm, rollback, rollback.from()));
             }

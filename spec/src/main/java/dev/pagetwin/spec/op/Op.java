@@ -50,7 +50,6 @@ public sealed interface Op
                 Reclaim.EndWriteback,
                 Reclaim.Drop,
                 Reclaim.Putback,
-                Large.WritebackFails,
                 Readahead,
                 FreeSwap,
                 FlushSlot,
@@ -157,9 +156,49 @@ public sealed interface Op
         return rejection == null ? step(m) : new Outcome(new Result.Rejected(rejection), m);
     }
 
-    /** Whether an allocation inside the step succeeds. */
-    enum Alloc {
-        OK,
-        FAILS
+    /**
+     * The allocations inside a step that fail, as with {@code /proc/PID/fail-nth}. If the step makes fewer than {@code nth}
+     * allocations, none fails.
+     *
+     * @param nth the first allocation that fails, from 1; or 0 if none does
+     * @param lasting whether all later allocations of the step fail too
+     */
+    record Alloc(int nth, boolean lasting) {
+        public static final Alloc OK = new Alloc(0, /* lasting= */ false);
+
+        /** Every allocation fails. */
+        public static final Alloc FAILS = failsFrom(1);
+
+        /** The highest {@code nth} in files. */
+        public static final int MAX_NTH = 999;
+
+        /** Only the nth allocation fails. */
+        public static Alloc failsAt(int nth) {
+            return new Alloc(nth, /* lasting= */ false);
+        }
+
+        /** The nth allocation fails, and all after it. */
+        public static Alloc failsFrom(int nth) {
+            return new Alloc(nth, /* lasting= */ true);
+        }
+
+        /** Whether any allocation is to fail. */
+        public boolean injects() {
+            return nth > 0;
+        }
+
+        /** Whether one fails in a step that makes so many allocations. */
+        public boolean failsAmong(int allocations) {
+            return injects() && nth <= allocations;
+        }
+
+        /** The value in files: {@code ok}, {@code fails}, {@code fails-at-2} or {@code fails-from-2}. */
+        @Override
+        public String toString() {
+            if (!injects()) {
+                return "ok";
+            }
+            return equals(FAILS) ? "fails" : (lasting ? "fails-from-" : "fails-at-") + nth;
+        }
     }
 }

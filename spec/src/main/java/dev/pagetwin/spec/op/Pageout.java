@@ -78,10 +78,15 @@ public final class Pageout {
      * shmem tags are saved here, which may fail with ENOMEM. Locks: folio lock.
      *
      * @param slot the slot to use, or null if none is found
-     * @param tagalloc whether tag allocation succeeds, if the design saves tags in this step
+     * @param tagalloc the failing allocations, if the design saves tags in this step; Linux makes one
      */
     @Operation(kernel = "shmem_writepage", text = "shmem page {page} goes to slot {slot}")
-    public record Writepage(Pfn page, @Nullable SlotId slot, Alloc tagalloc) implements Op {
+    public record Writepage(Pfn page, @Nullable SlotId slot, Alloc tagalloc) implements Op, SavesTags {
+        @Override
+        public Op withTagalloc(Alloc failing) {
+            return new Writepage(page, slot, failing);
+        }
+
         @Override
         public @Nullable Rejection guard(Machine m) {
             Rejection rejection = isolated(m, page);
@@ -96,7 +101,7 @@ public final class Pageout {
                 return rejection;
             }
             boolean saves = slot != null && Folios.savesTagsAt(m, SaveAt.UNMAP, page);
-            return tagalloc == Alloc.FAILS && !saves ? CANNOT_FAIL : null;
+            return tagalloc.injects() && !saves ? CANNOT_FAIL : null;
         }
 
         @Override
@@ -105,7 +110,7 @@ public final class Pageout {
             if (slot == null || off == null) {
                 return Outcome.failed(Errno.ENOSPC, unlocked(m, page));
             }
-            if (tagalloc == Alloc.FAILS) {
+            if (tagalloc.failsAmong(1)) {
                 return Outcome.failed(Errno.ENOMEM, unlocked(m, page));
             }
             Folio folio = m.folio(page).withSlot(slot).withDirty(true).withLock(FolioLock.RECLAIM);

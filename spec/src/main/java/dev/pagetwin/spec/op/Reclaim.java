@@ -16,6 +16,7 @@ import dev.pagetwin.spec.state.Pfn;
 import dev.pagetwin.spec.state.Pte;
 import dev.pagetwin.spec.state.SlotId;
 import dev.pagetwin.spec.state.Va;
+import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** Swap-out ({@code shrink_folio_list}): add to the swap cache, unmap, write back, free. */
@@ -80,10 +81,15 @@ public final class Reclaim {
      * pinned page, the PTE and counts are restored. Locks: folio lock and page table lock.
      *
      * @param dup whether {@code swap_duplicate} succeeds
-     * @param tagalloc whether tag allocation succeeds, if the design saves tags in this step
+     * @param tagalloc the failing allocations, if the design saves tags in this step; Linux makes one
      */
     @Operation(kernel = "try_to_unmap_one", text = "{va} of {mm} is unmapped")
-    public record Unmap(MmId mm, Va va, Alloc dup, Alloc tagalloc) implements Op {
+    public record Unmap(MmId mm, Va va, Alloc dup, Alloc tagalloc) implements Op, SavesTags {
+        @Override
+        public Op withTagalloc(Alloc failing) {
+            return new Unmap(mm, va, dup, failing);
+        }
+
         @Override
         public @Nullable Rejection guard(Machine m) {
             Rejection rejection = Guards.canUnmapPte(m, mm, va);
@@ -99,13 +105,13 @@ public final class Reclaim {
                 return rejection;
             }
             boolean savesForPte = entry.tagged() || !m.bounds().profile().scrub();
-            boolean saves = Folios.savesTagsAt(m, SaveAt.UNMAP, entry.page()) && savesForPte && dup == Alloc.OK;
-            return tagalloc == Alloc.FAILS && !saves ? CANNOT_FAIL : null;
+            boolean saves = Folios.savesTagsAt(m, SaveAt.UNMAP, entry.page()) && savesForPte && !dup.injects();
+            return tagalloc.injects() && !saves ? CANNOT_FAIL : null;
         }
 
         @Override
         public Outcome step(Machine m) {
-            if (dup == Alloc.FAILS || tagalloc == Alloc.FAILS) {
+            if (dup.injects() || tagalloc.failsAmong(1)) {
                 return Outcome.failed(Errno.ENOMEM, m);
             }
             Pfn page = m.mm(mm).presentAt(va).page();
@@ -120,12 +126,17 @@ public final class Reclaim {
 
     /**
      * Writes an unmapped folio to swap and saves its tags. With no swap entry left, it leaves the swap cache instead.
-     * If saving tags fails (ENOMEM), it stays dirty in the swap cache. Locks: folio lock.
+     * If saving tags fails (ENOMEM), the tags saved for its earlier pages are freed, and it stays dirty in the swap cache. Locks: folio lock.
      *
-     * @param tagalloc whether tag allocation succeeds, if the design saves tags in this step
+     * @param tagalloc the failing allocations, if the design saves tags in this step; Linux makes one for each tagged page
      */
     @Operation(kernel = "swap_writepage", ends = WORK, text = "{page} is written out")
-    public record Writeback(Pfn page, Alloc tagalloc) implements Op {
+    public record Writeback(Pfn page, Alloc tagalloc) implements Op, SavesTags {
+        @Override
+        public Op withTagalloc(Alloc failing) {
+            return new Writeback(page, failing);
+        }
+
         @Override
         public @Nullable Rejection guard(Machine m) {
             Rejection rejection = isolated(m, page);
@@ -138,7 +149,7 @@ public final class Reclaim {
             if (!m.folio(page).dirty()) {
                 return CLEAN;
             }
-            return tagalloc == Alloc.FAILS && !Folios.hasTagsToSave(m, page) ? CANNOT_FAIL : null;
+            return tagalloc.injects() && !Folios.hasTagsToSave(m, page) ? CANNOT_FAIL : null;
         }
 
         @Override
@@ -146,8 +157,10 @@ public final class Reclaim {
             if (Folios.swapCount(m, page) == 0) {
                 return Outcome.ok(Release.deleteFromSwapCache(unlocked(m, page), page));
             }
-            if (tagalloc == Alloc.FAILS) {
-                return Outcome.failed(Errno.ENOMEM, unlocked(m, page));
+            List<Pfn> tagged = Folios.taggedPages(m, page);
+            if (tagalloc.failsAmong(tagged.size())) {
+                Machine undone = Folios.freeTagsSavedBefore(m, tagged.get(tagalloc.nth() - 1));
+                return Outcome.failed(Errno.ENOMEM, unlocked(undone, page));
             }
             boolean asynchronous = m.bounds().profile().device() == Device.ASYNC;
             Folio written = m.folio(page).withDirty(false).withWriteback(asynchronous);

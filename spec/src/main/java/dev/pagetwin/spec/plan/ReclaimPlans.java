@@ -22,7 +22,6 @@ import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.id.FolioLock;
 import dev.pagetwin.spec.op.Batch;
 import dev.pagetwin.spec.op.FreeSwap;
-import dev.pagetwin.spec.op.Large;
 import dev.pagetwin.spec.op.LazyFree;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.Pageout;
@@ -132,9 +131,10 @@ public final class ReclaimPlans {
     }
 
     private static Plan failToSaveTags(Machine m, Pfn folio) {
-        return either(IntStream.range(0, m.pagesOf(folio).size())
-                .mapToObj(at -> take(
-                        at == 0 ? new Reclaim.Writeback(folio, Op.Alloc.FAILS) : new Large.WritebackFails(folio, at)))
+        long tagged =
+                m.pagesOf(folio).stream().filter(page -> m.page(page).tagged()).count();
+        return either(IntStream.rangeClosed(1, (int) Math.max(1, tagged))
+                .mapToObj(nth -> take(new Reclaim.Writeback(folio, Op.Alloc.failsFrom(nth))))
                 .toArray(Plan[]::new));
     }
 

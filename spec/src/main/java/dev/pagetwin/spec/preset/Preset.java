@@ -6,6 +6,7 @@ import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.OpKind;
 import dev.pagetwin.spec.op.Ops;
 import dev.pagetwin.spec.op.Raced;
+import dev.pagetwin.spec.op.SavesTags;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -124,6 +125,12 @@ public record Preset(String name, String theme, Bounds bounds, Set<String> paths
     /** Whether a kind of operation is enabled; some values of its arguments may still be disabled. */
     public boolean enables(OpKind kind) {
         return !frozen.contains(kind.name()) && isOn(kind.path());
+    }
+
+    /** The step of an {@link #alphabet} that stands for this one: without its race, and with all allocations failing in place of some. */
+    public static Op letterOf(Op step) {
+        Op alone = Raced.without(step);
+        return alone instanceof SavesTags save && save.tagalloc().injects() ? save.withTagalloc(Op.Alloc.FAILS) : alone;
     }
 
     /** The arguments of which some values are disabled, such as {@code mmap len}. */

@@ -12,7 +12,11 @@ public enum DesignPromise {
     CORE_MM(
             "CoreMmIsUndisturbed",
             "Data, folios, swap slots, VMAs and calls in progress change only as core mm changes them."),
-    RETURNS("HooksReturn", "Every hook returns, and uses only the services that its context allows.");
+    RETURNS("HooksReturn", "Every hook returns, and uses only the services that its context allows."),
+    UNLOCKS("HooksReleaseTheirLocks", "A hook returns with none of the design's locks held."),
+    LOCK_ORDER(
+            "LocksHaveOneOrder",
+            "A design takes its locks in one order, unless by trylock or under a common outer lock.");
 
     private final String property;
     private final String sentence;

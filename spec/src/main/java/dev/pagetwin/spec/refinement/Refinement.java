@@ -10,11 +10,11 @@ import dev.pagetwin.spec.id.SlotState;
 import dev.pagetwin.spec.id.TagState;
 import dev.pagetwin.spec.invariant.Invariants;
 import dev.pagetwin.spec.monitor.HardwareEvent;
-import dev.pagetwin.spec.op.Large;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.Pageout;
 import dev.pagetwin.spec.op.Raced;
 import dev.pagetwin.spec.op.Reclaim;
+import dev.pagetwin.spec.op.SavesTags;
 import dev.pagetwin.spec.state.Call;
 import dev.pagetwin.spec.state.FileEntry;
 import dev.pagetwin.spec.state.IdMap;
@@ -35,7 +35,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * The ways in which a design may differ from the operations, which describe arm64's mechanism. A design chooses:
  *
  * <ol>
- *   <li>whether saving tags allocates, and whether its store can be full ({@link #outcome});
+ *   <li>how often saving tags allocates, and whether its store can be full ({@link #outcome});
  *   <li>when a page gets its tags, {@code PG_mte_tagged} and tag storage, and which tags are worth saving ({@code adopt});
  *   <li>what free frames hold ({@link #withoutFreeTags});
  *   <li>where the tags of a page are while it is in transit, and which lock guards them ({@link #permits}).
@@ -60,7 +60,8 @@ public final class Refinement {
         if (specified.result() instanceof Result.Rejected || specified.result().equals(designResult)) {
             return specified;
         }
-        boolean mayChoose = !designResult.equals(NO_MEMORY) || storeMayBeFull(op, before);
+        boolean isInjected = op instanceof SavesTags save && save.tagalloc().injects();
+        boolean mayChoose = !designResult.equals(NO_MEMORY) || isInjected || storeMayBeFull(op, before);
         return mayChoose ? chosen(op, designResult).step(before) : specified;
     }
 
@@ -69,28 +70,13 @@ public final class Refinement {
         if (op instanceof Raced raced) {
             return new Raced(chosen(raced.alone(), designResult), raced.race());
         }
-        return withTagAllocation(op, designResult.equals(NO_MEMORY) ? Op.Alloc.FAILS : Op.Alloc.OK);
+        Op.Alloc failing = designResult.equals(NO_MEMORY) ? Op.Alloc.FAILS : Op.Alloc.OK;
+        return op instanceof SavesTags save ? save.withTagalloc(failing) : op;
     }
 
     /** The promise that a design breaks with a result that {@link #outcome} does not give. */
     public static DesignPromise brokenBy(Result designResult) {
         return designResult.equals(NO_MEMORY) ? DesignPromise.SAVES : DesignPromise.RESULTS;
-    }
-
-    private static Op withTagAllocation(Op op, Op.Alloc tagalloc) {
-        if (op instanceof Reclaim.Unmap unmap) {
-            return new Reclaim.Unmap(unmap.mm(), unmap.va(), unmap.dup(), tagalloc);
-        }
-        if (op instanceof Reclaim.Writeback writeback) {
-            return new Reclaim.Writeback(writeback.page(), tagalloc);
-        }
-        if (op instanceof Large.WritebackFails writeback) {
-            return new Reclaim.Writeback(writeback.page(), tagalloc);
-        }
-        if (op instanceof Pageout.Writepage writepage) {
-            return new Pageout.Writepage(writepage.page(), writepage.slot(), tagalloc);
-        }
-        return op;
     }
 
     /** Whether another slot, or another swap entry of this slot, may have saved tags. */
@@ -167,13 +153,7 @@ public final class Refinement {
 
     /** Whether a design's choices can make an operation impossible, as tagging every page does to a KSM merge. */
     public static boolean mayNeverRun(String operation) {
-        return Set.of(
-                        "large.writeback-fails",
-                        "mprotect.clear-tags",
-                        "tag-init",
-                        "ksm.merge",
-                        "ksm.merge-zero",
-                        "zero-page.remap")
+        return Set.of("mprotect.clear-tags", "tag-init", "ksm.merge", "ksm.merge-zero", "zero-page.remap")
                 .contains(operation);
     }
 

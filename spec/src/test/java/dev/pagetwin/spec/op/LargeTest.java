@@ -33,7 +33,7 @@ import org.junit.jupiter.api.Test;
 
 class LargeTest extends PathTest {
     private static final Op FAULT = new Large.Fault(A, V0, 1, P0);
-    private static final Op SAVE_FAILS = new Large.WritebackFails(P0, 1);
+    private static final Op SAVE_FAILS = new Reclaim.Writeback(P0, Op.Alloc.failsFrom(2));
 
     /** Room for folios of two pages. */
     static Scenario boot() {
@@ -260,11 +260,6 @@ class LargeTest extends PathTest {
                 row(SAVE_FAILS, "nobody has isolated it", owner(), Rejection.NOT_ISOLATED),
                 row(SAVE_FAILS, "v1 still maps", owner().addToSwap(P0, S0).unmap(A, V0), Rejection.STILL_MAPPED),
                 row(SAVE_FAILS, "written", unmapped().write(P0), Rejection.CLEAN),
-                row(
-                        SAVE_FAILS,
-                        "one page only",
-                        boot().tagged(A, V0, P0).addToSwap(P0, S0).unmap(A, V0),
-                        Rejection.CANNOT_FAIL),
                 row(
                         SAVE_FAILS,
                         "no tags",

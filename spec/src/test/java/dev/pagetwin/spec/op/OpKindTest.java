@@ -73,7 +73,6 @@ class OpKindTest {
         "reclaim.add-to-swap, slot, 6",
         "reclaim.unmap, dup, 2",
         "large.fault, order, 2",
-        "large.writeback-fails, at, 3",
         "stg, granule, 6",
         "stg, tag, 7",
         "store, data, 8",

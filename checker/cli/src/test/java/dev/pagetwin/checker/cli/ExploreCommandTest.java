@@ -113,7 +113,9 @@ class ExploreCommandTest {
                 "--design",
                 "dev.pagetwin.impl.arch.mte.MteSwapTags");
         assertThat(own.code()).isEqualTo(ExitCode.INCONCLUSIVE);
-        assertThat(own.out()).contains("symmetry off").contains("symmetry is off: the design may keep more");
+        assertThat(own.out())
+                .contains("symmetry off")
+                .contains("symmetry is off: the design does not declare @Symmetric");
     }
 
     @Test

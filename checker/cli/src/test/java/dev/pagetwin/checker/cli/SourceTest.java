@@ -113,7 +113,7 @@ class SourceTest {
     @Test
     void aLimitMetAtRunTimeIsNotACrash() throws Exception {
         for (String use : List.of("(void)READ_ONCE(page->flags);", "page->flags = 0;", "kfree(kmalloc(1 << 22, 0));")) {
-            CliRun result = check(store("forget\\(old\\);", "forget(old); " + use));
+            CliRun result = check(store("return xa_err", use + " return xa_err"));
             assertThat(result.code()).as(use).isEqualTo(ExitCode.INCONCLUSIVE);
             assertThat(result.err()).contains("tagstore.c:", "a limit of pagetwin");
         }
@@ -121,7 +121,7 @@ class SourceTest {
 
     @Test
     void bitopsWorkOnTheStoresOwnWords() throws Exception {
-        Path file = store("forget\\(old\\);", "forget(old); unsigned long w = 0; set_bit(0, &w); BUG_ON(w != 1);");
+        Path file = store("return xa_err", "unsigned long w = 0; set_bit(0, &w); BUG_ON(w != 1); return xa_err");
         CliRun result = CliRun.of("replay", "unuse-forgets-restore", "--source", file);
         assertThat(result.code()).as(result.out()).isEqualTo(ExitCode.PASS);
     }
@@ -167,7 +167,8 @@ class SourceTest {
             assertThat(result.code()).as(use).isEqualTo(ExitCode.INCONCLUSIVE);
             assertThat(result.err()).contains("tagstore.c:41:", "a limit of pagetwin");
         }
-        assertThat(check(store("forget\\(old\\);", "mte_save_tags(page)")).code())
+        assertThat(check(store("return xa_err", "mte_save_tags(page) return xa_err"))
+                        .code())
                 .isEqualTo(ExitCode.BAD_INPUT);
     }
 

@@ -39,18 +39,23 @@ final class AdiInC extends Adi {
     /** A scratch PFN outside the model. Restoring to it reveals the tags saved for an address. */
     private static final int SCRATCH = 1 << 16;
 
-    private static final long[] START = {0};
+    /** The heap at boot, and no lock orders. */
+    private static final long[] START = {0, 1};
 
     private final SourceCompiler compiler;
     private @MonotonicNonNull WasmInstance sandbox;
     private @MonotonicNonNull Heap heap;
+    private final LocksInC locks;
     private long[] state = START;
     private boolean asking;
+    private boolean saving;
     private byte[] packed = new byte[0];
     private byte[] ghost = new byte[0];
 
+    @SuppressWarnings("nullness:method.invocation") // the texts of locks are read only in a hook
     AdiInC(SourceCompiler compiler) {
         this.compiler = compiler;
+        this.locks = new LocksInC(text -> sandbox().memory().readCString(text));
     }
 
     /** The imports that the Java host implements. */
@@ -59,6 +64,8 @@ final class AdiInC extends Adi {
                 "alloc",
                 "free",
                 "done",
+                "lock",
+                "unlock",
                 "pt_asm_ldxa",
                 "pt_asm_stxa",
                 "pt_asm_membar",
@@ -114,6 +121,9 @@ final class AdiInC extends Adi {
     private Map<String, WasmInstance.ImportHandler> answers() {
         Map<String, WasmInstance.ImportHandler> answers = new HashMap<>();
         answers.put("alloc", a -> {
+            if (saving && !env().allocTagBuffer()) {
+                return 0;
+            }
             int address = heap().alloc((int) a[0]);
             if (address == 0) {
                 throw new Unsupported("out of memory: the C code holds more than " + heapBytes() + " bytes");
@@ -121,12 +131,15 @@ final class AdiInC extends Adi {
             return address;
         });
         answers.put("free", a -> {
-            heap().free((int) a[0]);
+            locks.freed((int) a[0], heap().free((int) a[0]));
             return 0;
         });
+        answers.put("lock", a -> locks.lock((int) a[0], (int) a[1], (int) a[2], /* counts= */ !asking));
+        answers.put("unlock", a -> locks.unlock((int) a[0], (int) a[1]));
         answers.put("done", a -> {
+            locks.requireNoneHeld();
             if (!asking) {
-                state = heap().save();
+                state = locks.save(heap().save());
             }
             return 0;
         });
@@ -183,7 +196,12 @@ final class AdiInC extends Adi {
      */
     @Override
     protected boolean save(int mm, @VpnNo int va, @PfnNo int pfn) {
-        return env().allocTagBuffer() && call("save", mm, va, pfn) == 0;
+        saving = true;
+        try {
+            return call("save", mm, va, pfn) == 0;
+        } finally {
+            saving = false;
+        }
     }
 
     /** @throws Trap if the C code crashes or hangs */
@@ -272,7 +290,7 @@ final class AdiInC extends Adi {
 
     @Override
     public void load(long[] saved) {
-        heap().load(saved);
+        heap().load(locks.load(saved));
         state = saved;
     }
 }

@@ -100,8 +100,8 @@ final class Heap {
         grains = Math.max(grains, at + grains(bytes));
     }
 
-    /** {@code kfree}. */
-    void free(int address) {
+    /** {@code kfree}. Returns the size of the block in bytes. */
+    int free(int address) {
         int at = grain(address);
         if (at < 0 || size[at] <= 0 || address != address(at)) {
             throw new Trap(at >= 0 && size[at] == 0 ? "double kfree" : "kfree of an invalid pointer");
@@ -110,6 +110,7 @@ final class Heap {
         memory.fill(FREED, address(at), address(end));
         Arrays.fill(size, at, end, 0);
         used--;
+        return (end - at) * GRAIN;
     }
 
     /** The index of the 16-byte unit containing an address, or -1. */

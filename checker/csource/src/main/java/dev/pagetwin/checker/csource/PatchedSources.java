@@ -34,9 +34,9 @@ final class PatchedSources {
     }
 
     /**
-     * A source file whose code the patch changes: its name in the tree, its patched copy, its new or changed functions.
+     * A source file whose code the patch changes: its name in the tree, its patched copy, its new or changed functions, and the words of each basic block before the patch.
      */
-    record Change(String name, Path copy, List<SourceFunction> functions) {}
+    record Change(String name, Path copy, List<SourceFunction> functions, List<List<String>> oldBlocks) {}
 
     /** The source files in which more than comments and layout changed. */
     List<Change> changes() throws IOException {
@@ -55,10 +55,18 @@ final class PatchedSources {
                         copy,
                         after.functions().stream()
                                 .filter(function -> !old.contains(after.withMacros(function)))
-                                .toList()));
+                                .toList(),
+                        name.endsWith(".S") ? List.of() : blocksOf(before)));
             }
         }
         return changes;
+    }
+
+    private static List<List<String>> blocksOf(SourceFile file) {
+        return file.functions().stream()
+                .flatMap(function -> BasicBlock.of(function).stream())
+                .map(BasicBlock::words)
+                .toList();
     }
 
     private static SourceFile parse(Path file) throws IOException {

@@ -60,13 +60,13 @@ final class SourceCompiler {
             "mte_invalidate_tags", "arch_swap_invalidate_page",
             "mte_invalidate_tags_area", "arch_swap_invalidate_area");
 
-    /** The import that function probes call. */
+    /** The import that coverage probes call. */
     private static final String CALLED = "pt_called";
 
     private final Clang clang;
     private final Shim shim;
     private final Path directory;
-    private final FunctionCoverage coverage;
+    private final SourceCoverage coverage;
     private final Map<Path, CFile> files = new HashMap<>();
     private final List<Path> order = new ArrayList<>();
     private final Map<List<String>, WasmModule> modules = new ConcurrentHashMap<>();
@@ -86,7 +86,7 @@ final class SourceCompiler {
      * @param trees the kernel trees to search, in order, for headers that the shim needs
      */
     SourceCompiler(
-            Clang clang, Shim shim, Path directory, List<Path> sourceFiles, List<Path> trees, FunctionCoverage coverage)
+            Clang clang, Shim shim, Path directory, List<Path> sourceFiles, List<Path> trees, SourceCoverage coverage)
             throws IOException, SourceException {
         this.clang = clang;
         this.shim = shim;
@@ -102,14 +102,12 @@ final class SourceCompiler {
                 files.put(file, new CFile(Files.readString(file)));
             }
         }
-        List<String> own = new ArrayList<>(shim.sources());
-        own.add("kernel.h");
-        for (String name : own) {
-            String resource = "/" + shim.name().toLowerCase(Locale.ROOT) + "/" + name;
-            try (InputStream in = SourceCompiler.class.getResourceAsStream(resource)) {
-                Files.write(directory.resolve("pt").resolve(name), in == null ? new byte[0] : in.readAllBytes());
-            }
+        String shimDirectory = shim.name().toLowerCase(Locale.ROOT);
+        for (String name : shim.sources()) {
+            unpack(shimDirectory, name, directory);
         }
+        unpack(shimDirectory, "kernel.h", directory);
+        unpack("common", "locks.h", directory);
         for (String header : shim.headers()) {
             Path from = trees.stream()
                     .map(tree -> tree.resolve(header))
@@ -121,8 +119,14 @@ final class SourceCompiler {
         }
     }
 
+    private static void unpack(String from, String name, Path directory) throws IOException {
+        try (InputStream in = SourceCompiler.class.getResourceAsStream("/" + from + "/" + name)) {
+            Files.write(directory.resolve("pt").resolve(name), in == null ? new byte[0] : in.readAllBytes());
+        }
+    }
+
     /** Copies a header to its place on the include path. */
-    private static void take(Path header, String name, Path directory, FunctionCoverage coverage) throws IOException {
+    private static void take(Path header, String name, Path directory, SourceCoverage coverage) throws IOException {
         Path to = directory.resolve(name.replaceFirst("^.*include/|^.*/", ""));
         Files.createDirectories(to.resolveSibling("."));
         coverage.add(header);
@@ -238,7 +242,8 @@ final class SourceCompiler {
         try {
             compileAll(file, source, arguments, object);
         } catch (SourceException failure) {
-            String stubs = Files.readString(directory.resolve("pt/kernel.h"));
+            String stubs = Files.readString(directory.resolve("pt/kernel.h"))
+                    + Files.readString(directory.resolve("pt/locks.h"));
             SourceException e = StubLimits.classify(failure, file.toString(), source, stubs);
             CFile text = part(file);
             Set<String> called = new HashSet<>(shim.roles());

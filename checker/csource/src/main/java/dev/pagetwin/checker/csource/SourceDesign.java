@@ -44,15 +44,12 @@ public final class SourceDesign implements Design {
     private final @Nullable SourceCompiler adi;
     private final List<SourceCompiler> allCompilers;
     private final @Nullable SourceDesign before;
-    private final FunctionCoverage coverage;
+    private final SourceCoverage coverage;
     private volatile @Nullable Boolean savedTagsOnly;
     private volatile @Nullable List<Cpu> cpus;
 
     private SourceDesign(
-            String name,
-            Map<Shim, SourceCompiler> compilers,
-            @Nullable SourceDesign before,
-            FunctionCoverage coverage) {
+            String name, Map<Shim, SourceCompiler> compilers, @Nullable SourceDesign before, SourceCoverage coverage) {
         this.coverage = coverage;
         this.name = name;
         this.allCompilers = List.copyOf(compilers.values());
@@ -121,7 +118,7 @@ public final class SourceDesign implements Design {
             List<PatchedSources.Change> changes)
             throws IOException, SourceException {
         Clang clang = Clang.find();
-        FunctionCoverage coverage = new FunctionCoverage(changes);
+        SourceCoverage coverage = new SourceCoverage(changes);
         Map<Shim, SourceCompiler> compilers = new EnumMap<>(Shim.class);
         for (Map.Entry<Shim, List<Path>> group : sorted(files).entrySet()) {
             Shim shim = group.getKey();
@@ -282,13 +279,13 @@ public final class SourceDesign implements Design {
         return Shim.TABLES.headers();
     }
 
-    /** Names the functions that no run has called so far, and the CPU features with which the others ran. */
+    /** Names the functions and lines that no run has reached so far, and the CPU features with which the others ran. */
     @Override
     public List<String> notes() {
         return coverage.notes();
     }
 
-    /** Why the runs so far leave the patch untested; empty if every function that it changes ran. */
+    /** Why the runs so far leave the patch untested; empty if every branch that it changes ran. */
     @Override
     public List<String> untested() {
         return coverage.untested();

@@ -75,7 +75,7 @@ final class TablesInC extends ContpteTables implements TableMemory.Entries {
     }
 
     @SuppressWarnings("nullness") // no callback runs before construction completes
-    TablesInC(SourceCompiler compiler, FunctionCoverage coverage, Geometry geometry, Frames frames, ArchHooks arch) {
+    TablesInC(SourceCompiler compiler, SourceCoverage coverage, Geometry geometry, Frames frames, ArchHooks arch) {
         super(geometry, frames, arch);
         if (geometry.mms() > MMS || geometry.vas() > STRIDE) {
             throw new IllegalArgumentException(
@@ -119,7 +119,7 @@ final class TablesInC extends ContpteTables implements TableMemory.Entries {
         return answers;
     }
 
-    private Map<String, WasmInstance.ImportHandler> hardwareImports(FunctionCoverage coverage) {
+    private Map<String, WasmInstance.ImportHandler> hardwareImports(SourceCoverage coverage) {
         Map<String, WasmInstance.ImportHandler> answers = new HashMap<>();
         answers.put("xchg", a -> {
             int index = indexForAtomic(a[0], a[2]);

@@ -37,7 +37,9 @@ final class TagCalls {
     static final int SCRATCH = 0xfffff;
     static final int SOURCE = 0xffffe;
 
-    private static final long[] START = {0};
+    /** The heap at boot, and no lock orders. */
+    private static final long[] START = {0, 1};
+
     private static final List<PageFlag> FLAGS = List.of(PageFlag.values());
     /** Heap bytes for whatever the C allocates besides saved tags. */
     private static final int SPARE_HEAP = 0x8000;
@@ -56,6 +58,7 @@ final class TagCalls {
 
     private final ArchEnv env;
     private final Heap heap;
+    private final LocksInC locks;
     private final Map<String, WasmInstance.Export> exports = new HashMap<>();
     private final WasmInstance sandbox;
     private final boolean copies;
@@ -81,6 +84,9 @@ final class TagCalls {
     /** The snapshot of the C state after the last call that may have changed it. */
     private long[] state = START;
 
+    /** Whether an allocation has been made to fail, and the running hook has not warned of it yet. */
+    private boolean mayWarn;
+
     private Hook hook = Hook.NONE;
     private int head;
     private @SlotNo int slot = Ids.slot(0);
@@ -99,6 +105,10 @@ final class TagCalls {
                 "set_tagged",
                 "try_lock",
                 "own_lock",
+                "lock",
+                "unlock",
+                "warn",
+                "node_fails",
                 "read_tags",
                 "write_tags",
                 "zero_tags",
@@ -149,6 +159,10 @@ final class TagCalls {
         answers.put("alloc", a -> alloc((int) a[0], a[1] != 0));
         answers.put("free", a -> free((int) a[0]));
         answers.put("wrong", a -> trap((int) a[0]));
+        answers.put("warn", a -> warn((int) a[0]));
+        answers.put("node_fails", a -> hook == Hook.SAVE && allocationFails() ? 1 : 0);
+        answers.put("lock", a -> lock((int) a[0], (int) a[1], (int) a[2]));
+        answers.put("unlock", a -> locks().unlock((int) a[0], (int) a[1]));
         answers.put("done", a -> endHook());
         answers.put("__ubsan_handle_type_mismatch_v1_abort", a -> {
             throw new Trap("NULL pointer dereference");
@@ -176,6 +190,7 @@ final class TagCalls {
         int wasmPages = (Heap.BASE + heapBytes(env.geometry())) / Memory.PAGE_SIZE + 1;
         this.sandbox = compiler.sandbox(
                 defines(env.geometry()), wasmPages, answers, limits -> new TableMemory(limits, memMap()));
+        this.locks = new LocksInC(sandbox.memory()::readCString);
         this.heap = new Heap(
                 sandbox.memory(),
                 sandbox.address("__global_base"),
@@ -207,7 +222,7 @@ final class TagCalls {
     }
 
     private long alloc(int bytes, boolean mayFail) {
-        if (mayFail && head != SOURCE && !env.allocTagBuffer()) {
+        if (mayFail && allocationFails()) {
             return 0;
         }
         int address = heap.alloc(bytes);
@@ -217,9 +232,39 @@ final class TagCalls {
         return address;
     }
 
+    private boolean allocationFails() {
+        boolean fails = head != SOURCE && !env.allocTagBuffer();
+        mayWarn |= fails;
+        return fails;
+    }
+
     private long free(int address) {
-        heap.free(address);
+        int bytes = heap.free(address);
+        if (!sandbox.isInspecting()) {
+            locks.freed(address, bytes);
+        }
         return 0;
+    }
+
+    /** Linux warns on purpose when it cannot store tags. Any other warning is a failure. */
+    private long warn(int text) {
+        if (!mayWarn) {
+            return trap(text);
+        }
+        mayWarn = false;
+        return 0;
+    }
+
+    private LocksInC locks() {
+        return locks;
+    }
+
+    private long lock(int address, int how, int place) {
+        // RCU has no address, and keeps no other task out.
+        if (address != 0) {
+            env.ownLockTaken();
+        }
+        return locks.lock(address, how, place, /* counts= */ !sandbox.isInspecting());
     }
 
     private long trap(int text) {
@@ -228,12 +273,13 @@ final class TagCalls {
 
     /** Runs the end-of-call checks while C is still on the stack, so that a failure has a location. */
     private long endHook() {
+        locks.requireNoneHeld();
         if (!locked.isEmpty()) {
             throw new Trap(
                     "takes PG_mte_lock without setting PG_mte_tagged: the next task to map the page waits forever");
         }
         if (head != SCRATCH && head != SOURCE) {
-            state = heap.save();
+            state = locks.save(heap.save());
         }
         return 0;
     }
@@ -365,6 +411,7 @@ final class TagCalls {
 
     private long call(Hook running, String export, long... arguments) {
         hook = running;
+        mayWarn = false;
         return exports.computeIfAbsent(export, sandbox::export).call(arguments);
     }
 
@@ -438,13 +485,13 @@ final class TagCalls {
 
     /** Restores a snapshot from {@link #state}. */
     void load(long[] saved) {
-        heap.load(saved);
+        heap.load(locks.load(saved));
         state = saved;
     }
 
     /** Resets the C state and saves these tags, indexed by slot. Null elements are skipped. */
     void load(List<byte @Nullable []> savedTags) {
-        heap.load(START);
+        heap.load(locks.load(START));
         for (int at = 0; at < savedTags.size(); at++) {
             byte[] tags = savedTags.get(at);
             if (tags != null) {
@@ -453,6 +500,6 @@ final class TagCalls {
             }
         }
         head = 0;
-        state = heap.save();
+        state = locks.save(heap.save());
     }
 }

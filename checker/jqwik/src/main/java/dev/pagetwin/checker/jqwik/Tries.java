@@ -6,6 +6,7 @@ import dev.pagetwin.checker.model.design.UserDesign;
 import dev.pagetwin.checker.model.random.RunSchedule;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.spec.preset.Preset;
+import dev.pagetwin.spec.preset.Presets;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.HashMap;
@@ -69,6 +70,9 @@ final class Tries {
         notes.add(design.name() + ": " + Phrases.count(ran.cardinality(), "chain") + "; "
                 + schedule.describeReplays(ran.nextClearBit(0)) + "; real sizes: "
                 + schedule.describeWaves(ran.nextClearBit(0)));
+        if (presets.equals(Presets.DEFAULT)) {
+            notes.add("exhausted: " + schedule.describeExhausted(ran.nextClearBit(0)));
+        }
         notes.addAll(DesignPresets.notes(presets, design));
         notes.addAll(design.notes());
         if (design instanceof UserDesign own) {

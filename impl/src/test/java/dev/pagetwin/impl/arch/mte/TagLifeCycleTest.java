@@ -8,6 +8,7 @@ import dev.pagetwin.impl.ResultCode;
 import dev.pagetwin.impl.Tuning;
 import dev.pagetwin.impl.arch.ArchHooks;
 import dev.pagetwin.impl.mm.PteCodec;
+import dev.pagetwin.impl.path.FailNth;
 import dev.pagetwin.spec.id.Advice;
 import dev.pagetwin.spec.id.Errno;
 import dev.pagetwin.spec.id.Prot;
@@ -46,8 +47,8 @@ class TagLifeCycleTest {
 
     private static void swapOut(Kernel k, int pfn, int slot) {
         ok(k.reclaim.addToSwap(pfn, slot));
-        ok(k.reclaim.unmap(0, 0, /* dupFails= */ false, /* tagallocFails= */ false));
-        ok(k.reclaim.writeback(pfn, /* tagallocFails= */ false));
+        ok(k.reclaim.unmap(0, 0, /* dupFails= */ false, FailNth.NEVER));
+        ok(k.reclaim.writeback(pfn, FailNth.NEVER));
         ok(k.reclaim.drop(pfn, /* busy= */ false));
     }
 
@@ -168,16 +169,16 @@ class TagLifeCycleTest {
     void aSaveOfACachedPageReplacesItsSavedTags(Supplier<ArchHooks> store) {
         Kernel k = tagged(store.get(), DIRECT);
         ok(k.reclaim.addToSwap(0, 0));
-        ok(k.reclaim.unmap(0, 0, /* dupFails= */ false, /* tagallocFails= */ false));
-        ok(k.reclaim.writeback(0, /* tagallocFails= */ false));
+        ok(k.reclaim.unmap(0, 0, /* dupFails= */ false, FailNth.NEVER));
+        ok(k.reclaim.writeback(0, FailNth.NEVER));
         ok(k.reclaim.putback(0));
         ok(k.swapIn.lookup(0, 0));
         ok(k.swapIn.map(0));
         ok(k.cow.reuse(0, 0));
         ok(k.stg.stg(0, 0, 2, 4));
         ok(k.reclaim.isolate(0));
-        ok(k.reclaim.unmap(0, 0, /* dupFails= */ false, /* tagallocFails= */ false));
-        ok(k.reclaim.writeback(0, /* tagallocFails= */ false));
+        ok(k.reclaim.unmap(0, 0, /* dupFails= */ false, FailNth.NEVER));
+        ok(k.reclaim.writeback(0, FailNth.NEVER));
         ok(k.reclaim.drop(0, /* busy= */ false));
         swapIn(k, 0, 1, /* bypass= */ false);
         reads(k, 0, 4, 3);
@@ -188,8 +189,8 @@ class TagLifeCycleTest {
     void aSecondSaveReplacesTheFirst(Supplier<ArchHooks> store) {
         Kernel k = tagged(store.get(), DIRECT);
         ok(k.reclaim.addToSwap(0, 0));
-        ok(k.reclaim.unmap(0, 0, /* dupFails= */ false, /* tagallocFails= */ false));
-        ok(k.reclaim.writeback(0, /* tagallocFails= */ false));
+        ok(k.reclaim.unmap(0, 0, /* dupFails= */ false, FailNth.NEVER));
+        ok(k.reclaim.writeback(0, FailNth.NEVER));
         ok(k.reclaim.putback(0));
         ok(k.swapIn.lookup(0, 0));
         ok(k.swapIn.map(0));
@@ -207,8 +208,8 @@ class TagLifeCycleTest {
     void aSaveThatFailsAtWritebackLeavesTheDirtyPageInTheSwapCache() {
         Kernel k = tagged(new MteSwapTags(), DIRECT);
         ok(k.reclaim.addToSwap(0, 0));
-        ok(k.reclaim.unmap(0, 0, /* dupFails= */ false, /* tagallocFails= */ false));
-        assertThat(k.reclaim.writeback(0, /* tagallocFails= */ true)).isEqualTo(ResultCode.failed(Errno.ENOMEM));
+        ok(k.reclaim.unmap(0, 0, /* dupFails= */ false, FailNth.NEVER));
+        assertThat(k.reclaim.writeback(0, FailNth.ALWAYS)).isEqualTo(ResultCode.failed(Errno.ENOMEM));
         assertThat(k.view().dirty(0)).isTrue();
         assertThat(k.view().folioSlot(0)).isZero();
         assertThat(hasRecord(k, 0)).isFalse();
@@ -221,7 +222,7 @@ class TagLifeCycleTest {
     void aSaveThatFailsAtUnmapLeavesPteAndCount() {
         Kernel k = tagged(new MteSaveAtUnmap(), DIRECT);
         ok(k.reclaim.addToSwap(0, 0));
-        assertThat(k.reclaim.unmap(0, 0, /* dupFails= */ false, /* tagallocFails= */ true))
+        assertThat(k.reclaim.unmap(0, 0, /* dupFails= */ false, FailNth.ALWAYS))
                 .isEqualTo(ResultCode.failed(Errno.ENOMEM));
         assertThat(PteCodec.isPresent(k.view().pte(0, 0))).isTrue();
         assertThat(k.view().users(0)).isZero();
@@ -234,13 +235,12 @@ class TagLifeCycleTest {
     void aSaveFailsOnlyWhereTheDesignSaves() {
         Kernel late = tagged(new MteSwapTags(), DIRECT);
         ok(late.reclaim.addToSwap(0, 0));
-        assertThat(late.reclaim.unmap(0, 0, /* dupFails= */ false, /* tagallocFails= */ true))
+        assertThat(late.reclaim.unmap(0, 0, /* dupFails= */ false, FailNth.ALWAYS))
                 .isEqualTo(ResultCode.rejected(Rejection.CANNOT_FAIL));
         Kernel early = tagged(new MteSaveAtUnmap(), DIRECT);
         ok(early.reclaim.addToSwap(0, 0));
-        ok(early.reclaim.unmap(0, 0, /* dupFails= */ false, /* tagallocFails= */ false));
-        assertThat(early.reclaim.writeback(0, /* tagallocFails= */ true))
-                .isEqualTo(ResultCode.rejected(Rejection.CANNOT_FAIL));
+        ok(early.reclaim.unmap(0, 0, /* dupFails= */ false, FailNth.NEVER));
+        assertThat(early.reclaim.writeback(0, FailNth.ALWAYS)).isEqualTo(ResultCode.rejected(Rejection.CANNOT_FAIL));
     }
 
     // ---- pages in memory

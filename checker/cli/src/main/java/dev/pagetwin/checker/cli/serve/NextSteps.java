@@ -33,13 +33,7 @@ final class NextSteps {
     /** Who takes a step, by its name or its kernel path. For all others that is the process in its first argument. */
     private static final Map<String, Set<String>> ACTORS = Map.of(
             RECLAIM,
-            Set.of(
-                    "reclaim",
-                    "pageout",
-                    "large.writeback-fails",
-                    "lazy-free.discard",
-                    "batch.discard",
-                    "age.reference"),
+            Set.of("reclaim", "pageout", "lazy-free.discard", "batch.discard", "age.reference"),
             SWAP,
             Set.of("swapon", "swapoff", "unuse", "shmem.unuse", "readahead", "free-swap", "flush-slot"),
             MIGRATION,

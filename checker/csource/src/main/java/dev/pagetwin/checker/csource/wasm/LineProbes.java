@@ -29,9 +29,9 @@ public final class LineProbes {
      * The C source of the probe runtime. Compile it uninstrumented and link it last, so that its globals follow the
      * user's. Probe 0 counts a step without recording a line.
      *
-     * @param functions the number of function probes; each calls the host until the host has counted it
+     * @param blocks the number of coverage probes; each calls the host until the host has counted it
      */
-    public String counter(int functions) {
+    public String counter(int blocks) {
         return """
                 unsigned pt_steps;
                 unsigned pt_line;
@@ -53,7 +53,7 @@ public final class LineProbes {
                     if (!counted[id])
                         counted[id] = pt_called(id);
                 }
-                """.formatted(size() + functions, size());
+                """.formatted(size() + blocks, size());
     }
 
     /** The highest probe number plus one. */

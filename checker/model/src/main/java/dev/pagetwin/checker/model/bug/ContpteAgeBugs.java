@@ -58,7 +58,8 @@ final class ContpteAgeBugs {
                     .inTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
                         @Override
                         protected void clearYoungOfBlock(int mm, int va) {
-                            write(mm, va, PteCodec.mkOld(word(mm, va)));
+                            int first = va & -k.geometry.cont();
+                            write(mm, first, PteCodec.mkOld(word(mm, first)));
                         }
                     }),
             contpte("reference-forgets-flush", "contpte+aging", "AgedPteIsFlushed")

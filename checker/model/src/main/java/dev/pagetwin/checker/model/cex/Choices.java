@@ -1,16 +1,21 @@
 package dev.pagetwin.checker.model.cex;
 
 import dev.pagetwin.spec.Bounds;
+import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.OpKind;
 import dev.pagetwin.spec.state.Id;
 import dev.pagetwin.spec.state.MmId;
 import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** The legal values of an operation's argument. */
 public final class Choices {
+    private static final Pattern FAIL_NTH = Pattern.compile("fails-(at|from)-([1-9][0-9]{0,2})");
+
     private final OpKind.Arg arg;
     private final List<@Nullable Object> values;
 
@@ -22,6 +27,10 @@ public final class Choices {
     /** Parses a value. */
     @Nullable
     Object read(Word word) throws CexException {
+        Matcher failNth = FAIL_NTH.matcher(word.text());
+        if (countsAllocations() && failNth.matches()) {
+            return new Op.Alloc(Integer.parseInt(String.valueOf(failNth.group(2))), "from".equals(failNth.group(1)));
+        }
         int index = indexOf(word.text());
         if (index < 0) {
             throw word.unexpected(described());
@@ -48,7 +57,14 @@ public final class Choices {
 
     /** Whether the value is legal. */
     boolean has(@Nullable Object value) {
-        return indexOf(OpText.value(arg, value)) >= 0;
+        String text = OpText.value(arg, value);
+        return indexOf(text) >= 0
+                || countsAllocations() && FAIL_NTH.matcher(text).matches();
+    }
+
+    /** Only a design's own allocations are counted. The kernel's other steps make one. */
+    private boolean countsAllocations() {
+        return arg.name().equals("tagalloc");
     }
 
     /** The index of the value with this text, or -1. The search starts near the number in the text, since there may be many values. */
@@ -73,6 +89,9 @@ public final class Choices {
     private String described() {
         if (values.isEmpty()) {
             return "no value, as these bounds have none";
+        }
+        if (countsAllocations()) {
+            return "ok, fails, fails-at-N or fails-from-N";
         }
         boolean range = Id.class.isAssignableFrom(arg.type()) || arg.type() == int.class;
         int present = values.size() - (arg.nullable() ? 1 : 0);

@@ -85,7 +85,8 @@ public final class Replay {
     /** {@link #reproduces}, and the steps after the divergence do the recorded harm. This holds for the files of this version. */
     public boolean reproducesWithHarm(Counterexample cex, Design buggy, Design reference) {
         End recorded = cex.end();
-        return reproduces(cex, buggy, reference) && (recorded == null || recorded.equals(end(cex, buggy, recorded)));
+        return reproduces(cex, buggy, reference)
+                && (recorded == null || Objects.equals(recorded, end(cex, buggy, recorded)));
     }
 
     private static @Nullable End end(Counterexample cex, Design design, End recorded) {

@@ -88,7 +88,13 @@ public final class StepReader {
             if (line.text().equals(Printer.RULE) && !steps.isEmpty()) {
                 return steps;
             }
-            steps.add(step(line, steps.size() + 1));
+            Line updated = OldSteps.updated(line);
+            Step step = step(updated, steps.size() + 1);
+            if (!updated.equals(line)) {
+                List<Op> earlier = steps.stream().map(Step::op).toList();
+                step = new Step(OldSteps.withoutUntaggedPages(step.op(), bounds, earlier), step.result());
+            }
+            steps.add(step);
         }
     }
 

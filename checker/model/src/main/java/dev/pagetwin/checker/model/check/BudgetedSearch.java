@@ -5,17 +5,14 @@ import dev.pagetwin.checker.common.result.Output;
 import dev.pagetwin.checker.common.result.Progress;
 import dev.pagetwin.checker.common.result.RunContext;
 import dev.pagetwin.checker.common.text.Phrases;
-import dev.pagetwin.checker.model.design.DesignPresets;
 import dev.pagetwin.checker.model.random.BatchWorkers;
 import dev.pagetwin.checker.model.random.Limit;
 import dev.pagetwin.checker.model.random.RandomSearch;
 import dev.pagetwin.checker.model.random.RunSchedule;
 import dev.pagetwin.checker.model.report.CheckReport;
 import dev.pagetwin.checker.model.report.html.Throughput;
-import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.FailureClass;
 import dev.pagetwin.spec.preset.Preset;
-import dev.pagetwin.spec.preset.Presets;
 import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.Collections;
@@ -29,15 +26,6 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** Spends the budget of a {@link RandomCheck}. It goes on past known failures, and past the budget while the coverage has a gap. */
 final class BudgetedSearch {
-    /** The default budget is so many steps for each preset that applies, but at least {@link #MIN_STEPS}. */
-    private static final long STEPS_PER_PRESET = 1_600;
-
-    private static final long MIN_STEPS = 120_000;
-    private static final long STEPS_FOR_C = 100_000;
-
-    /** A design that changes core mm has far more code to test than hooks have. */
-    private static final long STEPS_FOR_CORE_MM = 300_000;
-
     /** The steps of each extension of a search: to complete the coverage, or to find a clearer failure. */
     private static final long EXTENSION = 5_000;
 
@@ -70,7 +58,7 @@ final class BudgetedSearch {
         this.ofDesign = ofDesign;
         this.isKnown = isKnown;
         this.context = context;
-        this.budgetSteps = Objects.requireNonNullElse(context.budget().steps(), defaultSteps(schedule.design()));
+        this.budgetSteps = Objects.requireNonNullElse(context.budget().steps(), schedule.defaultSteps());
     }
 
     /** Returns the first new failure, or null. */
@@ -153,15 +141,6 @@ final class BudgetedSearch {
         return true;
     }
 
-    private static long defaultSteps(Design design) {
-        if (design.stepCost() > 1) {
-            // A step of C costs several times as much. This is enough for each size of wave.
-            return STEPS_FOR_C;
-        }
-        int presets = DesignPresets.applying(Presets.DEFAULT, design).size();
-        return design.hasOnlyHooks() ? Math.max(MIN_STEPS, STEPS_PER_PRESET * presets) : STEPS_FOR_CORE_MM;
-    }
-
     /** The budget in words. */
     String limit() {
         Duration time = context.budget().time();
@@ -174,7 +153,7 @@ final class BudgetedSearch {
 
     /** The part of the default budget that has run, at most 1. */
     double shareOfDefault() {
-        return Math.min(1, (double) search.coverage().steps() / defaultSteps(schedule.design()));
+        return Math.min(1, (double) search.coverage().steps() / schedule.defaultSteps());
     }
 
     /** The steps past the budget. */

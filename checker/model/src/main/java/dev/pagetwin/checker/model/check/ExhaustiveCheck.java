@@ -15,6 +15,7 @@ import dev.pagetwin.checker.model.cex.Counterexamples;
 import dev.pagetwin.checker.model.design.DesignPresets;
 import dev.pagetwin.checker.model.design.Designs;
 import dev.pagetwin.checker.model.design.PresetSelection;
+import dev.pagetwin.checker.model.design.UserDesign;
 import dev.pagetwin.checker.model.explain.Hunt;
 import dev.pagetwin.checker.model.explore.ExplorationResult;
 import dev.pagetwin.checker.model.explore.PairModelSource;
@@ -54,7 +55,7 @@ public record ExhaustiveCheck(
         int depth,
         long maxStates,
         @Nullable Path table) {
-    /** A check of every state of some presets, without symmetry or a limit. */
+    /** A check of every state of some presets, without a limit, and with symmetry only if the design declares it. */
     public static ExhaustiveCheck of(Design design, Compare compare, List<String> presets) {
         return new ExhaustiveCheck(
                 design,
@@ -62,7 +63,7 @@ public record ExhaustiveCheck(
                 null,
                 presets,
                 /* specOnly= */ false,
-                /* symmetry= */ false,
+                /* symmetry= */ design.declaresSymmetry(),
                 Question.ANY,
                 Long.MAX_VALUE,
                 null);
@@ -201,7 +202,7 @@ public record ExhaustiveCheck(
     }
 
     private boolean symmetric() {
-        return symmetry && (specOnly || design.savesTagsBySlot());
+        return symmetry && (specOnly || design.savesTagsBySlot() || design.declaresSymmetry());
     }
 
     private String subject() {
@@ -223,7 +224,10 @@ public record ExhaustiveCheck(
 
     private List<String> symmetryNotes(List<Question> questions) {
         if (symmetry && !symmetric()) {
-            return List.of("symmetry is off: the design may keep more than the saved tags of each swap slot");
+            return List.of(
+                    design instanceof UserDesign
+                            ? "symmetry is off: the design does not declare @Symmetric"
+                            : "symmetry is off: the design may keep more than the saved tags of each swap slot");
         }
         List<String> without = questions.stream()
                 .filter(question -> symmetric() && !question.symmetry())

@@ -119,6 +119,7 @@ public final class RandomCheck {
                 budgeted.limit(),
                 given == null ? files : withScenarios(files, schedule, search),
                 schedule.describeWaves(search.runs()),
+                schedule.describeExhausted(search.runs()),
                 suite == null ? null : suite.summary(),
                 notes(asked, budgeted.extraSteps(), search.coverage(), diverged != null),
                 search.rows(),

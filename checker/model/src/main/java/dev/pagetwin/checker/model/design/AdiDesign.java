@@ -5,6 +5,7 @@ import dev.pagetwin.impl.Kernel;
 import dev.pagetwin.impl.arch.ArchHooks;
 import dev.pagetwin.impl.arch.adi.Adi;
 import dev.pagetwin.impl.arch.adi.AdiRepaired;
+import dev.pagetwin.impl.path.FailNth;
 import dev.pagetwin.impl.path.Paths;
 import dev.pagetwin.impl.path.Reclaim;
 import dev.pagetwin.spec.Bounds;
@@ -39,13 +40,12 @@ public record AdiDesign(String name, Supplier<ArchHooks> hooks, Paths paths) imp
     public static final Design CHECK_FIRST =
             new AdiDesign("adi-check-first", Adi::new, Paths.REFERENCE.with(Reclaim.class, k -> new Reclaim(k) {
                 @Override
-                protected @Nullable Errno saveAndShare(
-                        int mm, int va, long pte, int pfn, int slot, boolean tagallocFails) {
+                protected @Nullable Errno saveAndShare(int mm, int va, long pte, int pfn, int slot, FailNth tagalloc) {
                     if (!tryShare(pfn)) {
                         undoSwapDuplicateForPin(slot);
                         return Errno.EBUSY;
                     }
-                    if (!save(mm, va, pte, pfn, slot, tagallocFails)) {
+                    if (!save(mm, va, pte, pfn, slot, tagalloc)) {
                         undoSwapDuplicate(slot);
                         return Errno.ENOMEM;
                     }

@@ -17,6 +17,7 @@ import dev.pagetwin.impl.Kernel;
 import dev.pagetwin.impl.arch.ArchHooks;
 import dev.pagetwin.impl.arch.DesignHooks;
 import dev.pagetwin.impl.arch.PageTableHooks;
+import dev.pagetwin.impl.arch.Symmetric;
 import dev.pagetwin.impl.arch.TagStorageHooks;
 import dev.pagetwin.impl.path.Paths;
 import dev.pagetwin.spec.Bounds;
@@ -245,6 +246,11 @@ public final class UserDesign implements Design {
     @Override
     public boolean savesTagsBySlot() {
         return false;
+    }
+
+    @Override
+    public boolean declaresSymmetry() {
+        return sample.getClass().isAnnotationPresent(Symmetric.class);
     }
 
     @Override

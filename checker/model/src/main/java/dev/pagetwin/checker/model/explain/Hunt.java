@@ -30,7 +30,6 @@ import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.OpKind;
 import dev.pagetwin.spec.op.Ops;
-import dev.pagetwin.spec.op.Raced;
 import dev.pagetwin.spec.preset.Preset;
 import dev.pagetwin.spec.preset.Presets;
 import java.util.HashSet;
@@ -265,7 +264,7 @@ public final class Hunt {
                             design,
                             compare,
                             list.stream()
-                                    .filter(op -> enabled.contains(Raced.without(op)))
+                                    .filter(op -> enabled.contains(Preset.letterOf(op)))
                                     .toList()),
                     ReplayCost.shrinking(bounds, ops.size()));
         } catch (NoFailureToShrink e) {

@@ -59,7 +59,7 @@ public final class Proof {
         if (named != null && named.bounds().equals(cex.bounds())) {
             Set<Op> alphabet = new HashSet<>();
             named.alphabet().forEach(alphabet::addAll);
-            if (alphabet.containsAll(cex.ops().stream().map(Raced::without).toList())) {
+            if (alphabet.containsAll(cex.ops().stream().map(Preset::letterOf).toList())) {
                 return named;
             }
         }

@@ -3,6 +3,7 @@ package dev.pagetwin.checker.model.explore;
 import dev.pagetwin.checker.model.twin.HiddenState;
 import dev.pagetwin.spec.Bounds;
 import java.util.Arrays;
+import java.util.BitSet;
 import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
@@ -54,6 +55,7 @@ final class Canonicalizer {
     private final Bits scratch = new Bits();
     private final AnnotatedBits state;
     private @Nullable HiddenState hiddenState;
+    private BitSet kept = new BitSet();
     private Bits best = new Bits();
     private Bits trial = new Bits();
 
@@ -101,6 +103,16 @@ final class Canonicalizer {
             }
         }
         return best;
+    }
+
+    /**
+     * Like {@link #code}, but states share a code only if their ids of some kinds need no renumbering.
+     *
+     * @param kinds the {@link IdKinds} that keep their numbers
+     */
+    Bits codeKeeping(BitSet kinds, HiddenState beyond) {
+        kept = kinds;
+        return code(beyond);
     }
 
     /** Finds each folio's swap slot and migration partner. */
@@ -159,6 +171,11 @@ final class Canonicalizer {
         state.copy(file, names, trial);
         if (hiddenState != null) {
             put(hiddenState);
+        }
+        for (int kind = kept.nextSetBit(0); kind >= 0; kind = kept.nextSetBit(kind + 1)) {
+            for (int id : named[kind]) {
+                trial.put(id, Short.SIZE);
+            }
         }
         if (best.words() == 0 || trial.before(best)) {
             Bits done = trial;

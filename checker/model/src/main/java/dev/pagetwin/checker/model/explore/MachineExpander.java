@@ -6,6 +6,8 @@ import dev.pagetwin.checker.model.explore.engine.Sink;
 import dev.pagetwin.checker.model.twin.Stall;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Machine;
+import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.op.SavesTags;
 import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
@@ -31,6 +33,10 @@ abstract class MachineExpander implements Expander {
 
     /** The loaded state's depth, if the search has a depth limit. */
     int depth;
+
+    /** The step that is being taken, if it is an action with a race or with other failing allocations; or null. */
+    @Nullable
+    Op variant;
 
     private final MachineEncoder encoder;
     private final MachineDecoder decoder;
@@ -64,6 +70,17 @@ abstract class MachineExpander implements Expander {
     public @Nullable String violation() {
         List<String> broken = coverageCounts.judge(machine);
         return broken.isEmpty() ? null : "breaks " + String.join(", ", broken);
+    }
+
+    /** The step that the sink is being told about. */
+    final Op currentStep(int action) {
+        Op taken = variant;
+        return taken == null ? moves.op(action) : taken;
+    }
+
+    /** The action as a save in which every allocation fails, or null. Such an action also stands for each nth allocation. */
+    final @Nullable SavesTags failingSave(int action) {
+        return moves.op(action) instanceof SavesTags save && save.tagalloc().injects() ? save : null;
     }
 
     /** The progress check of the loaded state; null if it passes. */

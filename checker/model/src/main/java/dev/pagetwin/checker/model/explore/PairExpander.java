@@ -21,6 +21,7 @@ import dev.pagetwin.impl.Snapshot;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.Outcome;
+import dev.pagetwin.spec.Result;
 import dev.pagetwin.spec.id.RacingAccess;
 import dev.pagetwin.spec.id.Rejection;
 import dev.pagetwin.spec.invariant.TakenStep;
@@ -29,8 +30,10 @@ import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.Ops;
 import dev.pagetwin.spec.op.PteRace;
 import dev.pagetwin.spec.op.Raced;
+import dev.pagetwin.spec.op.SavesTags;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.BitSet;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -67,6 +70,7 @@ final class PairExpander extends MachineExpander {
     private final int recordWords;
     private final boolean refines;
     private final boolean hasRaces;
+    private final @Nullable BitSet storedIds;
 
     /** A preset without aging has no load that sets the access flag, whether it races or not. */
     private final boolean loadsSetFlags;
@@ -83,17 +87,17 @@ final class PairExpander extends MachineExpander {
     /** The state after the current step, if the fast checks have not accepted it. */
     private @Nullable Machine doubted;
 
-    /** The race of the step that is being taken, or null. */
-    private @Nullable Raced raced;
-
     /** The changes that every lockless reader has survived: a step's writes, and the design's state before it. */
     private final Map<LongArrayList, Integer> safeForReaders = new HashMap<>();
 
     /** The design's part of the loaded state, if there are races. */
     private long[] designBefore = {};
 
-    PairExpander(Question question, ActionTable moves, Design design, CheckedStateCache judged) {
+    /** @param storedIds the {@link IdKinds} that a design with declared symmetry stores, or null if it declares none */
+    PairExpander(
+            Question question, ActionTable moves, Design design, @Nullable BitSet storedIds, CheckedStateCache judged) {
         super(question, moves, judged);
+        this.storedIds = storedIds;
         Bounds bounds = question.preset().bounds();
         this.design = design;
         this.kernel = design.boot(bounds);
@@ -180,6 +184,10 @@ final class PairExpander extends MachineExpander {
         for (int action = 0; action < reasons.length; action++) {
             if (reasons[action] == QuickChecks.ENABLED) {
                 step(action, sink);
+                SavesTags save = failingSave(action);
+                if (save != null) {
+                    stepWithEachNth(action, save, sink);
+                }
             } else {
                 sink.count(CoverageCounters.rejection(moves.kind(action), reasons[action]));
             }
@@ -223,9 +231,10 @@ final class PairExpander extends MachineExpander {
             kernel.restore(snapshot);
         }
         moved = true;
-        Outcome spec = moves.op(action).step(machine);
-        int monitorsMet = quick.step(moves.get(action), moves.op(action), machine, spec.result());
-        Set<PteRace> races = hasRaces ? impl.raceWindows().inWrittenBlocks() : Set.of();
+        Op op = currentStep(action);
+        Outcome spec = op.step(machine);
+        int monitorsMet = quick.step(moves.get(action), op, machine, spec.result());
+        Set<PteRace> races = hasRaces && variant == null ? impl.raceWindows().inWrittenBlocks() : Set.of();
         LongArrayList change = races.isEmpty() ? null : lastChange();
         if (monitorsMet != QuickChecks.WRONG && arrives(action, spec, sink)) {
             countMonitors(monitorsMet, sink);
@@ -241,9 +250,35 @@ final class PairExpander extends MachineExpander {
         }
     }
 
-    /** The step that the sink is being told about. */
-    Op currentStep(int action) {
-        return raced == null ? moves.op(action) : raced;
+    // ---- failing allocations
+
+    /** Takes a failing save again for each allocation that the design reaches. All of them count as the save's own action. */
+    private void stepWithEachNth(int action, SavesTags save, Sink sink) {
+        for (int nth = 1; nth <= Op.Alloc.MAX_NTH; nth++) {
+            Op lasting = save.withTagalloc(Op.Alloc.failsFrom(nth));
+            int allocations = allocationsIn(action, lasting);
+            // The strict comparison knows only the reference's allocations.
+            if (allocations < nth || !refines && lasting.step(machine).result().equals(Result.OK)) {
+                break;
+            }
+            if (nth > 1) {
+                variant = lasting;
+                step(action, sink);
+            }
+            // A single failure differs from a lasting one only for a design that goes on allocating.
+            if (allocations > nth) {
+                variant = save.withTagalloc(Op.Alloc.failsAt(nth));
+                step(action, sink);
+            }
+        }
+        variant = null;
+    }
+
+    private int allocationsIn(int action, Op save) {
+        kernel.restore(snapshot);
+        moved = true;
+        quick.step(moves.get(action), save, machine, save.step(machine).result());
+        return impl.allocations();
     }
 
     // ---- races
@@ -276,14 +311,14 @@ final class PairExpander extends MachineExpander {
             boolean overlapped = true;
             for (int number = 1; overlapped; number++) {
                 Raced op = new Raced(moves.op(action), race.at(beforeWrite, number));
-                raced = op;
+                variant = op;
                 kernel.restore(snapshot);
                 QuickChecks.Race run = quick.race(op, machine);
                 judgeRun.accept(op, run);
                 overlapped = run.overlapped();
             }
         }
-        raced = null;
+        variant = null;
         moved = true;
     }
 
@@ -371,7 +406,7 @@ final class PairExpander extends MachineExpander {
             divergence = refined.divergence();
             if (divergence == null) {
                 countMonitors(oracleOfChecker.monitorsMet(), sink);
-                if (raced == null) {
+                if (variant == null) {
                     descent.see(machine, action, refined.outcome().machine());
                 }
                 emitRefined(action, refined, sink);
@@ -438,7 +473,13 @@ final class PairExpander extends MachineExpander {
         if (canon == null) {
             return print;
         }
-        Bits code = canon.code(hiddenState());
+        BitSet stored = storedIds;
+        Bits code = stored == null ? canon.code(hiddenState()) : canon.codeKeeping(stored, impl.hiddenState());
+        if (stored != null) {
+            for (long word : kernel.designState().save()) {
+                code.put(word, Bits.WORD);
+            }
+        }
         key.of(code.array(), 0, code.words());
         return key;
     }

@@ -1,12 +1,15 @@
 package dev.pagetwin.checker.model.explore;
 
+import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.model.explore.engine.Expander;
 import dev.pagetwin.checker.model.explore.engine.Model;
 import dev.pagetwin.checker.model.explore.engine.ShortestTrace;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.spec.op.Op;
+import java.util.BitSet;
 import java.util.List;
 import java.util.stream.Stream;
+import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * Adapts a {@link Question} to the search engine. A state is the specification's state plus the implementation's, if
@@ -23,7 +26,13 @@ public final class PairModel implements Model {
     private final List<String> counters;
     private final CheckedStateCache checkedStates;
 
-    /** @throws IllegalArgumentException if the preset has too many operations */
+    /** The kinds of id that a design with declared symmetry stores; null for any other search. */
+    private final @Nullable BitSet storedIds;
+
+    /**
+     * @throws IllegalArgumentException if the preset has too many operations
+     * @throws BadInput if the design declares a symmetry that it lacks
+     */
     public PairModel(Question question) {
         this(question, MAX_CHECKED_STATES);
     }
@@ -34,6 +43,10 @@ public final class PairModel implements Model {
         this.question = question;
         this.moves = new ActionTable(question.preset());
         this.actions = moves.names();
+        Design design = question.design();
+        this.storedIds = question.symmetry() && design != null && design.declaresSymmetry()
+                ? DeclaredSymmetry.storedIds(question, design, moves)
+                : null;
         this.counters = Stream.concat(CoverageCounters.NAMES.stream(), question.sometimes().stream())
                 .toList();
     }
@@ -74,9 +87,13 @@ public final class PairModel implements Model {
 
     @Override
     public Expander expander() {
+        return newExpander();
+    }
+
+    private MachineExpander newExpander() {
         return question.design() == null
                 ? new SpecExpander(question, moves, checkedStates.forAnotherWorker())
-                : new PairExpander(question, moves, question.design(), checkedStates.forAnotherWorker());
+                : new PairExpander(question, moves, question.design(), storedIds, checkedStates.forAnotherWorker());
     }
 
     /** The operation that an action stands for. */
@@ -84,11 +101,8 @@ public final class PairModel implements Model {
         return moves.op(action);
     }
 
-    /** The operations of a trace, with their races. */
+    /** The operations of a trace, with their races and failing allocations. */
     List<Op> steps(ShortestTrace trace) {
-        if (question.preset().hasRaces() && expander() instanceof PairExpander pair) {
-            return StepFinder.stepsOf(trace, pair);
-        }
-        return trace.steps().stream().map(step -> op(step.action())).toList();
+        return StepFinder.stepsOf(trace, newExpander());
     }
 }

@@ -9,19 +9,19 @@ import java.util.List;
 import java.util.Objects;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** Finds the race of a transition. The engine records only its action, which all races of a step share. */
+/** Finds the race or the failing allocation of a transition. The engine records only its action, which all variants of a step share. */
 final class StepFinder implements Sink {
-    private final PairExpander expander;
+    private final MachineExpander expander;
     private final ShortestTrace.Step wanted;
     private @Nullable Op found;
 
-    private StepFinder(PairExpander expander, ShortestTrace.Step wanted) {
+    private StepFinder(MachineExpander expander, ShortestTrace.Step wanted) {
         this.expander = expander;
         this.wanted = wanted;
     }
 
-    /** The steps of a trace. One that does not repeat is given without a race, and the replay then says so. */
-    static List<Op> stepsOf(ShortestTrace trace, PairExpander expander) {
+    /** The steps of a trace. One that does not repeat is given as its action, and the replay then says so. */
+    static List<Op> stepsOf(ShortestTrace trace, MachineExpander expander) {
         List<Op> ops = new ArrayList<>();
         long[] state = trace.initial();
         for (ShortestTrace.Step step : trace.steps()) {

@@ -26,6 +26,7 @@ public record PlannedRun(
         FRESH,
         CONTINUED,
         SWEEP,
+        EXHAUSTIVE,
         WAVE
     }
 

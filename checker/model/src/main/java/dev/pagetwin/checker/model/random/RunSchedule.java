@@ -3,7 +3,9 @@ package dev.pagetwin.checker.model.random;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.model.design.DesignPresets;
+import dev.pagetwin.checker.model.random.generate.ActivityRun;
 import dev.pagetwin.checker.model.random.generate.CleanFolioRun;
+import dev.pagetwin.checker.model.random.generate.ExhaustiveRun;
 import dev.pagetwin.checker.model.random.generate.Generator;
 import dev.pagetwin.checker.model.random.generate.RandomNumbers;
 import dev.pagetwin.checker.model.random.generate.ShortRun;
@@ -33,11 +35,14 @@ import java.util.stream.IntStream;
  * depends only on the design, its number and its seed. Thread-safe.
  *
  * <p>The first runs replay each scenario once. Then short runs from boot alternate with runs that continue a scenario,
- * and now and then there is a {@link Wave}. Every run ends by reading back and freeing all.
+ * and now and then there is a {@link Wave} or an {@link ExhaustiveRun}. Every run ends by reading back and freeing all.
  */
 public final class RunSchedule {
     /** One in so many short runs starts from boot. */
     private static final int FRESH_ONE_IN = 3;
+
+    /** One in so many short runs is a history of whole calls. */
+    private static final int WHOLE_CALLS_ONE_IN = 5;
 
     private static final int MAX_SHORT_STEPS = 600;
     private static final int MAX_WAVE_STEPS = 48_000;
@@ -49,7 +54,21 @@ public final class RunSchedule {
     private static final int RUNS_BEFORE_WAVES_OF_CORE_MM = 3_000;
 
     /** Later waves are rarer, since each costs as much as dozens of short runs. */
-    private static final int RUNS_PER_LATER_WAVE = 200;
+    private static final int RUNS_PER_LATER_WAVE = 600;
+
+    /** The exhaustive runs lie among so many of the runs that are neither replays nor waves, and so within the first lap. */
+    private static final int TURNS_WITH_EXHAUSTIVE_RUNS = 600;
+
+    /** The default budget is so many steps for each preset that applies, but at least {@link #MIN_STEPS}. */
+    private static final long STEPS_PER_PRESET = 1_400;
+
+    private static final long MIN_STEPS = 120_000;
+    private static final long STEPS_FOR_C = 100_000;
+
+    /** A design that changes core mm has far more code to test than hooks have, and gets every wave. */
+    private static final long STEPS_FOR_CORE_MM = 400_000;
+
+    private static final long PRIME = 100_003;
 
     private final Design design;
     private final Compare compare;
@@ -61,6 +80,15 @@ public final class RunSchedule {
     private final List<CleanFolioRun> sweeps;
 
     private final int waveSizes;
+
+    /** The machines of the waves that apply to the design, by lap. */
+    private final Map<Long, List<WaveSize>> laps = new ConcurrentHashMap<>();
+
+    private final List<ExhaustiveRun> exhaustive;
+
+    /** The machines of the {@link ActivityRun}s. A change to core mm needs the variety of single steps more, and gets none. */
+    private final List<Preset> wholeCalls;
+
     private final boolean variesCpu;
 
     /**
@@ -130,7 +158,9 @@ public final class RunSchedule {
         this.sweeps = !continued.isEmpty() && design.cpus().size() > 1 && compare != Compare.RESULTS
                 ? CleanFolioRun.all(design.cpus())
                 : List.of();
-        this.waveSizes = whole ? waveSizes(design, RandomNumbers.of(0), 1).size() : 0;
+        this.waveSizes = whole ? waveSizes(design, 0).size() : 0;
+        this.exhaustive = whole ? ExhaustiveRun.all(design) : List.of();
+        this.wholeCalls = whole && design.hasOnlyHooks() ? ActivityRun.presets(design) : List.of();
     }
 
     /** A preset, and the steps with which runs in it begin. */
@@ -191,8 +221,7 @@ public final class RunSchedule {
         if (waves < waveSizes) {
             return "only " + waves + " of " + waveSizes + " machines, since the search was short";
         }
-        return Phrases.count(waves, "wave") + " on " + waveSizes + " machines, "
-                + WaveSize.describe(waveSizes(design, RandomNumbers.of(0), 1));
+        return Phrases.count(waves, "wave") + " on " + waveSizes + " machines, " + WaveSize.describe(lap(0));
     }
 
     /** The run with this number, from 0. */
@@ -205,7 +234,80 @@ public final class RunSchedule {
         if (wavesBefore(turn + 1) > waves) {
             return wave(waves, seed);
         }
-        return shortRun(turn - waves, seed);
+        long exhausted = exhaustiveBefore(turn - waves);
+        if (exhaustiveBefore(turn - waves + 1) > exhausted) {
+            return exhaustiveRun(exhausted);
+        }
+        long shortRuns = turn - waves - exhausted;
+        if (wholeCalls.isEmpty()) {
+            return shortRun(shortRuns, seed);
+        }
+        long histories = shortRuns / WHOLE_CALLS_ONE_IN;
+        return shortRuns % WHOLE_CALLS_ONE_IN == WHOLE_CALLS_ONE_IN - 1
+                ? wholeCallsRun(histories, seed)
+                : shortRun(shortRuns - histories, seed);
+    }
+
+    private PlannedRun wholeCallsRun(long number, long seed) {
+        Preset preset = wholeCalls.get((int) (number % wholeCalls.size()));
+        return new PlannedRun(
+                PlannedRun.Origin.FRESH,
+                design,
+                compare,
+                preset,
+                2 * MAX_SHORT_STEPS,
+                run -> new ActivityRun(run, RandomNumbers.of(seed)).run());
+    }
+
+    /** The exhaustive runs are spread over the first lap. */
+    private long exhaustiveBefore(long turn) {
+        return Math.min(
+                exhaustive.size(), turn * exhaustive.size() / Math.max(exhaustive.size(), TURNS_WITH_EXHAUSTIVE_RUNS));
+    }
+
+    private PlannedRun exhaustiveRun(long number) {
+        // Neighbours in the list are alike, so the turns step through it by a prime.
+        ExhaustiveRun cases = exhaustive.get((int) (number * PRIME % exhaustive.size()));
+        return new PlannedRun(
+                PlannedRun.Origin.EXHAUSTIVE, design, compare, cases.preset(), MAX_WAVE_STEPS, cases::run);
+    }
+
+    /** The budget of a default {@code check}, in steps. */
+    public long defaultSteps() {
+        return randomSteps()
+                + exhaustive.stream().mapToLong(ExhaustiveRun::expectedSteps).sum();
+    }
+
+    private long randomSteps() {
+        if (design.stepCost() > 1) {
+            // A step of C costs several times as much. This is enough for each size of wave.
+            return STEPS_FOR_C;
+        }
+        int presets = DesignPresets.applying(Presets.DEFAULT, design).size();
+        return design.hasOnlyHooks() ? Math.max(MIN_STEPS, STEPS_PER_PRESET * presets) : STEPS_FOR_CORE_MM;
+    }
+
+    /** Says what the first runs exhaust. */
+    public String describeExhausted(long runs) {
+        long turns = Math.max(0, runs - replays());
+        long others = turns - wavesBefore(turns);
+        long done = exhaustiveBefore(others);
+        // Every second short run is a sweep, at least, until they are over.
+        if (done < exhaustive.size() || others - done < 2L * sweeps.size()) {
+            return "only a part of the exhaustive runs, since the search was short";
+        }
+        List<String> parts = new ArrayList<>();
+        if (!exhaustive.isEmpty()) {
+            parts.add(ExhaustiveRun.describe(exhaustive));
+        }
+        if (!sweeps.isEmpty()) {
+            parts.add("a race of hardware at each PTE write of " + Phrases.count(sweeps.size(), "run")
+                    + " on a clean folio");
+        }
+        if (parts.isEmpty()) {
+            return waveSizes == 0 ? "nothing, since presets were named" : "nothing";
+        }
+        return String.join("; ", parts);
     }
 
     /** The run that follows so many others, if replays and waves are not counted. */
@@ -282,26 +384,29 @@ public final class RunSchedule {
             return random.pick(swapping.isEmpty() ? starts : swapping);
         }
         // Neighbours in the lists are alike, so the turns step through them by a prime.
-        return starts.get((int) ((design.isStore() ? turn / 2 : turn) * 100_003 % starts.size()));
+        return starts.get((int) ((design.isStore() ? turn / 2 : turn) * PRIME % starts.size()));
     }
 
     /**
-     * The first wave of one size.
+     * The first wave whose machine matches.
      *
-     * @param name as in {@link WaveSize#draw}, such as {@code 64k-pages}
      * @throws NoSuchElementException if the design has no such wave
      */
-    public PlannedRun wave(String name, long seed) {
+    public PlannedRun wave(Predicate<Preset> wanted, long seed) {
         return IntStream.range(0, waveSizes)
                 .mapToObj(turn -> wave(turn, seed))
-                .filter(wave -> wave.preset().name().equals(WaveSize.PREFIX + name))
+                .filter(wave -> wanted.test(wave.preset()))
                 .findFirst()
                 .orElseThrow();
     }
 
+    private List<WaveSize> lap(long number) {
+        return laps.computeIfAbsent(number, lap -> waveSizes(design, lap));
+    }
+
     private PlannedRun wave(long turn, long seed) {
-        int scale = turn / waveSizes % 2 == 0 ? 1 : 2;
-        WaveSize size = waveSizes(design, RandomNumbers.of(~seed), scale).get((int) (turn % waveSizes));
+        List<WaveSize> sizes = lap(turn / waveSizes);
+        WaveSize size = sizes.get((int) (turn % waveSizes % sizes.size()));
         // The first lap is on the strictest CPU.
         Preset preset = turn < waveSizes ? size.preset() : onSomeCpu(size.preset(), RandomNumbers.of(~seed));
         return new PlannedRun(
@@ -313,8 +418,8 @@ public final class RunSchedule {
                 run -> new Wave(size, run, RandomNumbers.of(seed)).run());
     }
 
-    private static List<WaveSize> waveSizes(Design design, RandomNumbers random, int scale) {
-        return WaveSize.draw(random, scale).stream()
+    private static List<WaveSize> waveSizes(Design design, long lap) {
+        return WaveSize.ofLap(lap).stream()
                 .filter(size ->
                         design.skipReason(size.preset().bounds()) == null && (size.fillsSwap() || !design.isStore()))
                 .toList();

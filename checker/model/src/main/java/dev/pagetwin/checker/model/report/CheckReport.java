@@ -33,7 +33,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * The results and coverage of a random check. {@code limit} describes the budget,
- * {@code realSizes} the waves, and {@code suite} the other parts of the implementation's suite, if the reference was checked.
+ * {@code realSizes} the waves, {@code exhausted} the races that were all tried, and {@code suite} the other parts of the implementation's suite, if the reference was checked.
  * {@code divergence} is the failure that ended the search, and {@code untested} lists gaps in patch coverage.
  */
 public record CheckReport(
@@ -42,6 +42,7 @@ public record CheckReport(
         String limit,
         Replayed replayed,
         String realSizes,
+        String exhausted,
         @Nullable String suite,
         List<String> notes,
         List<PresetRow> presets,

@@ -66,9 +66,10 @@ public final class CheckText {
         if (report.divergence() == null) {
             addSection(
                     "checked",
-                    "on both sides: data and tags read, pages, PTEs, swap slots, and "
+                    "on both sides: data, tags, pages, PTEs, slots, and "
                             + CheckReport.properties().count() + " properties");
             addSection("real sizes", report.realSizes());
+            addSection("exhausted", report.exhausted());
             String suite = report.suite();
             if (suite != null) {
                 addSection("also tested", suite);

@@ -38,6 +38,8 @@ public record Focus(List<String> ids, List<Integer> steps) {
     /** A number in the key of a leaked entry, as in {@code saved[37]} or {@code Entry(slot=37)}. */
     private static final Pattern KEY = Pattern.compile("(?<=[\\[{=:,])[0-9]+\\b");
 
+    private static final Pattern NUMBER = Pattern.compile("\\b[0-9]+\\b");
+
     /** All steps of a run. */
     static Focus whole(int steps) {
         return new Focus(List.of(), IntStream.rangeClosed(1, steps).boxed().toList());
@@ -92,6 +94,13 @@ public record Focus(List<String> ids, List<Integer> steps) {
 
     private static Set<String> idsIn(String text) {
         return ID.matcher(text).results().map(MatchResult::group).collect(Collectors.toCollection(LinkedHashSet::new));
+    }
+
+    /** Whether a changed field, such as {@code saved[37]}, has the number of a slot or address of the failure in its key or value. */
+    boolean isAboutField(String change) {
+        return NUMBER.matcher(change)
+                .results()
+                .anyMatch(number -> ids.contains("s" + number.group()) || ids.contains("v" + number.group()));
     }
 
     /** Whether the text names an object of the failure. */

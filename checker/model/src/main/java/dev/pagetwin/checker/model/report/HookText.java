@@ -5,6 +5,7 @@ import dev.pagetwin.checker.common.text.Wrap;
 import dev.pagetwin.checker.model.design.trace.TracedCall;
 import dev.pagetwin.checker.model.design.trace.TracedStep;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -88,7 +89,10 @@ final class HookText {
                     service -> call(inner, (service.isOfOtherCpu() ? "" : "env.") + service.text(), service.place()));
         }
         leftOut(inner, hook.unrecorded(), "more service call");
-        hook.changes().stream().limit(CHANGES_SHOWN).forEach(change -> wrap(inner, change));
+        hook.changes().stream()
+                .sorted(Comparator.comparing(change -> !focus.isAboutField(change)))
+                .limit(CHANGES_SHOWN)
+                .forEach(change -> wrap(inner, change));
         leftOut(inner, hook.changes().size() - CHANGES_SHOWN, "more changed value");
     }
 

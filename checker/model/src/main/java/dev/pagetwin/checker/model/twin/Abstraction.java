@@ -80,6 +80,7 @@ final class Abstraction {
     private final KernelView view;
     private final byte[] tags;
     private final byte[] packed;
+    private final EqualTags equalTags;
     private @MonotonicNonNull HiddenState lastHiddenState;
 
     Abstraction(KernelView view, Bounds bounds) {
@@ -87,6 +88,7 @@ final class Abstraction {
         this.view = view;
         this.tags = new byte[bounds.granules()];
         this.packed = new byte[view.geometry().tagBytes()];
+        this.equalTags = new EqualTags(bounds.pages(), bounds.granules());
     }
 
     /** Decodes the implementation's return code. */
@@ -322,8 +324,8 @@ final class Abstraction {
         if (!matches || state != TagState.TAGGED) {
             return matches && twin.tags().isZero();
         }
-        view.tags(pfn, packed, tags);
-        return twin.tags().are(tags);
+        view.packedTags(pfn, packed);
+        return equalTags.areEqual(pfn, twin.tags(), packed);
     }
 
     private boolean agreesOnSlots(Machine spec) {

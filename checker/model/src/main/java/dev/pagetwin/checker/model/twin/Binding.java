@@ -1,6 +1,7 @@
 package dev.pagetwin.checker.model.twin;
 
 import dev.pagetwin.impl.Kernel;
+import dev.pagetwin.impl.path.FailNth;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.id.Rejection;
 import dev.pagetwin.spec.op.Op;
@@ -56,7 +57,11 @@ public abstract class Binding {
     }
 
     static boolean fails(Op.Alloc alloc) {
-        return alloc == Op.Alloc.FAILS;
+        return alloc.injects();
+    }
+
+    static FailNth failNth(Op.Alloc alloc) {
+        return alloc.injects() ? new FailNth(alloc.nth(), alloc.lasting()) : FailNth.NEVER;
     }
 
     static int index(@Nullable Id id) {

@@ -1,6 +1,7 @@
 package dev.pagetwin.checker.model.twin;
 
 import dev.pagetwin.impl.Kernel;
+import dev.pagetwin.impl.path.FailNth;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.id.Rejection;
 import dev.pagetwin.spec.op.Op;
@@ -142,6 +143,8 @@ final class BindingCompiler {
                 invoke(code, declared(Binding.class, "index"));
             } else if (from == Op.Alloc.class && to == boolean.class) {
                 invoke(code, declared(Binding.class, "fails"));
+            } else if (from == Op.Alloc.class && to == FailNth.class) {
+                invoke(code, declared(Binding.class, "failNth"));
             } else if (from.isEnum() && to == int.class) {
                 invoke(code, declared(Enum.class, "ordinal"));
             } else if (from != to) {

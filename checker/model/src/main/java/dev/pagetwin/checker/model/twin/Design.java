@@ -25,6 +25,11 @@ public interface Design {
         return true;
     }
 
+    /** Whether the design's author declares that it treats ids alike. That allows symmetry reduction too, whatever state it has. */
+    default boolean declaresSymmetry() {
+        return false;
+    }
+
     /** The CPUs on which the design is tested with contpte. One that has the reference's page tables needs only the default. */
     default List<Cpu> cpus() {
         return List.of(Cpu.DEFAULT);

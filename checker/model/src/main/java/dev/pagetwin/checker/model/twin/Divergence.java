@@ -1,6 +1,7 @@
 package dev.pagetwin.checker.model.twin;
 
 import dev.pagetwin.impl.RepError;
+import java.util.ArrayList;
 import java.util.List;
 
 /**
@@ -29,8 +30,15 @@ public record Divergence(FailureClass failure, int step, List<Difference> differ
             Difference inconsistency = new Difference("representation", "consistent", String.valueOf(e.getMessage()));
             return new Divergence(FailureClass.REPRESENTATION, step, List.of(inconsistency), broken);
         }
-        return new Divergence(
-                FailureClass.CRASH, step, List.of(new Difference("exception", "none", Thrown.text(e))), broken);
+        List<Difference> differences = new ArrayList<>(List.of(new Difference("exception", "none", Thrown.text(e))));
+        LockRules.Violation violation = LockRules.Violation.in(e);
+        if (violation != null) {
+            violation
+                    .earlier()
+                    .forEach(order ->
+                            differences.add(new Difference("earlier lock order " + differences.size(), "none", order)));
+        }
+        return new Divergence(FailureClass.CRASH, step, List.copyOf(differences), broken);
     }
 
     /** Whether user space reads a non-zero tag or value that is stale or belongs to another owner. */

@@ -65,6 +65,21 @@ public final class Implementation {
 
     /** Runs a step, and returns its {@code ResultCode}. The events stay in the log as numbers. */
     long call(Binding binding, Op op) {
+        JavaLocks locks = ownProperties.locks();
+        if (locks == null) {
+            return callWithRace(binding, op);
+        }
+        locks.beginStep();
+        try {
+            long resultCode = callWithRace(binding, op);
+            locks.requireNoneHeld();
+            return resultCode;
+        } finally {
+            JavaLocks.endStep();
+        }
+    }
+
+    private long callWithRace(Binding binding, Op op) {
         log.clear();
         if (!(op instanceof Raced raced)) {
             return binding.ask(kernel, op);
@@ -210,6 +225,11 @@ public final class Implementation {
     /** The number of PTEs that a fast loop has processed since boot. */
     public long batchedPtes(FastLoop loop) {
         return kernel.bulk().batchedPtes(loop);
+    }
+
+    /** The number of allocations that the last step has tried, if it is one that saves tags. */
+    public int allocations() {
+        return kernel.tagAccess().allocations();
     }
 
     /** The races that could matter to the last step. */

@@ -3,8 +3,9 @@ package dev.pagetwin.checker.model.twin;
 import dev.pagetwin.spec.Machine;
 import java.util.List;
 import java.util.Map;
+import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** The invariants and conditions that a user has written for one instance of a design. */
+/** The invariants, conditions and locks that a user has written for one instance of a design. */
 public interface OwnProperties {
     /** The value for a design that declares no properties. */
     OwnProperties NONE = new OwnProperties() {};
@@ -12,6 +13,11 @@ public interface OwnProperties {
     /** The names of the invariants that do not hold now. */
     default List<String> broken(Machine machine) {
         return List.of();
+    }
+
+    /** The design's locks; null if it is not a user's Java class. */
+    default @Nullable JavaLocks locks() {
+        return null;
     }
 
     /** Whether each of {@link Design#sometimes} holds now, by name and in that order. */

@@ -184,6 +184,9 @@ public final class StepChecker {
             if (cause instanceof LostMemory) {
                 return "NoLeakedTagStorage";
             }
+            if (cause instanceof LockRules.Violation violation) {
+                return violation.promise().property();
+            }
         }
         return (thrown instanceof RepError ? DesignPromise.CORE_MM : DesignPromise.RETURNS).property();
     }

@@ -81,6 +81,9 @@ public final class Thrown {
 
     /** The exception's text for a counterexample file, independent of JIT state. */
     static String text(Throwable e) {
+        if (e instanceof LockRules.Violation violation) {
+            return violation.brief();
+        }
         if (e instanceof HangDetector.Hang) {
             return message(e);
         }
@@ -118,6 +121,9 @@ public final class Thrown {
         }
         if (e instanceof HangDetector.Hang) {
             return line(frame) + ": " + message(e);
+        }
+        if (e instanceof LockRules.Violation) {
+            return line(frame) + ", in " + frame.getMethodName() + ": " + message(e);
         }
         return line(frame) + ", in " + frame.getMethodName() + ": "
                 + (thrownByJvm(e) && e.getMessage() != null ? message(e) : typeAndMessage(e));

@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.model.twin;
 
+import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.OpKind;
 import dev.pagetwin.spec.state.AccessFlag;
 import dev.pagetwin.spec.state.Id;
@@ -47,7 +48,7 @@ public final class ValueText {
                     ? "none"
                     : collection.stream().map(ValueText::text).collect(Collectors.joining("; "));
         }
-        return value instanceof Record r ? recordText(r) : value.toString();
+        return value instanceof Record r && !(value instanceof Op.Alloc) ? recordText(r) : value.toString();
     }
 
     private static String recordText(Record value) {

@@ -102,6 +102,15 @@ class HardwareTest {
     }
 
     @Test
+    void agingCallsTheHookForEachPteOfABlock() throws Exception {
+        String steps = "bounds order=1 cont=2; mmap len=3; large.fault; fault va=2; age.reference";
+        assertThat(CompiledDesigns.run(design("AgesPastItsBlock"), Compare.REFINEMENT, steps)
+                        .divergence()
+                        .words())
+                .contains("v2");
+    }
+
+    @Test
     void aPresetCanAskForTheOneCpuThatNeedsNoFlush() throws Exception {
         List<Preset> onlyLevel3 = List.of(Presets.get("tiny-contpte-replace@bbml3"));
 

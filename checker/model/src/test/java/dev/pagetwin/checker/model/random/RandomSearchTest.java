@@ -7,7 +7,6 @@ import dev.pagetwin.checker.model.bug.SeededBug;
 import dev.pagetwin.checker.model.bug.SeededBugs;
 import dev.pagetwin.checker.model.design.Designs;
 import dev.pagetwin.checker.model.random.generate.Generator;
-import dev.pagetwin.checker.model.random.generate.RandomNumbers;
 import dev.pagetwin.checker.model.random.generate.WaveSize;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Run;
@@ -27,16 +26,15 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 @Tag("slow")
 class RandomSearchTest {
-    private static final long STEPS = 300_000;
-
     /** A default check covers every wave, every operation and every property's precondition, so no check is vacuous. */
     @Test
     void everyOperationAndEveryPreconditionIsReachedOverThePresets() {
-        RandomSearch search = new RandomSearch(
-                new RunSchedule(Designs.reference(), Compare.STATE, Presets.DEFAULT, KnownScenario.committed()),
-                BatchWorkers.threads(1));
-        assertThat(search.run(0, Limit.ofSteps(STEPS), Progress.NONE)).isNull();
-        assertThat(search.rows()).filteredOn(PresetRow::isWave).hasSameSizeAs(WaveSize.draw(RandomNumbers.of(0), 1));
+        RunSchedule schedule =
+                new RunSchedule(Designs.reference(), Compare.STATE, Presets.DEFAULT, KnownScenario.committed());
+        RandomSearch search = new RandomSearch(schedule, BatchWorkers.threads(1));
+        assertThat(search.run(0, Limit.ofSteps(schedule.defaultSteps()), Progress.NONE))
+                .isNull();
+        assertThat(search.rows()).filteredOn(PresetRow::isWave).hasSameSizeAs(WaveSize.ofLap(0));
         Coverage total = search.coverage();
         assertThat(total.operations())
                 .allSatisfy((name, counts) ->

@@ -8,6 +8,7 @@ import dev.pagetwin.checker.model.bug.SeededBug;
 import dev.pagetwin.checker.model.bug.SeededBugs;
 import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.cex.Counterexamples;
+import dev.pagetwin.checker.model.cex.OpText;
 import dev.pagetwin.checker.model.cex.TargetReplay;
 import dev.pagetwin.checker.model.design.Designs;
 import dev.pagetwin.checker.model.design.StoreDesign;
@@ -22,13 +23,16 @@ import dev.pagetwin.checker.model.twin.Twin;
 import dev.pagetwin.spec.op.Load;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.Teardown;
+import dev.pagetwin.spec.preset.Preset;
 import dev.pagetwin.spec.preset.Presets;
 import dev.pagetwin.spec.state.MmId;
 import dev.pagetwin.spec.state.Va;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -63,9 +67,22 @@ class RunScheduleTest {
 
     private static PlannedRun wave(Design design, String name) {
         return runs(design, PlannedRun.Origin.WAVE).stream()
-                .filter(run -> run.preset().name().equals("wave-" + name))
+                .filter(run -> isWave(run.preset(), name))
                 .findFirst()
                 .orElseThrow();
+    }
+
+    /** A generated machine has no fixed name. */
+    private static boolean isWave(Preset preset, String name) {
+        return switch (name) {
+            case "slots" ->
+                preset.bounds().slots() == 4096
+                        && preset.bounds().devices() == 1
+                        && preset.bounds().offsets() == 0;
+            case "64k-pages" ->
+                preset.bounds().granules() == 4096 && preset.bounds().offsets() == 0;
+            default -> preset.name().equals("wave-" + name);
+        };
     }
 
     @Test
@@ -163,6 +180,58 @@ class RunScheduleTest {
         assertThat(cex.steps()).hasSizeLessThanOrEqualTo(maxSteps);
         assertThat(TargetReplay.of(cex, design, Compare.REFINEMENT).divergence().broken())
                 .isEqualTo(cex.divergence().broken());
+    }
+
+    @Test
+    @Tag("slow")
+    void aFailureKeepsOnlyTheContpteBlocksThatItNeeds() throws Exception {
+        Design design = design("FlushesSixteen");
+        Counterexample cex =
+                new Hunt(0, Stop.NEVER).design(design, Compare.REFINEMENT, execute(wave(design, "contpte-16k")));
+        assertThat(cex.bounds().cont()).isEqualTo(32);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"end-writeback-clears-dirty", "shmem-unuse-forgets-restore"})
+    void theExhaustiveRunsFindANarrowRaceWithoutASeed(String id) {
+        SeededBug bug = SeededBugs.named(id);
+        RunSchedule schedule = new RunSchedule(bug.design(), bug.compare(), Presets.DEFAULT, List.of());
+        assertThat(IntStream.range(0, TRIES).mapToObj(number -> schedule.run(number, 0)))
+                .filteredOn(planned -> planned.origin() == PlannedRun.Origin.EXHAUSTIVE)
+                .anyMatch(planned -> planned.execute() != null);
+    }
+
+    @Test
+    void theExhaustiveRunsReachEachKindOfWindow() throws Exception {
+        Set<String> steps = new HashSet<>();
+        for (PlannedRun planned : runs(design("Frugal"), PlannedRun.Origin.EXHAUSTIVE)) {
+            LiveRun run = start(planned, planned.boot(Observer.NONE));
+            assertThat(planned.execute(run)).isNull();
+            assertThat(run.isOver()).as("cut off").isFalse();
+            run.ops().forEach(op -> steps.add(OpText.of(op)));
+        }
+        for (String wanted : List.of(
+                "bypass=yes",
+                "swap-in-free.set-pte",
+                "shmem.swap-in",
+                "cow.map",
+                "mremap.move-pte",
+                "unuse",
+                "migrate.move",
+                "split",
+                "reclaim.end-writeback",
+                "punch",
+                "tagalloc=fails")) {
+            assertThat(steps).as(wanted).anyMatch(step -> step.contains(wanted));
+        }
+    }
+
+    @Test
+    void aPassSaysWhetherTheExhaustiveRunsWereCompleted() throws Exception {
+        RunSchedule schedule =
+                new RunSchedule(design("Frugal"), Compare.REFINEMENT, Presets.DEFAULT, KnownScenario.committed());
+        assertThat(schedule.describeExhausted(TRIES)).startsWith("each failing allocation");
+        assertThat(schedule.describeExhausted(TRIES / 2)).startsWith("only ");
     }
 
     @Test

@@ -31,6 +31,7 @@ class CheckReportTest {
                 "37 steps",
                 replayed,
                 "none",
+                "nothing",
                 null,
                 List.of(),
                 rows,

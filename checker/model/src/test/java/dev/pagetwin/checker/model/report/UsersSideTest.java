@@ -34,6 +34,13 @@ class UsersSideTest {
         mutate("ByAddress", "ByAddress");
         mutate("BySlot", "Leaky", "saved.remove(slot);", "if (slot % 2 == 0) saved.remove(slot);", "@Always", "");
         mutate("BySlot", "WrongKey", "saved.put(slot,", "saved.put(slot + 1,", "@Always", "");
+        mutate(
+                "BySlot",
+                "Busy",
+                "saved.put(slot, tags);",
+                "for (int other = 10; other < 40; other++) saved.put(other, tags); saved.put(slot, new byte[tags.length]);",
+                "@Always",
+                "");
         mutate("FoldOnMap", "ShortFlush", "env.flush(mm, first, env.contPtes())", "env.flush(mm, first, 1)");
         mutate("CountedBlocks", "EarlyRelease", "--users[block] == 0", "--users[block] <= 1");
         mutate("CountedBlocks", "NoRelease", "--users[block] == 0", "--users[block] < 0");
@@ -81,6 +88,13 @@ class UsersSideTest {
         String html() {
             return CexPage.of(CexReportData.of(cex, recording));
         }
+    }
+
+    @Test
+    void theFieldsOfTheFailingSlotComeFirst() throws Exception {
+        String steps = "bounds slots=64; " + SWAP_OUT.replace("reclaim.add-to-swap", "reclaim.add-to-swap slot=57");
+        assertThat(Report.of("Busy", Compare.REFINEMENT, steps).text())
+                .containsSubsequence("saved[57]: none", "saved[10]: none", "more changed values");
     }
 
     @Test

@@ -125,7 +125,7 @@ record Action(int number, List<Op> ops, Machine before, Machine after) {
             // A missing frame or slot is a failed allocation. A missing address is only an optional argument.
             return arg.type() != Va.class;
         }
-        return value == Op.Alloc.FAILS
+        return value instanceof Op.Alloc alloc && alloc.injects()
                 || value.equals(true) && Set.of("busy", "races").contains(arg.name());
     }
 

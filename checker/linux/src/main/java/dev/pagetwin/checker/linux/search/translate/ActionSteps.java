@@ -9,7 +9,6 @@ import dev.pagetwin.spec.op.Fork;
 import dev.pagetwin.spec.op.ForkCopy;
 import dev.pagetwin.spec.op.FreeSwap;
 import dev.pagetwin.spec.op.Ksm;
-import dev.pagetwin.spec.op.Large;
 import dev.pagetwin.spec.op.LargeSwapIn;
 import dev.pagetwin.spec.op.Madvise;
 import dev.pagetwin.spec.op.Migrate;
@@ -128,7 +127,6 @@ final class ActionSteps {
                 SwapInFree.SetPte.class,
                 MigrateAlloc.class,
                 TagInit.class);
-        impossible("replay does not inject this failure", Large.WritebackFails.class);
         impossible("no call stores this pattern of tags", TagHeap.class);
         impossible("it is two calls in one step", ReplaceFolio.class);
         impossible("the signal would have to come between two PTEs", Swapoff.Interrupt.class);

@@ -40,11 +40,23 @@ final class Simplicity {
     List<@Nullable Object> values(OpKind.Arg arg) {
         return values.computeIfAbsent(arg, a -> {
             List<@Nullable Object> domain = new ArrayList<>(a.domain(bounds));
+            if (a.name().equals("tagalloc")) {
+                addFailNth(domain);
+            }
             if (LAST_FIRST.contains(a.name())) {
                 Collections.reverse(domain);
             }
             return domain;
         });
+    }
+
+    /** Adds each nth in rising order, so that the rank of a value is about twice its nth. */
+    private static void addFailNth(List<@Nullable Object> domain) {
+        domain.add(Op.Alloc.failsAt(1));
+        for (int nth = 2; nth <= Op.Alloc.MAX_NTH; nth++) {
+            domain.add(Op.Alloc.failsFrom(nth));
+            domain.add(Op.Alloc.failsAt(nth));
+        }
     }
 
     /** The rank of an operation's argument. */

@@ -8,7 +8,11 @@ import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.ModelSize;
 import dev.pagetwin.checker.model.twin.Run;
 import dev.pagetwin.spec.Bounds;
+import dev.pagetwin.spec.Machine;
+import dev.pagetwin.spec.op.Fault;
+import dev.pagetwin.spec.op.Finishing;
 import dev.pagetwin.spec.op.Fork;
+import dev.pagetwin.spec.op.Large;
 import dev.pagetwin.spec.op.Mmap;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.OpKind;
@@ -41,7 +45,7 @@ import org.eclipse.collections.api.bag.Bag;
 import org.eclipse.collections.api.factory.Bags;
 
 /**
- * The first stage of shrinking, for a run at a real size: drops whole pages and kinds of step, and lowers each bound as
+ * The first stage of shrinking, for a run at a real size: drops whole pages, calls and kinds of step, and lowers each bound as
  * far as the failure stays. What remains shows the size that the bug needs. The {@link Minimiser} is too slow for this.
  */
 public final class SizeShrinker {
@@ -137,6 +141,10 @@ public final class SizeShrinker {
         offer(best.withOnlyTheLastRace());
         offer(new SizedRun(
                 best.bounds(), best.ops().stream().map(Raced::without).toList()));
+        // The profile of a preset is a part of what its name says, but that of a wave is drawn.
+        if (ModelSize.isLarge(best.bounds())) {
+            offer(best.onSynchronousDevice());
+        }
         SizedRun before = null;
         while (best != before) {
             before = best;
@@ -144,10 +152,19 @@ public final class SizeShrinker {
             dropGroups(this::groupByTags, 8);
             dropGroups(this::groupByAddress, 8);
             dropGroups(this::groupByKind, Integer.MAX_VALUE);
+            dropGroups(this::groupByPage, 16);
+            if (best.bounds().order() > 0 && best.bounds().cont() == 0) {
+                offer(best.withFoliosAsPages());
+            }
             renumber();
             BOUNDS.forEach(this::lower);
+            while (best.bounds().cont() > 2 && best.bounds().regions().isEmpty() && offer(best.withHalvedBlocks())) {
+                renumber();
+            }
             if (best == before) {
                 dropGroups(this::groupByAddress, Integer.MAX_VALUE);
+                dropGroups(this::groupByPage, Integer.MAX_VALUE);
+                dropGroups(this::groupByCall, Integer.MAX_VALUE);
                 dropGroups(() -> IntStream.range(0, best.ops().size()).toArray(), Integer.MAX_VALUE);
             }
         }
@@ -173,6 +190,38 @@ public final class SizeShrinker {
                 group = 0;
             }
             groupOfStep[i] = group;
+        }
+        return groupOfStep;
+    }
+
+    /** Numbers the pages by first use. An address holds a new page after each fault that allocates one, so a long run has many. */
+    private int[] groupByPage() {
+        int[] addressOfStep = groupByAddress();
+        int[] pageAtAddress = new int[count(addressOfStep)];
+        int[] groupOfStep = new int[addressOfStep.length];
+        int pages = 0;
+        for (int i = 0; i < groupOfStep.length; i++) {
+            Op op = best.ops().get(i);
+            boolean allocates = op instanceof Fault || op instanceof Large.Fault || op instanceof Shmem.Add;
+            if (addressOfStep[i] > 0 && (allocates || pageAtAddress[addressOfStep[i]] == 0)) {
+                pageAtAddress[addressOfStep[i]] = ++pages;
+            }
+            groupOfStep[i] = pageAtAddress[addressOfStep[i]];
+        }
+        return groupOfStep;
+    }
+
+    /** Numbers the stretches between two states in which nothing is in progress. A part of one would leave a lock held. */
+    private int[] groupByCall() {
+        int[] groupOfStep = new int[best.ops().size()];
+        Machine m = Machine.boot(best.bounds());
+        int calls = 0;
+        for (int i = 0; i < groupOfStep.length; i++) {
+            groupOfStep[i] = calls;
+            m = best.ops().get(i).apply(m).machine();
+            if (!m.mms().any(mm -> mm.call() != null) && !m.folios().any(Finishing::isBusy)) {
+                calls++;
+            }
         }
         return groupOfStep;
     }

@@ -1,6 +1,9 @@
 package dev.pagetwin.checker.model.cex.shrink;
 
 import dev.pagetwin.spec.Bounds;
+import dev.pagetwin.spec.Profile;
+import dev.pagetwin.spec.op.Fault;
+import dev.pagetwin.spec.op.Large;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.OpKind;
 import dev.pagetwin.spec.op.Ops;
@@ -8,6 +11,7 @@ import dev.pagetwin.spec.op.Raced;
 import dev.pagetwin.spec.state.Id;
 import dev.pagetwin.spec.state.Offset;
 import dev.pagetwin.spec.state.Pfn;
+import dev.pagetwin.spec.state.SlotId;
 import dev.pagetwin.spec.state.Va;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -26,11 +30,14 @@ public record SizedRun(Bounds bounds, List<Op> ops) {
                 bounds, Edit.with(ops.stream().map(Raced::without).toList(), ops.size() - 1, ops.get(ops.size() - 1)));
     }
 
-    /** The steps in other bounds. A number that no longer fits becomes the highest that does. */
+    /** The steps in other bounds. A number that no longer fits becomes the highest that does, and a large folio its first page. */
     SizedRun within(Bounds other) {
         Map<OpKind.Arg, List<@Nullable Object>> domains = new HashMap<>();
         List<Op> fitted = new ArrayList<>();
-        for (Op op : ops) {
+        for (Op original : ops) {
+            Op op = original instanceof Large.Fault fault && other.order() == 0
+                    ? new Fault(fault.mm(), fault.va(), /* write= */ true, fault.page())
+                    : original;
             boolean exists = true;
             for (OpKind.Arg arg : Ops.kindOf(op).args()) {
                 exists &= domains.computeIfAbsent(arg, key -> key.domain(other)).size() > (arg.nullable() ? 1 : 0);
@@ -50,7 +57,9 @@ public record SizedRun(Bounds bounds, List<Op> ops) {
 
     private static @Nullable Object clamp(@Nullable Object value, List<@Nullable Object> domain, OpKind.Arg arg) {
         int last = domain.size() - (arg.nullable() ? 2 : 1);
-        boolean fits = value instanceof Id id ? id.index() <= last : value == null || domain.contains(value);
+        boolean fits = value instanceof Id id
+                ? id.index() <= last
+                : value == null || value instanceof Op.Alloc || domain.contains(value);
         return fits ? value : domain.get(last);
     }
 
@@ -83,6 +92,56 @@ public record SizedRun(Bounds bounds, List<Op> ops) {
                                 && length > longest
                         ? longest
                         : old);
+    }
+
+    /** The run on a synchronous swap device, where a swap-out takes two steps fewer. */
+    SizedRun onSynchronousDevice() {
+        Profile old = bounds.profile();
+        Profile synchronous =
+                new Profile(old.save(), old.slotCache(), Profile.Device.SYNC, old.scrub(), old.claim(), old.cpu());
+        return new SizedRun(bounds.withProfile(synchronous), ops);
+    }
+
+    /** The run without large folios: what it does to any page of one, it does to the first. */
+    SizedRun withFoliosAsPages() {
+        int firstOfFolio = -(1 << bounds.order());
+        return renumbered(Va.class, index -> index & firstOfFolio).within(bounds.withOrder(0));
+    }
+
+    /** The run with contpte blocks and folios of half the size. Addresses, frames and slots keep their distance to the nearer end of their block. */
+    SizedRun withHalvedBlocks() {
+        int order = Math.max(1, bounds.order() - 1);
+        Bounds smaller = bounds.withCont(bounds.cont() / 2).withOrder(order);
+        List<Op> scaled = ops.stream()
+                .map(op -> Edit.map(op, (arg, old) -> halved(op, arg, old)))
+                .toList();
+        return new SizedRun(bounds, scaled).within(smaller);
+    }
+
+    private @Nullable Object halved(Op op, OpKind.Arg arg, @Nullable Object value) {
+        if (value instanceof Id id && (id instanceof Va || id instanceof Pfn || id instanceof SlotId)) {
+            return Rename.withIndex(id, halved(id.index()));
+        }
+        if (value instanceof Integer order && arg.name().equals("order")) {
+            return Math.max(1, order - 1);
+        }
+        if (value instanceof Integer length
+                && (arg.name().equals("len") || arg.name().equals("size"))) {
+            int start = Edit.ids(List.of(op)).stream()
+                    .filter(Va.class::isInstance)
+                    .mapToInt(Id::index)
+                    .findFirst()
+                    .orElse(0);
+            return Math.max(1, halved(start + length) - halved(start));
+        }
+        return value;
+    }
+
+    private int halved(int index) {
+        int block = bounds.cont();
+        int offset = index % block;
+        int newOffset = offset < block / 2 ? Math.min(offset, block / 4) : Math.max(offset - block / 2, block / 4);
+        return index / block * (block / 2) + newOffset;
     }
 
     /** The ids of one type without the gaps between them. They move in aligned groups of this size. */

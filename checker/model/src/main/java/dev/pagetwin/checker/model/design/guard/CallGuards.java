@@ -19,7 +19,7 @@ public final class CallGuards {
             new CallGuard(System.class, "exit", call -> exit(call.name())),
             new CallGuard(Runtime.class, "exit|halt", call -> exit(call.name())));
 
-    static final List<CallGuard> ALL = Stream.of(EXITS, Waits.GUARDS, Refusals.GUARDS)
+    static final List<CallGuard> ALL = Stream.of(EXITS, Locks.GUARDS, Waits.GUARDS, Refusals.GUARDS)
             .flatMap(List::stream)
             .toList();
 
@@ -32,22 +32,23 @@ public final class CallGuards {
     /**
      * Links a call to the guard with this index in {@link #ALL}.
      *
+     * @param place the file and line of the call
      * @throws ReflectiveOperationException if pagetwin's own classes are damaged
      */
     public static CallSite link(
-            MethodHandles.Lookup caller, String name, MethodType type, MethodHandle original, int guard)
+            MethodHandles.Lookup caller, String name, MethodType type, MethodHandle original, int guard, String place)
             throws ReflectiveOperationException {
-        Site site = new Site(ALL.get(guard), caller.revealDirect(original), original.asFixedArity());
+        Site site = new Site(ALL.get(guard), caller.revealDirect(original), original.asFixedArity(), place);
         MethodHandle guarded = MethodHandles.lookup()
                 .bind(site, "call", MethodType.methodType(Object.class, Object[].class))
                 .asCollector(Object[].class, type.parameterCount());
         return new ConstantCallSite(MethodHandles.explicitCastArguments(guarded, type));
     }
 
-    private record Site(CallGuard guard, MethodHandleInfo method, MethodHandle original) {
+    private record Site(CallGuard guard, MethodHandleInfo method, MethodHandle original, String place) {
         @Nullable
         Object call(Object[] arguments) throws Throwable {
-            GuardedCall call = new GuardedCall(method, original, Arrays.asList(arguments));
+            GuardedCall call = new GuardedCall(method, original, Arrays.asList(arguments), place);
             return call.isOverridden() ? call.proceed() : guard.replacement().run(call);
         }
     }

@@ -18,7 +18,7 @@ import org.objectweb.asm.MethodVisitor;
 import org.objectweb.asm.Opcodes;
 import org.objectweb.asm.Type;
 
-/** Rewrites one class of a design: counts its work, and sends its calls of some JDK methods to {@link CallGuards}. */
+/** Rewrites one class of a design: counts its work, reports its monitors, and sends its calls of some JDK methods to {@link CallGuards}. */
 public final class GuardWriter extends ClassVisitor {
     private static final String GUARDS = Type.getInternalName(CallGuards.class);
     private static final Handle LINK = new Handle(
@@ -31,7 +31,8 @@ public final class GuardWriter extends ClassVisitor {
                             String.class,
                             MethodType.class,
                             MethodHandle.class,
-                            int.class)
+                            int.class,
+                            String.class)
                     .toMethodDescriptorString(),
             /* isInterface= */ false);
 
@@ -78,7 +79,14 @@ public final class GuardWriter extends ClassVisitor {
             int access, String name, String descriptor, String signature, String[] exceptions) {
         MethodVisitor counting = new CountingMethod(super.visitMethod(access, name, descriptor, signature, exceptions));
         boolean hasInvokeDynamic = original.readUnsignedShort(MAJOR_VERSION_OFFSET) >= Opcodes.V1_7;
-        return hasInvokeDynamic ? new GuardingMethod(counting, name) : counting;
+        if (!hasInvokeDynamic) {
+            return counting;
+        }
+        // A library's monitors are its own matter.
+        MethodVisitor locking = inLibrary
+                ? counting
+                : new LockingMethod(counting, original.getClassName(), sourceFile, access, name, descriptor);
+        return new GuardingMethod(locking, name);
     }
 
     /** The descriptor of a static method that can stand for a method or a constructor. */
@@ -132,7 +140,12 @@ public final class GuardWriter extends ClassVisitor {
             OptionalInt guard = guards.find(method);
             if (guard.isPresent() && !readsLoadTime(method)) {
                 super.visitInvokeDynamicInsn(
-                        name, staticDescriptor(method, Type.getObjectType(owner)), LINK, method, guard.getAsInt());
+                        name,
+                        staticDescriptor(method, Type.getObjectType(owner)),
+                        LINK,
+                        method,
+                        guard.getAsInt(),
+                        sourceFile + ":" + line);
                 return;
             }
             String refusal = refusal(method);

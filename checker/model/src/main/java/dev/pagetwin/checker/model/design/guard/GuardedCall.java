@@ -12,8 +12,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * A design's call of a JDK method that a {@link CallGuard} has intercepted.
  *
  * @param arguments the receiver, if there is one, and the arguments
+ * @param place the file and line of the call
  */
-record GuardedCall(MethodHandleInfo method, MethodHandle original, List<Object> arguments) {
+record GuardedCall(MethodHandleInfo method, MethodHandle original, List<Object> arguments, String place) {
     /** Makes the call. */
     @Nullable
     Object proceed() throws Throwable {
@@ -47,7 +48,7 @@ record GuardedCall(MethodHandleInfo method, MethodHandle original, List<Object> 
     GuardedCall withZeroTimeout() {
         List<Object> changed = new ArrayList<>(arguments);
         changed.set(changed.size() - 2, 0L);
-        return new GuardedCall(method, original, changed);
+        return new GuardedCall(method, original, changed, place);
     }
 
     /** Whether the call goes to the design's own implementation of the method, which is instrumented itself. */

@@ -41,16 +41,10 @@ final class Waits {
     private static final int ABANDONED_SAMPLES = 100;
 
     static final List<CallGuard> GUARDS = List.of(
-            new CallGuard(Lock.class, "lock|lockInterruptibly|tryLock", Waits::lock),
             until(
                     Semaphore.class,
                     "acquire.*|tryAcquire\\(I?J.*",
                     (semaphore, call) -> semaphore.availablePermits() >= call.count()),
-            until(StampedLock.class, "readLock.*|tryReadLock\\(J.*", (lock, call) -> !lock.isWriteLocked()),
-            until(
-                    StampedLock.class,
-                    "writeLock.*|tryWriteLock\\(J.*",
-                    (lock, call) -> !lock.isWriteLocked() && !lock.isReadLocked()),
             new CallGuard(AbstractQueuedSynchronizer.class, "acquire(Shared)?(Interruptibly)?", Waits::acquire),
             until(CountDownLatch.class, "await", (latch, call) -> latch.getCount() == 0),
             until(CyclicBarrier.class, "await", (barrier, call) -> barrier.getParties() == 1 || barrier.isBroken()),
@@ -91,7 +85,17 @@ final class Waits {
                 type, methods, call -> ready.test(type.cast(call.receiver()), call) ? call.proceed() : block(call));
     }
 
-    private static @Nullable Object block(GuardedCall call) throws Throwable {
+    /** Whether a call of a stamped lock would wait. */
+    static boolean blocks(StampedLock lock, GuardedCall call) {
+        String name = call.method().getName();
+        if (name.startsWith("readLock") || name.equals("tryReadLock") && call.hasTimeout()) {
+            return lock.isWriteLocked();
+        }
+        boolean writes = name.startsWith("writeLock") || name.equals("tryWriteLock") && call.hasTimeout();
+        return writes && (lock.isWriteLocked() || lock.isReadLocked());
+    }
+
+    static @Nullable Object block(GuardedCall call) throws Throwable {
         if (!call.hasTimeout()) {
             throw HangDetector.hang();
         }
@@ -136,7 +140,8 @@ final class Waits {
         return acquired ? null : block(call);
     }
 
-    private static @Nullable Object lock(GuardedCall call) throws Throwable {
+    /** Takes a {@link Lock}, and returns whether that succeeded. */
+    static @Nullable Object lock(GuardedCall call) throws Throwable {
         Lock lock = (Lock) call.receiver();
         boolean onlyTries = call.method().getName().equals("tryLock") && !call.hasTimeout();
         boolean acquired = onlyTries ? Boolean.TRUE.equals(call.proceed()) : lock.tryLock();

@@ -46,6 +46,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.concurrent.locks.StampedLock;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
 
@@ -163,6 +164,10 @@ final class ExactKryo extends Kryo {
         if (type == ReentrantLock.class) {
             return serializer(
                     (Output out, ReentrantLock lock) -> out.writeInt(lock.getHoldCount()), ExactKryo::readLock);
+        }
+        if (type == StampedLock.class) {
+            // A hook returns with no lock held.
+            return serializer((Output out, StampedLock lock) -> {}, in -> new StampedLock());
         }
         if (COPIED_BY_JAVA.contains(type)) {
             return new JavaSerializer();

@@ -3,6 +3,8 @@ package dev.pagetwin.checker.model.design.inspect;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.stop.Unsupported;
 import dev.pagetwin.checker.model.twin.HangDetector;
+import dev.pagetwin.checker.model.twin.JavaLocks;
+import dev.pagetwin.checker.model.twin.LockOrderWords;
 import dev.pagetwin.checker.model.twin.OwnProperties;
 import dev.pagetwin.checker.model.twin.Thrown;
 import dev.pagetwin.impl.Kernel;
@@ -157,6 +159,7 @@ public final class Inspector {
         private final DesignHooks design;
         private final List<Object> services;
         private final List<DesignHooks> parts;
+        private final DesignLocks locks;
         private @MonotonicNonNull FieldCopier copier;
 
         Inspected(Kernel kernel, DesignHooks design, List<Object> services) {
@@ -164,6 +167,12 @@ public final class Inspector {
             this.design = design;
             this.services = services;
             this.parts = design instanceof ArchHooks ? List.of(design) : List.of(design, kernel.designState());
+            this.locks = new DesignLocks(design, classes);
+        }
+
+        @Override
+        public JavaLocks locks() {
+            return locks.locks();
         }
 
         /** As in kmemleak, a buffer is lost if nothing refers to it. While tags have an owner, an opaque object might. */
@@ -224,7 +233,7 @@ public final class Inspector {
         }
 
         /**
-         * The length and words of each part that saves itself, and then the copied fields.
+         * The length and words of each part that saves itself, then the copied fields, and then the lock orders.
          *
          * @throws Unsupported if the design has state that cannot be copied, such as a superclass from the JDK
          */
@@ -244,12 +253,13 @@ public final class Inspector {
                 throw failedOutsideStep("save", e);
             }
             words.addAll(copier().save());
-            return words.toArray();
+            return locks.save(words.toArray());
         }
 
         /** @throws Unsupported if the design has state that cannot be copied, such as a superclass from the JDK */
         @Override
-        public void load(long[] words) {
+        public void load(long[] saved) {
+            long[] words = LockOrderWords.designPart(saved);
             HangDetector.begin(kernel.geometry());
             int at = 0;
             try {
@@ -264,6 +274,7 @@ public final class Inspector {
                 throw failedOutsideStep("load", e);
             }
             copier().load(Arrays.copyOfRange(words, at, words.length));
+            locks.load(saved);
         }
     }
 }

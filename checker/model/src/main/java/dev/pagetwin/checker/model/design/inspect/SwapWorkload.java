@@ -6,6 +6,7 @@ import dev.pagetwin.impl.Kernel;
 import dev.pagetwin.impl.ResultCode;
 import dev.pagetwin.impl.Tuning;
 import dev.pagetwin.impl.arch.ArchHooks;
+import dev.pagetwin.impl.path.FailNth;
 import dev.pagetwin.spec.id.Prot;
 import dev.pagetwin.spec.id.TagSpan;
 import java.lang.reflect.Field;
@@ -148,22 +149,22 @@ final class SwapWorkload {
             storeTags(va);
             kernel.pageout.isolate(FRAME);
             kernel.pageout.unmap(MM, va);
-            kernel.pageout.writepage(FRAME, slot, /* tagallocFails= */ false);
+            kernel.pageout.writepage(FRAME, slot, FailNth.NEVER);
         } else {
             kernel.mmap.mmap(MM, va, 1, Prot.RW, /* mte= */ true);
             kernel.fault.fault(MM, va, /* write= */ true, FRAME);
             storeTags(va);
             kernel.reclaim.addToSwap(FRAME, slot);
-            kernel.reclaim.unmap(MM, va, /* dupFails= */ false, /* tagallocFails= */ false);
+            kernel.reclaim.unmap(MM, va, /* dupFails= */ false, FailNth.NEVER);
         }
-        kernel.reclaim.writeback(FRAME, /* tagallocFails= */ false);
+        kernel.reclaim.writeback(FRAME, FailNth.NEVER);
         if (variant.swapsIn() && !variant.shmem()) {
             // A fault that finds the page in the swap cache restores tags that it still has.
             kernel.reclaim.putback(FRAME);
             kernel.swapIn.lookup(MM, va);
             kernel.swapIn.map(MM);
             kernel.reclaim.isolate(FRAME);
-            kernel.reclaim.unmap(MM, va, /* dupFails= */ false, /* tagallocFails= */ false);
+            kernel.reclaim.unmap(MM, va, /* dupFails= */ false, FailNth.NEVER);
         }
         if (kernel.reclaim.drop(FRAME, /* busy= */ false) == ResultCode.OK) {
             return true;
@@ -181,9 +182,9 @@ final class SwapWorkload {
             kernel.tagRange.tagRange(MM, va, TagSpan.HALF, random.nextInt(16));
         }
         if (variant.tags() == TagKind.RANDOM) {
-            for (int granule = 0; granule < variant.granules(); granule++) {
-                kernel.stg.stg(MM, va, granule, random.nextInt(16));
-            }
+            byte[] packed = new byte[kernel.geometry().tagBytes()];
+            random.nextBytes(packed);
+            kernel.tagAccess().writeTags(FRAME, packed);
         }
     }
 

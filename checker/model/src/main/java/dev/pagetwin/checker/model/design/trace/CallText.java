@@ -1,6 +1,7 @@
 package dev.pagetwin.checker.model.design.trace;
 
 import dev.pagetwin.checker.model.design.inspect.ObjectText;
+import dev.pagetwin.checker.model.twin.LockRules;
 import dev.pagetwin.checker.model.twin.RunLengths;
 import dev.pagetwin.checker.model.twin.ValueText;
 import dev.pagetwin.impl.mm.PteCodec;
@@ -35,8 +36,9 @@ final class CallText {
                 text.add(name + "=" + value(name, parameters[i].getAnnotatedType(), call.arguments()[i]));
             }
         }
-        if (ending.threw()) {
-            return text + " does not return";
+        Throwable thrown = ending.thrown();
+        if (thrown != null) {
+            return text + (LockRules.Violation.in(thrown) == null ? " does not return" : " is stopped for its locks");
         }
         return text
                 + (method.getReturnType() == void.class

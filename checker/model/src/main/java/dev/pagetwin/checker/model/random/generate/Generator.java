@@ -149,6 +149,7 @@ public final class Generator {
 
         /** @param testsRejections whether the implementation must also show that it rejects what the specification does */
         public void take(LiveRun run, int steps, boolean testsRejections) {
+            goals.forComparison(run.twin().comparison());
             for (int step = 0; step < steps && !run.isOver(); step++) {
                 if (testsRejections) {
                     boolean inCall = run.machine().mms().any(mm -> mm.call() != null);

@@ -1,9 +1,12 @@
 package dev.pagetwin.checker.model.random.generate;
 
+import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Goal;
 import dev.pagetwin.checker.model.twin.ending.KernelGoals;
 import dev.pagetwin.checker.model.twin.ending.Placement;
+import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Machine;
+import dev.pagetwin.spec.Result;
 import dev.pagetwin.spec.id.Prot;
 import dev.pagetwin.spec.id.TagSpan;
 import dev.pagetwin.spec.op.Age;
@@ -16,6 +19,7 @@ import dev.pagetwin.spec.op.Migrate;
 import dev.pagetwin.spec.op.Mprotect;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.Ops;
+import dev.pagetwin.spec.op.SavesTags;
 import dev.pagetwin.spec.op.Split;
 import dev.pagetwin.spec.op.Stg;
 import dev.pagetwin.spec.op.Store;
@@ -31,6 +35,7 @@ import dev.pagetwin.spec.state.Va;
 import dev.pagetwin.spec.tagstorage.Region;
 import java.util.List;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** The goals of one random run: what its programs do, and the kernel's work with random choices. */
@@ -40,9 +45,12 @@ final class RandomGoals extends KernelGoals {
     /** Similar pages differ only in so many adjacent granules. */
     private static final int WINDOW = 4;
 
+    private static final int ALLOCATIONS_PER_PAGE = 4;
+
     private final Preset preset;
     private final RandomNumbers random;
     private final int objectsOfCommonPage;
+    private boolean refines;
 
     /** Goals that take frames and slots from a random point on. */
     RandomGoals(Preset preset, Predicate<Op> allowed, RandomNumbers random) {
@@ -100,9 +108,10 @@ final class RandomGoals extends KernelGoals {
         if (page == null || random.oneIn(3)) {
             return random.oneIn(3) ? access(mm, va, /* write= */ false) : write(mm, va);
         }
-        return preset.swapsOut() && (!preset.isOn("migrate") || !random.oneIn(3))
-                ? swapOut(page)
-                : migrate(m.head(page));
+        if (!preset.swapsOut() || preset.isOn("migrate") && random.oneIn(3)) {
+            return migrate(m.head(page));
+        }
+        return swapOut(page, () -> random.oneIn(4) ? anyFailure(m.bounds(), random) : Op.Alloc.OK);
     }
 
     // ---- what a program does
@@ -240,6 +249,43 @@ final class RandomGoals extends KernelGoals {
         return random.oneIn(4);
     }
 
+    @Override
+    protected int firstMappingProcess(int processes) {
+        return random.nextInt(processes);
+    }
+
+    /**
+     * Writes a folio to swap while allocations fail. A failed save leaves the folio in memory, and the goal tries again.
+     *
+     * @param failing gives the failing allocations of each save
+     */
+    Goal swapOut(Pfn page, Supplier<Op.Alloc> failing) {
+        Goal plain = swapOut(page);
+        return m -> {
+            Op op = plain.next(m);
+            boolean canFail = op instanceof SavesTags save && first(m, save.withTagalloc(Op.Alloc.FAILS)) != null;
+            return canFail && op instanceof SavesTags save ? withFailures(save, failing.get(), m) : op;
+        };
+    }
+
+    /** The strict comparison knows only the reference's allocations, so it gets no failure beyond those. */
+    private Op withFailures(SavesTags save, Op.Alloc failing, Machine m) {
+        Op op = save.withTagalloc(failing);
+        return refines || op.step(m).result() instanceof Result.Failed ? op : save.withTagalloc(Op.Alloc.OK);
+    }
+
+    /** Most saves make a few allocations for each page. */
+    static Op.Alloc anyFailure(Bounds bounds, RandomNumbers random) {
+        int most = Math.min(Op.Alloc.MAX_NTH, ALLOCATIONS_PER_PAGE << bounds.order());
+        return new Op.Alloc(random.ofAnyScale(most), random.nextBoolean());
+    }
+
+    /** From now on, a design may make any number of allocations. */
+    RandomGoals forComparison(Compare compare) {
+        refines = compare.refines();
+        return this;
+    }
+
     /** Moves a folio to other frames. */
     Goal migrate(Pfn page) {
 
@@ -258,11 +304,5 @@ final class RandomGoals extends KernelGoals {
     /** Replaces the PTEs of a folio by migration entries. */
     private Goal freeze(Pfn page) {
         return step(new Migrate.Isolate(page)).then(m -> atMapping(m, m.head(page), Migrate.Unmap::new));
-    }
-
-    /** One step: the first of these that is possible. */
-    private Goal step(Op... choices) {
-        Goal goal = m -> first(m, choices);
-        return goal.once();
     }
 }

@@ -36,10 +36,12 @@ import java.util.List;
  * of it. So a design's tables grow, fragment and are reused.
  */
 public final class Wave {
-    private static final MmId PARENT = MmId.of(0);
     private static final int RANDOM_STEPS = 20;
     private static final int FEWEST_STEPS_PER_ROUND = 20;
     private static final int ROUNDS_PER_CHANGE_OF_USE = 4;
+
+    /** Each failed save of a folio starts over, so the cost of trying each allocation is quadratic. */
+    private static final int MOST_FAILURES = 64;
 
     private enum Drain {
         /** The pages are zapped where they are. */
@@ -52,6 +54,15 @@ public final class Wave {
         SWAPOFF
     }
 
+    /** How allocations fail while a round fills swap. */
+    private enum Pressure {
+        NONE,
+        /** From some page on, every allocation fails. */
+        LASTING,
+        /** Each save fails at its first allocation, then at its second, and so on until it reaches no further one. */
+        EACH_NTH
+    }
+
     private final WaveSize size;
     private final Bounds bounds;
     private final LiveRun run;
@@ -62,6 +73,14 @@ public final class Wave {
     /** The first address of the range in the parent. */
     private int start;
 
+    /** The process that fills the range, and forks the others. */
+    private MmId parent = MmId.of(0);
+
+    private Pressure pressure = Pressure.NONE;
+
+    /** The number of swap-outs that still succeed before lasting pressure begins. */
+    private int savesBeforePressure;
+
     /** Prepares a wave on a run that has just begun. */
     public Wave(WaveSize size, LiveRun run, RandomNumbers random) {
         this.size = size;
@@ -69,13 +88,21 @@ public final class Wave {
         this.run = run;
         this.random = random;
         this.goals = new RandomGoals(
-                size.preset(),
-                run::allows,
-                random,
-                placement(bounds.pages(), size.pages(), random),
-                placement(bounds.slots(), size.pages(), random));
+                        size.preset(),
+                        run::allows,
+                        random,
+                        placement(bounds.pages(), size.pages(), random),
+                        placement(bounds.slots(), size.pages(), random))
+                .forComparison(run.twin().comparison());
         this.ending = new RunEnding(run, goals);
-        this.start = random.nextBoolean() ? 0 : bounds.vas() - size.pages();
+        this.start = anyStart(size, random);
+    }
+
+    /** Either end of the address space, or any aligned address between. */
+    private static int anyStart(WaveSize size, RandomNumbers random) {
+        Bounds bounds = size.preset().bounds();
+        int last = bounds.vas() - size.pages();
+        return random.pick(List.of(0, last, random.nextInt(last + 1) & -(1 << bounds.order())));
     }
 
     /** Spreads the pages over all frames or slots if there are far more of these, and otherwise packs them. */
@@ -83,19 +110,23 @@ public final class Wave {
         int spread = Integer.highestOneBit(Math.max(1, 2 * count / pages - 1));
         return spread >= 8
                 ? new Placement(count, random.nextInt(count), spread)
-                : new Placement(count, 0, random.nextInt(2));
+                : new Placement(count, random.nextBoolean() ? 0 : random.nextInt(count), random.nextInt(2));
     }
 
     /** Takes all steps, with the ending. */
     public void run() {
         RandomRaces.enableIn(run, random);
         run.compareEvery(ModelSize.stepsPerComparison(bounds));
+        MmId heir = random.pick(bounds.mmIds());
+        if (ending.call(new Fork(parent, heir)) && ending.call(new Exit(parent))) {
+            parent = heir;
+        }
         ending.call(mmap(Va.of(start), size.pages()));
         // The limit on the rounds ends a wave whose steps the user has ruled out.
         for (int round = 0;
                 round < size.steps() / FEWEST_STEPS_PER_ROUND && run.ops().size() < size.steps() && !run.isOver();
                 round++) {
-            fill();
+            fill(round);
             run.checkState();
             disturb();
             run.checkState();
@@ -108,17 +139,38 @@ public final class Wave {
 
     private Op mmap(Va va, int pages) {
         return bounds.offsets() == 0
-                ? new Mmap(PARENT, va, pages, Prot.RW, /* mte= */ true)
-                : new Shmem.Mmap(PARENT, va, pages, Offset.of(va.index() - start), Prot.RW, /* mte= */ true);
+                ? new Mmap(parent, va, pages, Prot.RW, /* mte= */ true)
+                : new Shmem.Mmap(
+                        parent,
+                        va,
+                        pages,
+                        Offset.of(bounds.offsets() - size.pages() + va.index() - start),
+                        Prot.RW,
+                        /* mte= */ true);
     }
 
     // ---- filling
 
-    private void fill() {
-        for (Va va : bounds.vaIds().subList(start, start + size.pages())) {
-            if (!run.isOver() && !isPopulated(PARENT, va)) {
+    /** Lasting pressure keeps swap from filling, so the first round has none. */
+    private void fill(int round) {
+        pressure = random.oneIn(3) ? Pressure.EACH_NTH : Pressure.NONE;
+        if (round > 0 && random.oneIn(3)) {
+            pressure = Pressure.LASTING;
+            savesBeforePressure = random.nextBoolean() ? 0 : random.nextInt(size.pages());
+        }
+        populate();
+        pressure = Pressure.NONE;
+    }
+
+    private void populate() {
+        List<Va> addresses = new ArrayList<>(bounds.vaIds().subList(start, start + size.pages()));
+        if (size.fillsSwap() && random.oneIn(3)) {
+            Collections.reverse(addresses);
+        }
+        for (Va va : addresses) {
+            if (!run.isOver() && !isPopulated(parent, va)) {
                 repairVma(va);
-                write(PARENT, va);
+                write(parent, va);
             }
         }
     }
@@ -131,11 +183,11 @@ public final class Wave {
     private void repairVma(Va va) {
         Va first = Va.of(va.index() & -bounds.contPtes());
         for (int i = 0; i < bounds.contPtes() && bounds.inRange(first, i + 1); i++) {
-            Vma vma = run.machine().mm(PARENT).vmas().get(first.plus(i));
+            Vma vma = run.machine().mm(parent).vmas().get(first.plus(i));
             if (vma == null) {
                 ending.call(mmap(first.plus(i), 1));
             } else if (!vma.mte() || !vma.prot().writable()) {
-                ending.call(new Mprotect(PARENT, first.plus(i), 1, Prot.RW, /* mte= */ true));
+                ending.call(new Mprotect(parent, first.plus(i), 1, Prot.RW, /* mte= */ true));
             }
         }
     }
@@ -158,26 +210,45 @@ public final class Wave {
     /** A page that the design refuses to save is discarded, since its frame is needed. */
     private void swapOutAll() {
         for (Pfn page : run.machine().folios().keys()) {
-            run.reach(goals.swapOut(page));
+            swapOut(page);
         }
         if (!run.machine().folios().isEmpty()) {
             ending.discardResidentPages();
         }
     }
 
+    private void swapOut(Pfn page) {
+        if (pressure == Pressure.LASTING && savesBeforePressure-- <= 0) {
+            run.reach(goals.swapOut(page, () -> Op.Alloc.FAILS));
+            return;
+        }
+        boolean lasting = random.nextBoolean();
+        for (int nth = 1; pressure == Pressure.EACH_NTH && nth <= MOST_FAILURES; nth++) {
+            Op.Alloc failing = new Op.Alloc(nth, lasting);
+            if (run.reach(goals.swapOut(page, () -> failing))
+                    || run.twin().implementation().allocations() < nth) {
+                break;
+            }
+        }
+        run.reach(goals.swapOut(page));
+    }
+
     // ---- disturbing
 
     private void disturb() {
-        for (MmId child : bounds.mmIds().subList(1, bounds.mms())) {
+        for (MmId child : bounds.mmIds()) {
+            if (child.equals(parent)) {
+                continue;
+            }
             if (random.oneIn(4)) {
                 ending.call(new Exit(child));
             } else {
-                ending.call(new Fork(PARENT, child));
+                ending.call(new Fork(parent, child));
             }
         }
-        int otherEnd = bounds.vas() - size.pages() - start;
+        int otherEnd = 2 * start < bounds.vas() - size.pages() ? bounds.vas() - size.pages() : 0;
         if (random.nextBoolean()
-                && ending.call(new Mremap(PARENT, Va.of(start), size.pages(), size.pages(), Va.of(otherEnd)))) {
+                && ending.call(new Mremap(parent, Va.of(start), size.pages(), size.pages(), Va.of(otherEnd)))) {
             start = otherEnd;
         }
         for (int bursts = random.nextInt(size.fillsSwap() ? 2 : 5); bursts > 0 && !run.isOver(); bursts--) {
@@ -245,7 +316,7 @@ public final class Wave {
             for (Va pinned : run.machine().mm(mm).pins().keys()) {
                 ending.call(new Unpin(mm, pinned));
             }
-            if (!mm.equals(PARENT)) {
+            if (!mm.equals(parent)) {
                 ending.call(new Exit(mm));
             }
         }

@@ -7,13 +7,14 @@ import dev.pagetwin.spec.preset.Preset;
 import dev.pagetwin.spec.state.Va;
 import dev.pagetwin.spec.tagstorage.Region;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.function.ToIntFunction;
 
 /**
- * The machine of a {@link Wave}. One that is large in every way would be too slow, so each is large in one or two.
+ * The machine of a {@link Wave}.
  *
  * @param pages the pages that the wave fills
  * @param steps the number of steps after which no further round begins
@@ -31,6 +32,8 @@ public record WaveSize(Preset preset, int pages, int steps) {
 
     /** Enough frames for a few races, since a wave swaps each page out before it touches the next. */
     private static final int FEW_FRAMES = 6;
+
+    private static final List<Integer> REGION_STARTS = List.of(0, 2, 16);
 
     private static final Set<String> PATHS = Set.of(
             "tag-range",
@@ -52,58 +55,42 @@ public record WaveSize(Preset preset, int pages, int steps) {
     private static final Set<String> FROZEN = Set.of("fork", "exit");
 
     /**
-     * Every kind of machine, with random details. Counts lie above a power of two, where tables and fields overflow.
+     * The machines of one lap. Those of medium size cover each pair of values of their dimensions. A machine at a limit is large in one
+     * way only, since it would else be too slow. Counts lie above a power of two, where tables and fields overflow.
      *
-     * @param scale 1, or 2 for twice the pages and steps in the largest ones
+     * @param lap from 0; each has other combinations, and every second one has twice the pages and steps at some limits
      */
-    public static List<WaveSize> draw(RandomNumbers random, int scale) {
-        Profile profile = new Profile(
-                Profile.SaveAt.WRITEBACK,
-                /* slotCache= */ random.oneIn(3),
-                random.oneIn(3) ? Profile.Device.ASYNC : Profile.Device.SYNC);
-        Bounds base = new Bounds(1, 1, FEW_FRAMES, 1, GRANULES_4K, 16, 1, profile);
+    public static List<WaveSize> ofLap(long lap) {
+        RandomNumbers random = RandomNumbers.of(lap);
+        List<WaveSize> sizes = new ArrayList<>(atLimits(random, lap % 2 == 0 ? 1 : 2));
+        addSwapMachines(sizes, random);
+        addContpteMachines(sizes, random);
+        addTagStorageMachines(sizes, random);
+        // A short search then meets every family.
+        Collections.shuffle(sizes, random);
+        return sizes;
+    }
+
+    private static Bounds base(boolean slotCache, boolean async) {
+        Profile profile =
+                new Profile(Profile.SaveAt.WRITEBACK, slotCache, async ? Profile.Device.ASYNC : Profile.Device.SYNC);
+        return new Bounds(1, 1, FEW_FRAMES, 1, GRANULES_4K, 16, 1, profile);
+    }
+
+    private static List<WaveSize> atLimits(RandomNumbers random, int scale) {
+        Bounds base = base(random.oneIn(3), random.oneIn(3));
         Bounds contpte = base.withGranules(FEW_GRANULES);
         return List.of(
-                of("slots", base.withSizes(3, 96, 4096), 40, 1500),
-                of(
-                        "contpte",
-                        contpte.withPages(96).withSizes(2, 96, 32).withOrder(4).withCont(16),
-                        48,
-                        800),
-                of(
-                        "tag-blocks",
-                        tagStorage(base.withSizes(2, 80, 4), 18, 1, random).withOrder(2),
-                        72,
-                        400),
-                of("64k-pages", base.withSizes(2, 48, 64).withGranules(GRANULES_64K), 24, 1000),
                 of("full-swap", base.withSizes(2, 640, 320), 300, 4500),
-                of(
-                        "contpte-folios",
-                        contpte.withPages(192)
-                                .withSizes(2, 256, 64)
-                                .withOrder(6)
-                                .withCont(16),
-                        128,
-                        500),
-                of(
-                        "full-tag-blocks",
-                        tagStorage(base.withSizes(1, 320, 4), 2, 9, random).withOrder(5),
-                        320,
-                        200),
                 of("history", base.withSizes(2, 12, 8), 6, 40_000),
-                of("shmem", base.withSizes(2, 80, 256).withOffsets(80).withGranules(GRANULES_16K), 80, 2000),
+                of("processes", base.withSizes(Bounds.MAX_MMS, 4, 16), 3, 1200),
+                of("high-numbers", base.withSizes(2, Va.MAX, 3 << 15), 24, 100),
+                of("many-pages", base.withSizes(1, 1200 * scale, 2048 * scale), 1200 * scale, 100),
                 of(
                         "contpte-history",
                         contpte.withPages(48).withSizes(3, 48, 16).withOrder(4).withCont(16),
                         32,
                         4000 * scale),
-                of(
-                        "tag-block-history",
-                        tagStorage(base.withSizes(2, 8, 4), 3, 1, random).withOrder(1),
-                        6,
-                        4000 * scale),
-                of("large-folios", base.withPages(48).withSizes(2, 160, 256).withOrder(4), 80, 1500),
-                of("devices", base.withSizes(2, 144, 144).withDevices(2), 140, 2500),
                 of(
                         "contpte-blocks",
                         contpte.withPages(1152)
@@ -113,21 +100,78 @@ public record WaveSize(Preset preset, int pages, int steps) {
                         1152,
                         200),
                 of(
-                        "tag-block-folios",
-                        tagStorage(base.withSizes(1, 384, 4), 6, 1 + random.nextInt(3), random)
-                                .withOrder(7),
-                        256,
-                        200),
-                of("processes", base.withSizes(Bounds.MAX_MMS, 4, 16), 3, 1200),
-                of("high-numbers", base.withSizes(2, Va.MAX, 3 << 15), 24, 100),
-                of(
                         "contpte-16k",
                         contpte.withPages(384).withSizes(2, 384, 1).withOrder(7).withCont(128),
                         256,
                         100),
-                of("many-tag-blocks", tagStorage(base.withSizes(1, 72, 4), 68, 1, random), 72, 100),
-                of("swap-cache", base.withPages(144).withSizes(2, 140, 512), 140, 1500),
-                of("many-pages", base.withSizes(1, 1200 * scale, 2048 * scale), 1200 * scale, 100));
+                of(
+                        "full-tag-blocks",
+                        tagStorage(base.withSizes(1, 320, 4), 2, 9, anyStart(random))
+                                .withOrder(5),
+                        320,
+                        200),
+                of(
+                        "tag-block-history",
+                        tagStorage(base.withSizes(2, 8, 4), 3, 1, anyStart(random))
+                                .withOrder(1),
+                        6,
+                        4000 * scale),
+                of("many-tag-blocks", tagStorage(base.withSizes(1, 72, 4), 68, 1, anyStart(random)), 72, 100));
+    }
+
+    private static int anyStart(RandomNumbers random) {
+        return random.pick(REGION_STARTS);
+    }
+
+    /** Pages, processes, page size, kind of memory, devices, spare slots, spare frames, slot cache and asynchronous I/O. */
+    private static void addSwapMachines(List<WaveSize> sizes, RandomNumbers random) {
+        int number = 0;
+        for (int[] row : Pairs.covering(random, 3, 3, 3, 4, 2, 2, 2, 2, 2)) {
+            int pages = List.of(32, 80, 144).get(row[0]);
+            int order = List.of(0, 0, 2, 4).get(row[3]);
+            int slots = row[5] == 0 ? (pages / 32 + 1) * 32 : 4096;
+            Bounds bounds = base(row[7] == 1, row[8] == 1)
+                    .withPages(row[6] == 0 ? Math.max(FEW_FRAMES, 3 << order) : pages + 16)
+                    .withSizes(1 + row[1], 2 * pages, slots)
+                    .withGranules(
+                            List.of(GRANULES_4K, GRANULES_16K, GRANULES_64K).get(row[2]))
+                    .withOffsets(row[3] == 1 ? pages + 3 : 0)
+                    .withOrder(order)
+                    .withDevices(1 + row[4]);
+            sizes.add(of("swap-" + ++number, bounds, pages, 1200));
+        }
+    }
+
+    /** Blocks in a folio, folios, processes, and the PTEs in a block: 16 with 4 KB pages, and 32 with 64 KB. */
+    private static void addContpteMachines(List<WaveSize> sizes, RandomNumbers random) {
+        int number = 0;
+        for (int[] row : Pairs.covering(random, 2, 2, 2, 2)) {
+            int block = 16 << row[3];
+            int folio = block << row[0];
+            int pages = folio * (2 + row[1]);
+            Bounds bounds = base(/* slotCache= */ false, /* async= */ false)
+                    .withGranules(FEW_GRANULES)
+                    .withPages(pages + folio)
+                    .withSizes(2 + row[2], 2 * pages, folio)
+                    .withOrder(Integer.numberOfTrailingZeros(folio))
+                    .withCont(block);
+            sizes.add(of("contpte-" + ++number, bounds, pages, 300));
+        }
+    }
+
+    /** Blocks, pages in a block, folio order, processes, and whether the region begins off the alignment of its blocks. */
+    private static void addTagStorageMachines(List<WaveSize> sizes, RandomNumbers random) {
+        int number = 0;
+        for (int[] row : Pairs.covering(random, 2, 2, 2, 2, 2)) {
+            int order = List.of(2, 7).get(row[2]);
+            int pages = Math.max(72, 1 << order);
+            Bounds machine =
+                    base(/* slotCache= */ false, /* async= */ false).withSizes(1 + row[3], pages + (1 << order), 4);
+            int start = row[4] == 0 ? 0 : random.pick(REGION_STARTS.subList(1, REGION_STARTS.size()));
+            Bounds bounds = tagStorage(
+                    machine, List.of(8, 18).get(row[0]), List.of(1, 3).get(row[1]), start);
+            sizes.add(of("tag-blocks-" + ++number, bounds.withOrder(order), pages, 200));
+        }
     }
 
     private static WaveSize of(String name, Bounds bounds, int pages, int steps) {
@@ -139,8 +183,7 @@ public record WaveSize(Preset preset, int pages, int steps) {
     }
 
     /** One region with the ratio of real hardware. It may begin off the alignment of its blocks. */
-    private static Bounds tagStorage(Bounds bounds, int blocks, int blockPages, RandomNumbers random) {
-        int start = random.pick(List.of(0, 0, 2, 16));
+    private static Bounds tagStorage(Bounds bounds, int blocks, int blockPages, int start) {
         int tagPages = blocks * blockPages;
         int dataPages = tagPages * Region.RATIO;
         return bounds.withGranules(FEW_GRANULES)

@@ -80,7 +80,6 @@ final class WeightTable {
             entry(Ksm.Merge.class, 24),
             entry(Ksm.MergeZero.class, 2),
             entry(Large.Fault.class, 12),
-            entry(Large.WritebackFails.class, 4),
             entry(ReplaceFolio.class, 2),
             entry(LargeSwapIn.Map.class, 12),
             entry(LargeSwapIn.Read.class, 12),

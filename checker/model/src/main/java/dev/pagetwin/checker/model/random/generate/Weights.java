@@ -53,7 +53,7 @@ public final class Weights {
                 continue;
             }
             Object value = arg.of(op);
-            if (value == null || value == Op.Alloc.FAILS || Boolean.TRUE.equals(value)) {
+            if (value == null || value instanceof Op.Alloc alloc && alloc.injects() || Boolean.TRUE.equals(value)) {
                 return true;
             }
         }

@@ -2,6 +2,7 @@ package dev.pagetwin.checker.model.random.suite;
 
 import dev.pagetwin.impl.arch.Always;
 import dev.pagetwin.impl.arch.PageFlag;
+import dev.pagetwin.impl.arch.Symmetric;
 import dev.pagetwin.impl.arch.mte.Mte;
 import dev.pagetwin.impl.mm.PteCodec;
 import dev.pagetwin.impl.page.NibbleTags;
@@ -17,6 +18,7 @@ import java.util.Objects;
 import java.util.stream.Stream;
 
 /** Tag hooks as a user writes them, with the services that the reference does not need: kernel buffers, and a tag lock of its own. */
+@Symmetric
 public final class BufferHooks extends Mte {
     private final Map<Integer, byte[]> buffers = new HashMap<>();
     private final BitSet locked = new BitSet();

@@ -53,6 +53,17 @@ public enum SuitePart {
     private static final Predicate<Preset> HAS_TAG_STORAGE =
             preset -> !preset.bounds().regions().isEmpty();
     private static final Predicate<Preset> IS_SPARC = preset -> preset.name().contains("adi");
+    /** Many slots, 64 KB pages, and two devices. */
+    private static final List<Predicate<Bounds>> SWAP_WAVES = List.of(
+            bounds -> bounds.slots() == 4096 && bounds.mms() > 1,
+            bounds -> bounds.granules() == 4096,
+            bounds -> bounds.devices() > 1);
+
+    /** Folios of one contpte block and of several. */
+    private static final List<Predicate<Bounds>> CONTPTE_WAVES = List.of(
+            bounds -> bounds.cont() == 32 && 1 << bounds.order() == bounds.cont(),
+            bounds -> bounds.cont() > 1 && 1 << bounds.order() > bounds.cont());
+
     private static final List<Design> STORES = List.of(StoreDesign.SLAB, StoreDesign.COMPRESSED, StoreDesign.SPILLED);
 
     private final Consumer<SuiteRuns> plan;
@@ -79,7 +90,7 @@ public enum SuitePart {
 
     private static void tagStores(SuiteRuns runs) {
         for (Design store : STORES) {
-            runs.sample(strictly(store, SWAPS), 40, "slots", "64k-pages", "devices");
+            runs.sample(strictly(store, SWAPS), 40, SWAP_WAVES);
         }
         for (Design design : List.of(StoreDesign.WITH_DATA, StoreDesign.INLINE, Mte2020Design.CACHED)) {
             runs.sample(RunSchedule.focused(design, Compare.REFINEMENT, SWAPS), 30);
@@ -95,7 +106,7 @@ public enum SuitePart {
     }
 
     private static void contpte(SuiteRuns runs) {
-        runs.sample(strictly(ContpteDesign.MERGED, FOLDS), 300, "contpte", "contpte-folios");
+        runs.sample(strictly(ContpteDesign.MERGED, FOLDS), 300, CONTPTE_WAVES);
         runs.sample(strictly(ContpteDesign.BBML3, FOLDS), 75);
         runs.sample(strictly(ContpteDesign.PER_PAGE, FOLDS), 36);
     }

@@ -20,6 +20,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
+import java.util.function.Predicate;
 
 /** Collects the runs of one {@link SuitePart}. Each gets its seed from the suite's seed and its own number. */
 final class SuiteRuns {
@@ -52,15 +53,19 @@ final class SuiteRuns {
         }
     }
 
-    /** The replays of a search, so many of its short runs, and the waves with these names. */
-    void sample(RunSchedule schedule, int shortRuns, String... waves) {
+    /** The replays of a search, so many of its short runs, and its first wave of each of these kinds. */
+    void sample(RunSchedule schedule, int shortRuns, List<Predicate<Bounds>> waves) {
         search(schedule, schedule.replays());
         for (int turn = 0; turn < shortRuns; turn++) {
             runs.add(schedule.shortRun(turn, nextSeed()));
         }
-        for (String wave : waves) {
-            runs.add(schedule.wave(wave, nextSeed()));
+        for (Predicate<Bounds> kind : waves) {
+            runs.add(schedule.wave(preset -> kind.test(preset.bounds()), nextSeed()));
         }
+    }
+
+    void sample(RunSchedule schedule, int shortRuns) {
+        sample(schedule, shortRuns, List.of());
     }
 
     /** The first runs of a search, in which the state goes through a snapshot at boot and after every few steps. */

@@ -3,6 +3,7 @@ package dev.pagetwin.checker.model.script.steps;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.model.cex.CexException;
 import dev.pagetwin.checker.model.cex.Line;
+import dev.pagetwin.checker.model.cex.OldSteps;
 import dev.pagetwin.checker.model.cex.Texts;
 import dev.pagetwin.checker.model.cex.Word;
 import dev.pagetwin.checker.model.cex.Words;
@@ -82,7 +83,8 @@ public final class StepFile {
             number++;
             String text = row.split("#", 2)[0].replace('\t', ' ').stripTrailing();
             if (!text.isEmpty()) {
-                lines.add(new Line(name, Texts.printable(text), List.of(new Line.Piece(0, number, 0))));
+                lines.add(
+                        OldSteps.updated(new Line(name, Texts.printable(text), List.of(new Line.Piece(0, number, 0)))));
             }
         }
         return lines;

@@ -82,6 +82,11 @@ public class KernelGoals {
         return false;
     }
 
+    /** The index of the process with which a reverse map walk begins. */
+    protected int firstMappingProcess(int processes) {
+        return 0;
+    }
+
     /** The step that populates an anonymous address, or null if no frame is free. */
     protected @Nullable Op anonymousFault(Machine m, MmId mm, Va va, boolean write) {
         return withFrames(m, 0, page -> new Fault(mm, va, write, page));
@@ -101,7 +106,8 @@ public class KernelGoals {
         };
     }
 
-    private @Nullable Op fault(Machine m, MmId mm, Va va, boolean write) {
+    /** The step that begins the page fault of an access, or null if it has to wait. */
+    protected final @Nullable Op fault(Machine m, MmId mm, Va va, boolean write) {
         Pte pte = m.mm(mm).ptes().get(va);
         Offset offset = m.mm(mm).vmas().at(va).offset();
         if (pte instanceof Pte.Present entry && entry.waits()) {
@@ -198,7 +204,8 @@ public class KernelGoals {
         return null;
     }
 
-    private @Nullable Op callStep(Machine m, MmId mm) {
+    /** The next step of a process's call, or null. */
+    protected final @Nullable Op callStep(Machine m, MmId mm) {
         if (!m.alive(mm) || m.mm(mm).call() == null) {
             return null;
         }
@@ -244,7 +251,8 @@ public class KernelGoals {
         };
     }
 
-    private @Nullable Op folioStep(Machine m, Pfn head) {
+    /** The next step towards unlocking a folio, or null. */
+    protected final @Nullable Op folioStep(Machine m, Pfn head) {
         if (m.folio(head).lock() != FolioLock.MIGRATION) {
             return first(m, new Reclaim.EndWriteback(head), new Reclaim.Putback(head), new Pageout.Putback(head));
         }
@@ -269,9 +277,18 @@ public class KernelGoals {
         return null;
     }
 
+    /** One step: the first of these that is possible. */
+    protected final Goal step(Op... choices) {
+        Goal goal = m -> first(m, choices);
+        return goal.once();
+    }
+
     /** The step for the first PTE or migration entry of a folio at which it is possible, or null. */
     protected final @Nullable Op atMapping(Machine m, Pfn head, BiFunction<MmId, Va, Op> step) {
-        for (MmId mm : m.mms().keys()) {
+        List<MmId> mms = m.mms().keys();
+        int firstMm = firstMappingProcess(mms.size());
+        for (int turn = 0; turn < mms.size(); turn++) {
+            MmId mm = mms.get((firstMm + turn) % mms.size());
             Mm space = m.mm(mm);
             for (int index = 0; index < m.bounds().vas(); index++) {
                 Va va = Va.of(index);

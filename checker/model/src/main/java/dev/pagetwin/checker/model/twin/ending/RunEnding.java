@@ -5,6 +5,7 @@ import dev.pagetwin.checker.model.twin.LiveRun;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.id.Advice;
 import dev.pagetwin.spec.id.Prot;
+import dev.pagetwin.spec.op.Exit;
 import dev.pagetwin.spec.op.Fault;
 import dev.pagetwin.spec.op.Finishing;
 import dev.pagetwin.spec.op.FreeSwap;
@@ -36,6 +37,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.Predicate;
+import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * Ends a run: finishes the calls, reads every page back, and frees everything. A design may hold tags anywhere while a
@@ -83,12 +85,27 @@ public final class RunEnding {
      */
     public void append() {
         run.checkState();
+        appendKeeping(null);
+    }
+
+    /**
+     * The ending without its first comparison, for a run that goes on afterwards.
+     *
+     * @param survivor the process that is to remain, or null for the last
+     * @throws IllegalStateException as {@link #append} does
+     */
+    public void appendKeeping(@Nullable MmId survivor) {
         finishCalls();
         require(!run.machine().mms().any(mm -> mm.call() != null), "finish its calls");
         List<Offset> unread = new ArrayList<>(run.machine().file().entries().keys());
         // The resident pages come first, since they may have to make room for the others.
         readMappings(/* inSwap= */ false, unread);
         readMappings(/* inSwap= */ true, unread);
+        for (MmId mm : run.machine().mms().keys()) {
+            if (survivor != null && !mm.equals(survivor)) {
+                call(new Exit(mm));
+            }
+        }
         tearDownUntil(op -> op instanceof Punch);
         readShmemBack(unread);
         tearDown();

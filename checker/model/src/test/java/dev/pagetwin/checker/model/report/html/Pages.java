@@ -99,6 +99,7 @@ public final class Pages {
                 "0 steps",
                 new Replayed(0, 0, List.of(), Map.of(), /* onTarget= */ false, Map.of()),
                 "none",
+                "nothing",
                 null,
                 List.of("a note"),
                 List.of(),

@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -13,16 +14,27 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * Records which of the user's functions were called by a step, and with which CPU features.
+ * Records which basic blocks of the user's functions a step has run, and with which CPU features.
  *
  * <p>Probes go into the source text, because the optimiser leaves no
  * line of an empty or inlined wrapper for the line probes to see.
  */
-final class FunctionCoverage {
-    private record Probe(int id, Path file, SourceFunction function, boolean changed) {
+final class SourceCoverage {
+    /**
+     * @param id the number of the function's entry; its other blocks follow
+     * @param changedBlocks the indices of the blocks that the patch adds, or whose code or condition it changes
+     */
+    private record Probe(
+            int id,
+            Path file,
+            SourceFunction function,
+            boolean changed,
+            List<BasicBlock> blocks,
+            BitSet changedBlocks) {
         String label() {
             return function.name() + " (" + file.getFileName() + ":" + function.first() + ")";
         }
@@ -45,7 +57,7 @@ final class FunctionCoverage {
     private final Set<Integer> called = ConcurrentHashMap.newKeySet();
 
     /** Takes the changes of the patch; none without a patch. */
-    FunctionCoverage(List<PatchedSources.Change> changes) {
+    SourceCoverage(List<PatchedSources.Change> changes) {
         this.changes = changes;
     }
 
@@ -57,12 +69,32 @@ final class FunctionCoverage {
                 .flatMap(change -> change.functions().stream())
                 .map(SourceFunction::first)
                 .toList();
+        List<List<String>> oldBlocks = changes.stream()
+                .filter(change -> change.copy().equals(file))
+                .flatMap(change -> change.oldBlocks().stream())
+                .collect(Collectors.toCollection(ArrayList::new));
+        int id = size();
         for (SourceFunction function : functions(file, Files.readString(file))) {
-            if (changed.contains(function.first()) || !file.toString().endsWith(".h")) {
-                added.add(new Probe(size() + added.size(), file, function, changed.contains(function.first())));
+            boolean isChanged = changed.contains(function.first());
+            List<BasicBlock> blocks = BasicBlock.of(function);
+            if (isChanged || !file.toString().endsWith(".h")) {
+                added.add(new Probe(id, file, function, isChanged, blocks, new BitSet()));
+                id += blocks.size();
+            }
+            if (!isChanged) {
+                blocks.forEach(block -> oldBlocks.remove(block.words()));
             }
         }
+        added.stream().filter(Probe::changed).forEach(probe -> markChangedBlocks(probe, oldBlocks));
         probes.putIfAbsent(file, added);
+    }
+
+    /** A block that the patch only moves is not changed. Each old block accounts for one new block. */
+    private static void markChangedBlocks(Probe probe, List<List<String>> oldBlocks) {
+        for (int i = 0; i < probe.blocks().size(); i++) {
+            BasicBlock block = probe.blocks().get(i);
+            probe.changedBlocks().set(i, !oldBlocks.remove(block.words()) && !block.followsAssertion());
+        }
     }
 
     private static List<SourceFunction> functions(Path file, String text) {
@@ -71,7 +103,7 @@ final class FunctionCoverage {
 
     /** The number of probes. */
     int size() {
-        return probes.values().stream().mapToInt(List::size).sum();
+        return allProbes().mapToInt(probe -> probe.blocks().size()).sum();
     }
 
     /** Inserts the probes into the text of a registered file, or into an excerpt with the same line numbers. */
@@ -81,8 +113,12 @@ final class FunctionCoverage {
             for (Probe probe : probes.getOrDefault(file, List.of())) {
                 if (probe.function().signature().last() == function.signature().last()
                         && probe.function().name().equals(function.name())) {
-                    int afterBrace = function.body().get(0).end();
-                    out.insert(afterBrace + out.length() - text.length(), "pt_enter(" + probe.id() + ");");
+                    int id = probe.id();
+                    for (BasicBlock block : BasicBlock.of(function)) {
+                        out.insert(
+                                block.before().end() + out.length() - text.length(),
+                                block.prefix("pt_enter(" + id++ + ")"));
+                    }
                 }
             }
         }
@@ -90,7 +126,7 @@ final class FunctionCoverage {
         return "void pt_enter(unsigned);\n#line 1 \"" + name + "\"\n" + out;
     }
 
-    /** Records a call; any thread may. */
+    /** Records that a block has run; any thread may. */
     void hit(int id) {
         called.add(id);
     }
@@ -110,7 +146,7 @@ final class FunctionCoverage {
         return result;
     }
 
-    /** Names the code that ran for another CPU or for a CPU feature, and the functions never called. */
+    /** Names the code that ran for another CPU or for a CPU feature, the functions never called, and the other lines that never ran. */
     List<String> notes() {
         List<String> notes = new ArrayList<>(line(
                 "ran as another CPU's lockless reader: ",
@@ -122,20 +158,33 @@ final class FunctionCoverage {
                 .sorted()
                 .forEach(notes::add);
         notes.addAll(line("never called: ", uncalledProbes().map(Probe::label)));
+        notes.addAll(line("lines that never ran: ", linesNotRun(/* onlyChanged= */ false)));
         return notes;
     }
 
-    /** Why the patch is not fully tested; empty if every function that it changes ran. */
+    /** Why the patch is not fully tested; empty if every block that it changes ran. */
     List<String> untested() {
         List<String> reasons = new ArrayList<>(line(
                 "changed by the patch but never called: ",
                 uncalledProbes().filter(Probe::changed).map(Probe::label)));
+        reasons.addAll(line("changed by the patch but never ran: ", linesNotRun(/* onlyChanged= */ true)));
         reasons.addAll(line(
                 "changed by the patch but not compiled: ",
                 changes.stream()
                         .filter(change -> !probes.containsKey(change.copy()))
                         .map(PatchedSources.Change::name)));
         return reasons;
+    }
+
+    /** The blocks that never ran in functions that did, such as {@code mteswap.c:57-59}. */
+    private Stream<String> linesNotRun(boolean onlyChanged) {
+        return allProbes()
+                .filter(probe -> called.contains(probe.id()))
+                .flatMap(probe -> IntStream.range(1, probe.blocks().size())
+                        .filter(block -> !called.contains(probe.id() + block))
+                        .filter(block -> !onlyChanged || probe.changedBlocks().get(block))
+                        .mapToObj(block -> probe.file().getFileName() + ":"
+                                + probe.blocks().get(block).lines()));
     }
 
     private Stream<Probe> allProbes() {

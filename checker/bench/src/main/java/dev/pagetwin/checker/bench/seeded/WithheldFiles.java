@@ -1,0 +1,46 @@
+package dev.pagetwin.checker.bench.seeded;
+
+import dev.pagetwin.checker.common.result.Progress;
+import dev.pagetwin.checker.model.bug.SeededBug;
+import dev.pagetwin.checker.model.bug.SeededBugs;
+import dev.pagetwin.checker.model.random.BatchWorkers;
+import dev.pagetwin.checker.model.random.KnownScenario;
+import dev.pagetwin.checker.model.random.Limit;
+import dev.pagetwin.checker.model.random.RandomSearch;
+import dev.pagetwin.checker.model.random.RunSchedule;
+import dev.pagetwin.spec.preset.Presets;
+import java.util.ArrayList;
+import java.util.List;
+
+/** Runs the search of a default {@code check} on each seeded bug, without the scenario of its own counterexample. */
+public final class WithheldFiles {
+    private WithheldFiles() {}
+
+    /**
+     * Prints a row for each bug, and the total.
+     *
+     * @param arguments the seed, and the beginning of the ids to test, if not all
+     */
+    public static void main(String[] arguments) {
+        long seed = Long.parseLong(arguments[0]);
+        String prefix = arguments.length > 1 ? arguments[1] : "";
+        List<SeededBug> bugs = SeededBugs.ALL.stream()
+                .filter(bug -> bug.id().startsWith(prefix))
+                .toList();
+        System.out.println("bug\tfound in\tsteps");
+        int found = 0;
+        for (SeededBug bug : bugs) {
+            List<KnownScenario> scenarios = new ArrayList<>(KnownScenario.committed());
+            scenarios.remove(SeededBugs.ALL.indexOf(bug));
+            RunSchedule schedule = new RunSchedule(bug.design(), bug.compare(), Presets.DEFAULT, scenarios);
+            RandomSearch search = new RandomSearch(schedule, BatchWorkers.threads(1));
+            RandomSearch.Found failure = search.run(seed, Limit.ofSteps(schedule.defaultSteps()), Progress.NONE);
+            found += failure == null ? 0 : 1;
+            System.out.println(
+                    bug.id() + "\t" + (failure == null ? "-" : failure.preset().name()) + "\t"
+                            + search.coverage().steps());
+        }
+        System.err.println("seed " + seed + ": found " + found + " of " + bugs.size());
+        System.exit(found == 0 ? 1 : 0);
+    }
+}

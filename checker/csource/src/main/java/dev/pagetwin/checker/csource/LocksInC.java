@@ -1,0 +1,88 @@
+package dev.pagetwin.checker.csource;
+
+import dev.pagetwin.checker.csource.wasm.Trap;
+import dev.pagetwin.checker.model.twin.LockOrderWords;
+import dev.pagetwin.checker.model.twin.LockRules;
+import dev.pagetwin.checker.model.twin.LockRules.Taken;
+import java.util.function.IntFunction;
+
+/** Applies the {@link LockRules} to the C code in one sandbox. A lock is its address. {@code pt/locks.h} has the C side. */
+final class LocksInC {
+    /** The bits of the argument {@code how}. */
+    private static final int SHARED = 1;
+
+    private static final int TRY = 2;
+
+    /** The address of the empty text, which stands for the place of an order that was loaded. */
+    private static final int NO_PLACE = 0;
+
+    private final IntFunction<String> strings;
+    private final LockRules rules;
+
+    /** @param strings reads a C string */
+    LocksInC(IntFunction<String> strings) {
+        this.strings = strings;
+        this.rules = new LockRules(taken -> describe(strings, (int) taken.place()));
+    }
+
+    private static String describe(IntFunction<String> strings, int place) {
+        return place == NO_PLACE ? "a lock" : strings.apply(place).replaceFirst("^&", "");
+    }
+
+    /**
+     * Takes a lock. Returns 0 if a trylock finds it held, and else 1.
+     *
+     * @param place the address of a text such as {@code &pool_lock at pool.c:31}
+     * @param counts false for a call that only reads the state for the checker
+     * @throws Trap if the lock is held already, or the order is wrong
+     */
+    long lock(int address, int how, int place, boolean counts) {
+        boolean shared = (how & SHARED) != 0;
+        boolean waits = (how & TRY) == 0;
+        if (rules.holdsAny(taken -> taken.lock().equals(address) && !(shared && taken.shared()))) {
+            if (waits) {
+                throw new Trap("deadlock: takes " + describe(strings, place) + ", which it holds already");
+            }
+            return 0;
+        }
+        asTrap(() -> rules.acquire(new Taken(address, place, shared), waits && counts));
+        return 1;
+    }
+
+    /** @throws Trap if the lock is not held */
+    long unlock(int address, int place) {
+        if (!rules.release(address)) {
+            throw new Trap("releases a lock that is not held: " + describe(strings, place));
+        }
+        return 0;
+    }
+
+    /** @throws Trap if a lock is held */
+    void requireNoneHeld() {
+        asTrap(rules::requireNoneHeld);
+    }
+
+    private static void asTrap(Runnable check) {
+        try {
+            check.run();
+        } catch (LockRules.Violation violation) {
+            throw new Trap(String.valueOf(violation.getMessage()), violation);
+        }
+    }
+
+    /** Forgets the locks in a block that is freed, since its address will be another lock's. */
+    void freed(int address, int bytes) {
+        rules.forget(lock -> (int) lock >= address && (int) lock < address + bytes);
+    }
+
+    /** Appends the lock orders to a snapshot of the heap. A snapshot moves allocations, so only the orders of global locks are kept. */
+    long[] save(long[] heap) {
+        return LockOrderWords.append(heap, rules, lock -> (int) lock < Heap.BASE ? Long.valueOf((int) lock) : null);
+    }
+
+    /** Loads the lock orders of a result of {@link #save}, and returns the snapshot of the heap. */
+    long[] load(long[] saved) {
+        LockOrderWords.load(saved, rules, address -> (int) address, NO_PLACE);
+        return LockOrderWords.designPart(saved);
+    }
+}

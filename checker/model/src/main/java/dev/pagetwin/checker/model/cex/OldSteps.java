@@ -1,0 +1,47 @@
+package dev.pagetwin.checker.model.cex;
+
+import dev.pagetwin.spec.Bounds;
+import dev.pagetwin.spec.Machine;
+import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.op.Reclaim;
+import dev.pagetwin.spec.state.Pfn;
+import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/** Rewrites the steps that only the files of earlier versions have. */
+public final class OldSteps {
+    /** The argument {@code at} was the page of the folio, from 0, whose allocation fails. */
+    private static final Pattern WRITEBACK_FAILS =
+            Pattern.compile("\\blarge\\.writeback-fails( .*?)\\bat=([0-9]{1,3})\\b");
+
+    private OldSteps() {}
+
+    /** The line of a step as this version writes it. */
+    public static Line updated(Line line) {
+        Matcher old = WRITEBACK_FAILS.matcher(line.text());
+        if (!old.find()) {
+            return line;
+        }
+        Op.Alloc failing = Op.Alloc.failsFrom(Integer.parseInt(String.valueOf(old.group(2))) + 1);
+        return new Line(line.file(), old.replaceFirst("reclaim.writeback$1tagalloc=" + failing), line.pieces());
+    }
+
+    /** Corrects the step of an {@link #updated} line: the pages of the folio that have no tags make no allocation. */
+    static Op withoutUntaggedPages(Op updated, Bounds bounds, List<Op> earlier) {
+        Machine m = Machine.boot(bounds);
+        for (Op op : earlier) {
+            m = op.apply(m).machine();
+        }
+        if (!(updated instanceof Reclaim.Writeback write) || m.free(write.page())) {
+            return updated;
+        }
+        int untagged = 0;
+        for (Pfn page : m.pagesOf(write.page())) {
+            boolean isEarlier =
+                    page.index() - m.head(page).index() < write.tagalloc().nth() - 1;
+            untagged += isEarlier && !m.page(page).tagged() ? 1 : 0;
+        }
+        return write.withTagalloc(Op.Alloc.failsFrom(write.tagalloc().nth() - untagged));
+    }
+}

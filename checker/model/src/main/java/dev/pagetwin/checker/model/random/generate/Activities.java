@@ -1,0 +1,334 @@
+package dev.pagetwin.checker.model.random.generate;
+
+import dev.pagetwin.checker.model.twin.Goal;
+import dev.pagetwin.checker.model.twin.ending.KernelGoals;
+import dev.pagetwin.spec.Bounds;
+import dev.pagetwin.spec.Machine;
+import dev.pagetwin.spec.Outcome;
+import dev.pagetwin.spec.Profile;
+import dev.pagetwin.spec.Result;
+import dev.pagetwin.spec.id.Advice;
+import dev.pagetwin.spec.id.FolioLock;
+import dev.pagetwin.spec.id.Prot;
+import dev.pagetwin.spec.op.Finishing;
+import dev.pagetwin.spec.op.Fork;
+import dev.pagetwin.spec.op.FreeSwap;
+import dev.pagetwin.spec.op.Large;
+import dev.pagetwin.spec.op.Load;
+import dev.pagetwin.spec.op.Madvise;
+import dev.pagetwin.spec.op.Migrate;
+import dev.pagetwin.spec.op.Mmap;
+import dev.pagetwin.spec.op.Mprotect;
+import dev.pagetwin.spec.op.Mremap;
+import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.op.Pageout;
+import dev.pagetwin.spec.op.Punch;
+import dev.pagetwin.spec.op.Readahead;
+import dev.pagetwin.spec.op.Reclaim;
+import dev.pagetwin.spec.op.Shmem;
+import dev.pagetwin.spec.op.Split;
+import dev.pagetwin.spec.op.Stg;
+import dev.pagetwin.spec.op.Store;
+import dev.pagetwin.spec.op.SwapIn;
+import dev.pagetwin.spec.op.SwapInFree;
+import dev.pagetwin.spec.op.Swapoff;
+import dev.pagetwin.spec.op.Swapon;
+import dev.pagetwin.spec.state.MmId;
+import dev.pagetwin.spec.state.Offset;
+import dev.pagetwin.spec.state.Pfn;
+import dev.pagetwin.spec.state.SlotId;
+import dev.pagetwin.spec.state.SwapDeviceId;
+import dev.pagetwin.spec.state.Va;
+import dev.pagetwin.spec.state.Vma;
+import java.util.ArrayList;
+import java.util.List;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * What a process or the kernel can do to one folio, each as a goal that takes only its own steps. So an activity that needs another's
+ * lock stops there, and does not finish the other.
+ */
+final class Activities extends KernelGoals {
+    /** The kinds of activity. A process has those up to {@link #PROTECT}. */
+    enum Kind {
+        READ,
+        READ_BYPASSING_SWAP_CACHE,
+        /** The fault frees the slot before it sets the PTE. */
+        READ_FREEING_SLOT,
+        WRITE,
+        FORK,
+        MOVE,
+        DISCARD,
+        PROTECT,
+        SWAP_OUT,
+        /** Reclaim writes the folio, but leaves it in the swap cache. */
+        WRITE_BACK,
+        READAHEAD,
+        FREE_SWAP,
+        SWAPOFF,
+        MIGRATE,
+        SPLIT;
+
+        boolean isOfProcess() {
+            return compareTo(PROTECT) <= 0;
+        }
+    }
+
+    /**
+     * @param mm the process that acts, or whose page the kernel works on
+     * @param page counts back from the last page of the process's range. That page of a folio shows more than the first, which most code takes for the folio
+     */
+    record Activity(Kind kind, MmId mm, int page) {
+        Activity(Kind kind, MmId mm) {
+            this(kind, mm, 0);
+        }
+    }
+
+    /** Only such a device lets a fault bypass the swap cache, and its freed slots are reused at once. */
+    static final Profile SYNC_DEVICE =
+            new Profile(Profile.SaveAt.WRITEBACK, /* slotCache= */ false, Profile.Device.SYNC);
+
+    static final Profile ASYNC_DEVICE =
+            new Profile(Profile.SaveAt.WRITEBACK, /* slotCache= */ true, Profile.Device.ASYNC);
+
+    /** No activity on a folio of four pages needs more steps, unless it retries for ever. */
+    static final int MOST_STEPS = 24;
+
+    private final int folioPages;
+
+    /** The pages that a process has mapped: half of its addresses, so that mremap can move them. */
+    private final int rangePages;
+
+    private final boolean isShmem;
+
+    /** Frames and slots are reused at once, which is what makes a stale one dangerous. */
+    Activities(Bounds bounds) {
+        super(bounds, op -> true);
+        this.folioPages = 1 << bounds.order();
+        this.rangePages = bounds.vas() / 2;
+        this.isShmem = bounds.offsets() > 0;
+    }
+
+    /** The activities to try in a state, on each folio of a range. Some may turn out to have no step. */
+    List<Activity> in(Machine m) {
+        List<Activity> activities = new ArrayList<>();
+        for (MmId mm : m.mms().keys()) {
+            for (Kind kind : Kind.values()) {
+                for (int page = 0; page < rangePages; page += folioPages) {
+                    activities.add(new Activity(kind, mm, page));
+                }
+            }
+        }
+        return activities;
+    }
+
+    /** The steps of an activity that begins in this state. */
+    Goal begin(Activity activity, Machine m) {
+        int page = rangePages - 1 - activity.page();
+        MmId mm = activity.mm();
+        Va start = m.alive(mm) ? m.mm(mm).vmas().first(vma -> true) : null;
+        if (start == null) {
+            return Goal.REACHED;
+        }
+        Va va = m.bounds().inRange(start, page + 1) && m.mm(mm).vmas().has(start.plus(page)) ? start.plus(page) : start;
+        if (activity.kind().isOfProcess()) {
+            return m.mmapLocked(mm) ? Goal.REACHED : ofProcess(activity.kind(), m, mm, start, va);
+        }
+        return ofKernel(activity.kind(), m, mm, va);
+    }
+
+    private Goal ofProcess(Kind kind, Machine m, MmId mm, Va start, Va va) {
+        Offset offset = m.offset(mm, va);
+        return switch (kind) {
+            case READ -> faults(mm, va, /* write= */ false, Goal.REACHED);
+            case READ_BYPASSING_SWAP_CACHE ->
+                faults(
+                        mm,
+                        va,
+                        /* write= */ false,
+                        now -> withFrames(now, 0, page -> new SwapIn.Read(mm, page, /* bypass= */ true)));
+            case READ_FREEING_SLOT -> faults(mm, va, /* write= */ false, now -> first(now, new SwapInFree.Slot(mm)));
+            case WRITE -> write(mm, va);
+            case FORK ->
+                call(
+                        mm,
+                        m.bounds().mmIds().stream()
+                                .map(child -> new Fork(mm, child))
+                                .toArray(Op[]::new));
+            case MOVE ->
+                call(mm, new Mremap(mm, start, rangePages, rangePages, Va.of(start.index() == 0 ? rangePages : 0)));
+            case PROTECT -> protect(m.mm(mm).vmas().at(va), mm, start, rangePages);
+            case DISCARD -> call(mm, offset == null ? new Madvise(mm, va, 1, Advice.DONTNEED) : new Punch(offset));
+            default -> Goal.REACHED;
+        };
+    }
+
+    /** Write-protects a writable VMA with tags, and gives any other both. */
+    private Goal protect(Vma vma, MmId mm, Va start, int pages) {
+        Prot prot = vma.mte() && vma.prot().writable() ? Prot.RO : Prot.RW;
+        return call(mm, new Mprotect(mm, start, pages, prot, /* mte= */ true));
+    }
+
+    private Goal ofKernel(Kind kind, Machine m, MmId mm, Va va) {
+        SlotId slot = slotAt(m, mm, va);
+        Pfn page = pageAt(m, mm, va);
+        if (kind == Kind.SWAPOFF) {
+            return swapoff(m, mm, va);
+        }
+        if (page == null) {
+            Goal read = now -> slot == null ? null : withFrames(now, 0, frame -> new Readahead(slot, frame));
+            return kind == Kind.READAHEAD ? read.once() : Goal.REACHED;
+        }
+        Pfn head = m.head(page);
+        if (Finishing.isBusy(m.folio(head))) {
+            return Goal.REACHED;
+        }
+        return switch (kind) {
+            case SWAP_OUT -> reclaim(head);
+            case WRITE_BACK -> writeBack(head);
+            case FREE_SWAP -> step(new FreeSwap(head));
+            case MIGRATE ->
+                whileFrozen(head, now -> withFrames(now, m.folio(head).order(), to -> new Migrate.Copy(head, to)));
+            case SPLIT ->
+                m.folio(head).large()
+                        ? whileFrozen(head, step(new Split(head, /* busy= */ false, 0, /* uneven= */ false)))
+                        : Goal.REACHED;
+            default -> Goal.REACHED;
+        };
+    }
+
+    /** The page of an address, be it mapped, in the page cache or in the swap cache. */
+    private static @Nullable Pfn pageAt(Machine m, MmId mm, Va va) {
+        SlotId slot = slotAt(m, mm, va);
+        if (slot != null) {
+            return m.cachedAt(slot);
+        }
+        Offset offset = m.offset(mm, va);
+        return offset == null ? m.mm(mm).page(va) : m.file().resident(offset);
+    }
+
+    /** Takes a goal's steps on the specification, up to a limit or one that fails. Adds them to a list, and returns the last state. */
+    static Machine follow(Goal goal, Machine from, int limit, List<Op> steps) {
+        Machine m = from;
+        for (int taken = 0; taken < limit; taken++) {
+            Op op = goal.next(m);
+            if (op == null) {
+                break;
+            }
+            Outcome outcome = op.step(m);
+            steps.add(op);
+            m = outcome.machine();
+            if (outcome.result() instanceof Result.Failed) {
+                break;
+            }
+        }
+        return m;
+    }
+
+    // ---- processes
+
+    /** Maps the range of a process that has none. */
+    Op mmap(MmId mm, boolean mte) {
+        return isShmem
+                ? new Shmem.Mmap(mm, Va.of(0), rangePages, Offset.of(0), Prot.RW, mte)
+                : new Mmap(mm, Va.of(0), rangePages, Prot.RW, mte);
+    }
+
+    /** An mprotect of one page. */
+    Goal enableTags(MmId mm, Va va) {
+        return call(mm, new Mprotect(mm, va, 1, Prot.RW, /* mte= */ true));
+    }
+
+    /** Stores a tag that no page and no slot has yet, so that stale tags show. */
+    Goal write(MmId mm, Va va) {
+        Goal store = m -> first(m, new Stg(mm, va, 0, unusedTag(m)), new Store(mm, va, 1));
+        return faults(mm, va, /* write= */ true, Goal.REACHED).then(store.once());
+    }
+
+    private static int unusedTag(Machine m) {
+        int highest = 0;
+        for (Pfn pfn : m.bounds().pfns()) {
+            highest = Math.max(highest, m.page(pfn).tags().get(0));
+        }
+        for (SlotId slot : m.bounds().slotIds()) {
+            highest = Math.max(highest, m.slot(slot).expected().tags().get(0));
+        }
+        return 1 + highest % (m.bounds().tags() - 1);
+    }
+
+    /** @param preferred gives the step to take within a fault where there is a choice */
+    private Goal faults(MmId mm, Va va, boolean write, Goal preferred) {
+        Op access = write ? new Store(mm, va, 0) : new Load(mm, va);
+        return m -> {
+            if (!m.alive(mm)) {
+                return null;
+            }
+            if (m.mmapLocked(mm)) {
+                Op chosen = preferred.next(m);
+                return chosen != null ? chosen : callStep(m, mm);
+            }
+            return m.mm(mm).vmas().has(va) && access.guard(m) != null ? fault(m, mm, va, write) : null;
+        };
+    }
+
+    @Override
+    protected @Nullable Op anonymousFault(Machine m, MmId mm, Va va, boolean write) {
+        int order = m.bounds().order();
+        Op large = order == 0
+                ? null
+                : withFrames(m, order, page -> new Large.Fault(mm, Va.of(va.index() & -folioPages), order, page));
+        return large != null ? large : super.anonymousFault(m, mm, va, write);
+    }
+
+    private Goal call(MmId mm, Op... choices) {
+        return step(choices).then(finishCall(mm));
+    }
+
+    // ---- the kernel
+
+    /** Reclaim gives up if it cannot free the folio. */
+    private Goal reclaim(Pfn head) {
+        return swapOut(head).then(step(new Reclaim.Putback(head), new Pageout.Putback(head)));
+    }
+
+    private Goal writeBack(Pfn head) {
+        Goal swapOut = swapOut(head);
+        Goal untilClean =
+                m -> !m.free(head) && m.folio(head).cached() && !m.folio(head).dirty() ? null : swapOut.next(m);
+        return untilClean.then(
+                step(new Reclaim.EndWriteback(head), new Reclaim.Putback(head), new Pageout.Putback(head)));
+    }
+
+    /** Begins a swapoff, or goes on with the one that runs. */
+    private Goal swapoff(Machine m, MmId mm, Va va) {
+        SwapDeviceId device = SwapDeviceId.FIRST;
+        if (slotAt(m, mm, va) == null) {
+            return Goal.REACHED;
+        }
+        Goal freeSwap = now ->
+                first(now, now.folios().keys().stream().map(FreeSwap::new).toArray(Op[]::new));
+        return step(new Swapoff(device))
+                .then(unuse(mm, va))
+                .then(freeSwap.once())
+                .then(step(new Swapoff.Finish(device)))
+                .then(step(new Swapon(device)));
+    }
+
+    /** Replaces a folio's PTEs by migration entries, takes one step, and maps it again. */
+    private Goal whileFrozen(Pfn head, Goal work) {
+        return step(new Migrate.Isolate(head))
+                .then(m -> atMapping(m, head, Migrate.Unmap::new))
+                .then(work.once())
+                .then(this::endMigration);
+    }
+
+    private @Nullable Op endMigration(Machine m) {
+        for (Pfn head : m.folios().keys()) {
+            Op op = m.folio(head).lock() == FolioLock.MIGRATION ? folioStep(m, head) : null;
+            if (op != null) {
+                return op;
+            }
+        }
+        return null;
+    }
+}

@@ -1,0 +1,150 @@
+package dev.pagetwin.checker.model.random.generate;
+
+import dev.pagetwin.checker.model.design.DesignPresets;
+import dev.pagetwin.checker.model.random.generate.Activities.Activity;
+import dev.pagetwin.checker.model.random.generate.Activities.Kind;
+import dev.pagetwin.checker.model.twin.Design;
+import dev.pagetwin.checker.model.twin.Goal;
+import dev.pagetwin.checker.model.twin.LiveRun;
+import dev.pagetwin.checker.model.twin.ending.RunEnding;
+import dev.pagetwin.spec.Bounds;
+import dev.pagetwin.spec.Machine;
+import dev.pagetwin.spec.op.Exit;
+import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.op.SavesTags;
+import dev.pagetwin.spec.preset.Preset;
+import dev.pagetwin.spec.state.MmId;
+import dev.pagetwin.spec.state.Va;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Stream;
+
+/**
+ * A random history of whole calls on a few pages. Single random steps seldom take one page through swap-in, migration, a failed save and
+ * the reuse of its slot, in just that order. Some calls are suspended for a while, and some reclaims give up.
+ */
+public final class ActivityRun {
+    private static final int ACTIVITIES = 48;
+
+    /** Reclaim and faults are what moves tags, so every run has them. */
+    private static final List<Kind> ALWAYS = List.of(Kind.SWAP_OUT, Kind.SWAP_OUT, Kind.READ, Kind.WRITE);
+
+    private final LiveRun run;
+    private final RandomNumbers random;
+    private final Bounds bounds;
+    private final Activities activities;
+    private final RunEnding ending;
+    private final List<Goal> suspended = new ArrayList<>();
+
+    /** As in swarm testing, a run has only some kinds, which then meet often. */
+    private final List<Kind> kinds = new ArrayList<>(ALWAYS);
+
+    /** The page that the last activity was about. */
+    private int page;
+
+    /** In how many of four saves allocations fail. */
+    private final int pressure;
+
+    /** Prepares a run that has just begun, on one of the {@link #presets}. */
+    public ActivityRun(LiveRun run, RandomNumbers random) {
+        this.run = run;
+        this.random = random;
+        this.bounds = run.machine().bounds();
+        this.activities = new Activities(bounds);
+        this.ending = RunEnding.of(run);
+        this.pressure = random.pick(List.of(0, 0, 2, 4));
+        Stream.of(Kind.values()).filter(kind -> random.oneIn(3)).forEach(kinds::add);
+    }
+
+    /** The machines that apply to a design: two private pages, two of shmem, and a folio of four. */
+    public static List<Preset> presets(Design design) {
+        Bounds pages = new Bounds(3, 4, 4, 3, 1, 16, 2, Activities.SYNC_DEVICE);
+        Bounds async = pages.withProfile(Activities.ASYNC_DEVICE);
+        Bounds folio = pages.withPages(12).withSizes(2, 8, 8).withOrder(2);
+        return Stream.of(pages, pages, async, pages.withOffsets(2), folio)
+                .filter(bounds -> design.skipReason(bounds) == null)
+                .map(bounds -> DesignPresets.fitting(
+                        new Preset("whole-calls", "histories of whole calls", bounds, Preset.MORE, Set.of()), design))
+                .toList();
+    }
+
+    /** Takes all steps, with the ending. */
+    public void run() {
+        MmId first = MmId.of(0);
+        // In a VMA without tags, mprotect enables them for some pages.
+        run.take(activities.mmap(first, /* mte= */ !random.oneIn(bounds.order() > 0 ? 2 : 8)));
+        for (Va va : bounds.vaIds().subList(0, bounds.vas() / 2)) {
+            if (random.nextBoolean()) {
+                run.reach(activities.write(first, va));
+                run.reach(activities.enableTags(first, va));
+            }
+        }
+        for (int i = 0; i < ACTIVITIES && !run.isOver(); i++) {
+            if (!suspended.isEmpty() && random.oneIn(3)) {
+                resume();
+            } else {
+                begin();
+            }
+        }
+        ending.append();
+    }
+
+    private void begin() {
+        Machine m = run.machine();
+        MmId mm = random.pick(m.mms().keys());
+        Kind kind = random.pick(kinds);
+        if (kind == Kind.FORK && m.mms().size() > 1 && random.nextBoolean()) {
+            finishAll();
+            ending.call(new Exit(mm));
+            return;
+        }
+        if (random.oneIn(3)) {
+            page = random.nextInt(bounds.vas() / 2);
+        }
+        Goal goal = activities.begin(new Activity(kind, mm, page), m);
+        if (follow(goal, random.oneIn(4) ? 1 + random.nextInt(2 + (1 << bounds.order())) : Activities.MOST_STEPS)) {
+            suspended.add(goal);
+        }
+    }
+
+    /** Goes on with one call, or ends them all. A reclaim then leaves its folio in the swap cache. */
+    private void resume() {
+        if (random.nextBoolean()) {
+            finishAll();
+        } else {
+            follow(suspended.remove(random.nextInt(suspended.size())), Activities.MOST_STEPS);
+        }
+    }
+
+    private void finishAll() {
+        suspended.clear();
+        ending.finishCalls();
+        ending.endSwapoff();
+    }
+
+    /** Returns whether the goal has taken all these steps, and so may have more. */
+    private boolean follow(Goal goal, int steps) {
+        for (int step = 0; step < steps; step++) {
+            Op op = run.isOver() ? null : goal.next(run.machine());
+            if (op == null) {
+                return false;
+            }
+            if (!run.take(underPressure(op))) {
+                // The kernel undoes a call that has failed.
+                finishAll();
+                return false;
+            }
+        }
+        return true;
+    }
+
+    private Op underPressure(Op op) {
+        if (!(op instanceof SavesTags save) || random.nextInt(4) >= pressure) {
+            return op;
+        }
+        boolean variesNth = run.twin().comparison().refines() && random.nextBoolean();
+        Op failing = save.withTagalloc(variesNth ? RandomGoals.anyFailure(bounds, random) : Op.Alloc.FAILS);
+        return failing.guard(run.machine()) == null && run.allows(failing) ? failing : op;
+    }
+}

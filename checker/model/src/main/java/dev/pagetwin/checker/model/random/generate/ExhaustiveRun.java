@@ -1,0 +1,36 @@
+package dev.pagetwin.checker.model.random.generate;
+
+import dev.pagetwin.checker.model.twin.Design;
+import dev.pagetwin.checker.model.twin.LiveRun;
+import dev.pagetwin.spec.preset.Preset;
+import java.util.ArrayList;
+import java.util.List;
+
+/** A run that tries every case of some kind, and so needs no seed. */
+public sealed interface ExhaustiveRun permits InterruptedRun, FailingSaves, PageHistories {
+    /** The runs for a design. There are none if it needs contpte. */
+    static List<ExhaustiveRun> all(Design design) {
+        List<ExhaustiveRun> runs = new ArrayList<>(FailingSaves.all(design));
+        runs.addAll(PageHistories.all(design));
+        runs.addAll(InterruptedRun.all(design));
+        return runs;
+    }
+
+    /** Says what these runs exhaust. */
+    static String describe(List<ExhaustiveRun> runs) {
+        long calls = runs.stream().filter(InterruptedRun.class::isInstance).count();
+        boolean inPairs = runs.stream().anyMatch(run -> run instanceof InterruptedRun races && races.inPairs());
+        return "each failing allocation of a save; every sequence of " + PageHistories.CALLS
+                + " calls on a page; every interruption of " + calls
+                + " calls, between any two steps, by one other call"
+                + (inPairs ? ", and on a private page by two" : "");
+    }
+
+    Preset preset();
+
+    /** About how many steps the run takes. The default budget adds these to those of the random runs. */
+    int expectedSteps();
+
+    /** Takes the steps of every case, each with the ending. */
+    void run(LiveRun run);
+}

@@ -1,0 +1,121 @@
+package dev.pagetwin.checker.model.random.generate;
+
+import dev.pagetwin.checker.model.design.DesignPresets;
+import dev.pagetwin.checker.model.random.generate.Activities.Activity;
+import dev.pagetwin.checker.model.random.generate.Activities.Kind;
+import dev.pagetwin.checker.model.twin.Design;
+import dev.pagetwin.checker.model.twin.Goal;
+import dev.pagetwin.checker.model.twin.LiveRun;
+import dev.pagetwin.checker.model.twin.ending.RunEnding;
+import dev.pagetwin.spec.Bounds;
+import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.op.SavesTags;
+import dev.pagetwin.spec.preset.Preset;
+import dev.pagetwin.spec.state.MmId;
+import dev.pagetwin.spec.state.Va;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Stream;
+
+/**
+ * A run that fails each allocation of one folio's save in turn, once and from then on, as SQLite's out-of-memory tests do. It does so for
+ * each subset of the folio's pages that have tags, and for a first and a repeated save. Each case starts from an empty machine.
+ */
+record FailingSaves(Preset preset) implements ExhaustiveRun {
+    private static final MmId MM = MmId.of(0);
+    private static final Va START = Va.of(0);
+
+    /** A save that allocates more often than this for each page does so in a loop, whose rounds are alike. */
+    private static final int MOST_PER_PAGE = 8;
+
+    /** The runs for a design: of a private page, of shmem, and of a folio of four pages. */
+    static List<FailingSaves> all(Design design) {
+        Bounds page = new Bounds(1, 2, 2, 2, 1, 16, 2, Activities.SYNC_DEVICE);
+        return Stream.of(
+                        page,
+                        page.withOffsets(1),
+                        page.withPages(8).withSizes(1, 8, 8).withOrder(2))
+                .filter(bounds -> design.skipReason(bounds) == null)
+                .map(bounds -> new Preset("failing-saves", "each allocation of a save", bounds, Preset.MORE, Set.of()))
+                .map(preset -> new FailingSaves(DesignPresets.fitting(preset, design)))
+                .toList();
+    }
+
+    private int pages() {
+        return 1 << preset.bounds().order();
+    }
+
+    @Override
+    public int expectedSteps() {
+        return 100 << pages();
+    }
+
+    @Override
+    public void run(LiveRun run) {
+        for (int taggedPages = 1; taggedPages < 1 << pages(); taggedPages++) {
+            // The strict comparison knows only the reference's allocations.
+            int most = run.twin().comparison().refines() ? MOST_PER_PAGE * pages() : Integer.bitCount(taggedPages);
+            failEachAllocation(run, taggedPages, /* savedBefore= */ false, most);
+            failEachAllocation(run, taggedPages, /* savedBefore= */ true, most);
+        }
+    }
+
+    /** @param taggedPages a bit for each page of the folio */
+    private void failEachAllocation(LiveRun run, int taggedPages, boolean savedBefore, int most) {
+        for (int nth = 1; nth <= most; nth++) {
+            int allocations = runCase(run, taggedPages, savedBefore, Op.Alloc.failsFrom(nth));
+            if (allocations < nth) {
+                return;
+            }
+            // A single failure differs from a lasting one only for a design that goes on allocating.
+            if (allocations > nth) {
+                runCase(run, taggedPages, savedBefore, Op.Alloc.failsAt(nth));
+            }
+        }
+    }
+
+    /** Returns the most allocations that one save has tried; 0 if the run cannot go on. */
+    private int runCase(LiveRun run, int taggedPages, boolean savedBefore, Op.Alloc failing) {
+        if (run.isOver() || !RunEnding.leftOver(run.machine()).isEmpty()) {
+            return 0;
+        }
+        Activities activities = new Activities(preset.bounds());
+        RunEnding ending = RunEnding.of(run);
+        run.compareEvery(Integer.MAX_VALUE);
+        run.takeIfEnabled(activities.mmap(MM, /* mte= */ false));
+        run.reach(activities.write(MM, START));
+        storeTags(run, activities, taggedPages);
+        if (savedBefore) {
+            run.reach(activities.begin(new Activity(Kind.WRITE_BACK, MM), run.machine()));
+            storeTags(run, activities, taggedPages);
+        }
+        run.compareEvery(1);
+        int allocations = swapOut(run, activities.begin(new Activity(Kind.SWAP_OUT, MM), run.machine()), failing);
+        run.compareEvery(Integer.MAX_VALUE);
+        ending.appendKeeping(MM);
+        return allocations;
+    }
+
+    private void storeTags(LiveRun run, Activities activities, int taggedPages) {
+        for (int page = 0; page < pages(); page++) {
+            if ((taggedPages >> page & 1) == 1) {
+                run.reach(activities.enableTags(MM, START.plus(page)));
+                run.reach(activities.write(MM, START.plus(page)));
+            }
+        }
+    }
+
+    private static int swapOut(LiveRun run, Goal reclaim, Op.Alloc failing) {
+        int allocations = 0;
+        boolean goesOn = true;
+        for (Op op = reclaim.next(run.machine()); op != null && goesOn; op = reclaim.next(run.machine())) {
+            Op injected = op instanceof SavesTags save ? save.withTagalloc(failing) : op;
+            boolean injects = op instanceof SavesTags && injected.guard(run.machine()) == null && run.allows(injected);
+            goesOn = run.take(injects ? injected : op);
+            if (injects) {
+                allocations = Math.max(allocations, run.twin().implementation().allocations());
+            }
+        }
+        return allocations;
+    }
+}
