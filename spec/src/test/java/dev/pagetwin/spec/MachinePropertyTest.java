@@ -64,7 +64,7 @@ class MachinePropertyTest {
     /** A random run that has not begun. */
     @Provide
     Arbitrary<Walk> walks() {
-        return walks(Presets.DEFAULT);
+        return walks(Presets.forRandomTests());
     }
 
     /**
@@ -73,7 +73,7 @@ class MachinePropertyTest {
      */
     @Provide
     Arbitrary<Walk> scaledWalks() {
-        return walks(Presets.DEFAULT.stream()
+        return walks(Presets.forRandomTests().stream()
                 .filter(p -> p.bounds().granules() <= 4 && p.bounds().vas() <= 20)
                 .toList());
     }
@@ -311,7 +311,7 @@ class MachinePropertyTest {
     @Tag("slow")
     void everyTransitionInTheTablesIsTaken() {
         Set<String> seen = new TreeSet<>();
-        for (Preset preset : Presets.DEFAULT) {
+        for (Preset preset : Presets.forRandomTests()) {
             Walk walk = new Walk(preset, 1);
             for (int i = 0; i < 200; i++) {
                 Machine before = walk.machine();

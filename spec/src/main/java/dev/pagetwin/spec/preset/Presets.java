@@ -17,16 +17,25 @@ public final class Presets {
     /** The presets of {@code presets.txt}, in its order. */
     public static final List<Preset> HAND_WRITTEN = TABLE.presets();
 
+    /** A class of its own, so that a search of one preset does not generate these. */
+    private static final class ForRandomTests {
+        static final List<Preset> PRESETS = Stream.of(
+                        HAND_WRITTEN,
+                        Features.pairs(pair -> hasSubject(pair) || pair.contains("fork")),
+                        Features.triples())
+                .flatMap(List::stream)
+                .toList();
+    }
+
+    private Presets() {}
+
     /**
      * The presets of random tests: the hand-written ones, each pair with fork or one of the {@link Features#SUBJECTS}, and the
      * triples. Other pairs would only take their time, since the medium presets have all operations.
      */
-    public static final List<Preset> DEFAULT = Stream.of(
-                    HAND_WRITTEN, Features.pairs(pair -> hasSubject(pair) || pair.contains("fork")), Features.triples())
-            .flatMap(List::stream)
-            .toList();
-
-    private Presets() {}
+    public static List<Preset> forRandomTests() {
+        return ForRandomTests.PRESETS;
+    }
 
     private static boolean hasSubject(List<String> features) {
         return !Collections.disjoint(features, Features.SUBJECTS);

@@ -80,7 +80,7 @@ class GuardTableTest {
     @Tag("slow")
     void everyRejectionInARandomRunIsDeclared() {
         Set<String> seen = new TreeSet<>();
-        for (Preset preset : Presets.DEFAULT) {
+        for (Preset preset : Presets.forRandomTests()) {
             for (long seed = 1; seed <= 16; seed++) {
                 rejectedInARandomRun(preset, seed, seen);
             }

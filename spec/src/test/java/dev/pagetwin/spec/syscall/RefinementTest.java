@@ -42,7 +42,7 @@ class RefinementTest {
     /** The tiny and small presets that have no more processes and granules than a program. */
     @Provide
     Arbitrary<String> presets() {
-        return Arbitraries.of(Presets.DEFAULT.stream()
+        return Arbitraries.of(Presets.forRandomTests().stream()
                 .filter(preset -> preset.isTiny() || preset.family().equals("small"))
                 .filter(preset -> preset.bounds().mms() <= Memory.PROCESSES
                         && preset.bounds().granules() <= Content.GRANULES)

@@ -102,7 +102,8 @@ class CommandsTest {
                         Stream.concat(Stream.of(args), Stream.of("--threads=2")).toArray())))
                 .isEqualTo(json);
         assertThat(json.get("steps").getAsLong()).isEqualTo(4000);
-        assertThat(json.getAsJsonArray("presets")).hasSizeGreaterThanOrEqualTo(Presets.DEFAULT.size());
+        assertThat(json.getAsJsonArray("presets"))
+                .hasSizeGreaterThanOrEqualTo(Presets.forRandomTests().size());
         assertThat(json.getAsJsonArray("operations")).hasSize(Ops.KINDS.size());
     }
 
@@ -303,7 +304,7 @@ class CommandsTest {
                         "not on kernels: no kernel has dynamic tag storage",
                         "NoLostDirtyBit (monitor)");
         assertThat(list("presets"))
-                .hasSize(Stream.concat(Presets.exhaustible().stream(), Presets.DEFAULT.stream())
+                .hasSize(Stream.concat(Presets.exhaustible().stream(), Presets.forRandomTests().stream())
                         .distinct()
                         .toList()
                         .size());

@@ -84,7 +84,7 @@ class KernelFilesTest {
     private String check(Predicate<RandomSearch.Found> wanted, String... files) throws SourceException {
         List<Path> sources = Stream.of(files).map(tree.resolve("arch")::resolve).toList();
         SourceDesign design = SourceDesign.of(new SourceDesign.Request(sources, tree, null));
-        List<Preset> presets = Presets.DEFAULT.stream()
+        List<Preset> presets = Presets.forRandomTests().stream()
                 .filter(preset -> design.skipReason(preset.bounds()) == null)
                 .map(preset -> DesignPresets.fitting(preset, design))
                 .toList();

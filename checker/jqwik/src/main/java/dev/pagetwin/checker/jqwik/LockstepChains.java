@@ -263,7 +263,10 @@ public final class LockstepChains implements Arbitrary<ActionChain<Twin>> {
         RunSchedule known = schedule;
         if (known == null) {
             known = new RunSchedule(
-                    design, compare, presets, presets.equals(Presets.DEFAULT) ? KnownScenario.committed() : List.of());
+                    design,
+                    compare,
+                    presets,
+                    presets.equals(Presets.forRandomTests()) ? KnownScenario.committed() : List.of());
             schedule = known;
         }
         return known;

@@ -70,7 +70,7 @@ final class Tries {
         notes.add(design.name() + ": " + Phrases.count(ran.cardinality(), "chain") + "; "
                 + schedule.describeReplays(ran.nextClearBit(0)) + "; real sizes: "
                 + schedule.describeWaves(ran.nextClearBit(0)));
-        if (presets.equals(Presets.DEFAULT)) {
+        if (presets.equals(Presets.forRandomTests())) {
             notes.add("exhausted: " + schedule.describeExhausted(ran.nextClearBit(0)));
         }
         notes.addAll(DesignPresets.notes(presets, design));

@@ -47,7 +47,7 @@ import net.jqwik.api.state.ActionChain;
         /** The chains of the property that this thread runs. */
         static Arbitrary<ActionChain<Twin>> chains() {
             if (PART.get() == SuitePart.CORE_MM) {
-                ChainStatistics.CURRENT.get().require(Presets.DEFAULT, Ops.KINDS);
+                ChainStatistics.CURRENT.get().require(Presets.forRandomTests(), Ops.KINDS);
             }
             Iterator<PlannedRun> runs = RUNS.get();
             return Arbitraries.fromGenerator(random -> Jqwik.chainOf(runs.next()));

@@ -42,7 +42,7 @@ final class SpecTarget implements MutationTarget {
 
     @Override
     public List<Group> groups() {
-        List<KnownScenario> boots = Presets.DEFAULT.stream()
+        List<KnownScenario> boots = Presets.forRandomTests().stream()
                 .map(preset -> new KnownScenario(preset, List.of()))
                 .toList();
         return List.of(

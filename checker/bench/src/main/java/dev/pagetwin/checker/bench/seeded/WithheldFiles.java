@@ -32,7 +32,7 @@ public final class WithheldFiles {
         for (SeededBug bug : bugs) {
             List<KnownScenario> scenarios = new ArrayList<>(KnownScenario.committed());
             scenarios.remove(SeededBugs.ALL.indexOf(bug));
-            RunSchedule schedule = new RunSchedule(bug.design(), bug.compare(), Presets.DEFAULT, scenarios);
+            RunSchedule schedule = new RunSchedule(bug.design(), bug.compare(), Presets.forRandomTests(), scenarios);
             RandomSearch search = new RandomSearch(schedule, BatchWorkers.threads(1));
             RandomSearch.Found failure = search.run(seed, Limit.ofSteps(schedule.defaultSteps()), Progress.NONE);
             found += failure == null ? 0 : 1;

@@ -30,7 +30,7 @@ public final class PresetSelection {
     }
 
     /**
-     * Expands names of presets and families; no names mean {@link Presets#DEFAULT}.
+     * Expands names of presets and families; no names mean {@link Presets#forRandomTests}.
      *
      * @throws BadInput if a name is unknown
      */
@@ -40,7 +40,9 @@ public final class PresetSelection {
             List<Preset> family = Presets.family(name);
             presets.addAll(family.isEmpty() ? List.of(one(where, name)) : family);
         }
-        return names.isEmpty() ? Presets.DEFAULT : presets.stream().distinct().toList();
+        return names.isEmpty()
+                ? Presets.forRandomTests()
+                : presets.stream().distinct().toList();
     }
 
     /**

@@ -84,6 +84,9 @@ final class PairExpander extends MachineExpander {
     /** Whether every step so far was an observation or left the loaded state unchanged. */
     private boolean stuck;
 
+    /** The allocations that the current action has tried without a variant, if it saves tags. */
+    private int allocationsOfAction;
+
     /** The state after the current step, if the fast checks have not accepted it. */
     private @Nullable Machine doubted;
 
@@ -234,6 +237,9 @@ final class PairExpander extends MachineExpander {
         Op op = currentStep(action);
         Outcome spec = op.step(machine);
         int monitorsMet = quick.step(moves.get(action), op, machine, spec.result());
+        if (variant == null) {
+            allocationsOfAction = impl.allocations();
+        }
         Set<PteRace> races = hasRaces && variant == null ? impl.raceWindows().inWrittenBlocks() : Set.of();
         LongArrayList change = races.isEmpty() ? null : lastChange();
         if (monitorsMet != QuickChecks.WRONG && arrives(action, spec, sink)) {
@@ -256,7 +262,7 @@ final class PairExpander extends MachineExpander {
     private void stepWithEachNth(int action, SavesTags save, Sink sink) {
         for (int nth = 1; nth <= Op.Alloc.MAX_NTH; nth++) {
             Op lasting = save.withTagalloc(Op.Alloc.failsFrom(nth));
-            int allocations = allocationsIn(action, lasting);
+            int allocations = lasting.equals(save) ? allocationsOfAction : allocationsIn(action, lasting);
             // The strict comparison knows only the reference's allocations.
             if (allocations < nth || !refines && lasting.step(machine).result().equals(Result.OK)) {
                 break;

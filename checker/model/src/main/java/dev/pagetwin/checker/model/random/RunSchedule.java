@@ -108,7 +108,7 @@ public final class RunSchedule {
         return new RunSchedule(
                 design,
                 compare,
-                Presets.DEFAULT.stream().filter(matters).toList(),
+                Presets.forRandomTests().stream().filter(matters).toList(),
                 scenarios,
                 /* exact= */ false,
                 /* whole= */ true);
@@ -117,11 +117,17 @@ public final class RunSchedule {
     /**
      * Plans a search. Presets and scenarios that do not apply to the design are left out.
      *
-     * @param presets {@link Presets#DEFAULT} for the whole search. With any others, there are no waves, and scenarios are only replayed
+     * @param presets {@link Presets#forRandomTests} for the whole search. With any others, there are no waves, and scenarios are only replayed
      * @throws BadInput if no preset applies to the design
      */
     public RunSchedule(Design design, Compare compare, List<Preset> presets, List<KnownScenario> scenarios) {
-        this(design, compare, presets, scenarios, /* exact= */ false, /* whole= */ presets.equals(Presets.DEFAULT));
+        this(
+                design,
+                compare,
+                presets,
+                scenarios,
+                /* exact= */ false,
+                /* whole= */ presets.equals(Presets.forRandomTests()));
     }
 
     private RunSchedule(
@@ -283,7 +289,7 @@ public final class RunSchedule {
             // A step of C costs several times as much. This is enough for each size of wave.
             return STEPS_FOR_C;
         }
-        int presets = DesignPresets.applying(Presets.DEFAULT, design).size();
+        int presets = DesignPresets.applying(Presets.forRandomTests(), design).size();
         return design.hasOnlyHooks() ? Math.max(MIN_STEPS, STEPS_PER_PRESET * presets) : STEPS_FOR_CORE_MM;
     }
 

@@ -162,7 +162,7 @@ public record CheckReport(
         boolean allPresets = presets.stream()
                 .map(PresetRow::preset)
                 .collect(Collectors.toSet())
-                .containsAll(Presets.DEFAULT.stream().map(Preset::name).toList());
+                .containsAll(Presets.forRandomTests().stream().map(Preset::name).toList());
         Set<String> leftIn = allPresets ? Set.of() : leftIn(presets);
         Stream<String> operations = Ops.KINDS.stream().map(OpKind::name).filter(name -> {
             Coverage.Counts counts = coverage.operations().getOrDefault(name, new Coverage.Counts());

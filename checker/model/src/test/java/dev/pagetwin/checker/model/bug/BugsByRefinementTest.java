@@ -42,7 +42,7 @@ class BugsByRefinementTest {
 
     private static Divergence search(SeededBug bug) {
         RunSchedule schedule =
-                new RunSchedule(bug.design(), Compare.REFINEMENT, Presets.DEFAULT, KnownScenario.committed());
+                new RunSchedule(bug.design(), Compare.REFINEMENT, Presets.forRandomTests(), KnownScenario.committed());
         RandomSearch.Found found =
                 new RandomSearch(schedule, BatchWorkers.threads(1)).run(1, Limit.ofSteps(400_000), Progress.NONE);
         assertThat(found).as(bug.id()).isNotNull();

@@ -36,7 +36,7 @@ class ErrorPathsAndLocksTest {
     }
 
     private static RandomSearch.Found search(Design design, int steps) {
-        RunSchedule schedule = new RunSchedule(design, Compare.REFINEMENT, Presets.DEFAULT, List.of());
+        RunSchedule schedule = new RunSchedule(design, Compare.REFINEMENT, Presets.forRandomTests(), List.of());
         return new RandomSearch(schedule, BatchWorkers.threads(1)).run(0, Limit.ofSteps(steps), Progress.NONE);
     }
 

@@ -22,7 +22,7 @@ class GeneratorReachTest {
     @Tag("slow")
     void reachesMostRejectionsAndRacesAndNoImpossibleOne() {
         Coverage coverage = new Coverage();
-        Presets.DEFAULT.forEach(preset -> run(preset, coverage));
+        Presets.forRandomTests().forEach(preset -> run(preset, coverage));
         int rejections = 0;
         for (OpKind kind : Ops.KINDS) {
             var reasons = coverage.operations().get(kind.name()).rejected().keySet();

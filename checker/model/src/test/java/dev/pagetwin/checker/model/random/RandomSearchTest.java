@@ -29,8 +29,8 @@ class RandomSearchTest {
     /** A default check covers every wave, every operation and every property's precondition, so no check is vacuous. */
     @Test
     void everyOperationAndEveryPreconditionIsReachedOverThePresets() {
-        RunSchedule schedule =
-                new RunSchedule(Designs.reference(), Compare.STATE, Presets.DEFAULT, KnownScenario.committed());
+        RunSchedule schedule = new RunSchedule(
+                Designs.reference(), Compare.STATE, Presets.forRandomTests(), KnownScenario.committed());
         RandomSearch search = new RandomSearch(schedule, BatchWorkers.threads(1));
         assertThat(search.run(0, Limit.ofSteps(schedule.defaultSteps()), Progress.NONE))
                 .isNull();
@@ -45,7 +45,7 @@ class RandomSearchTest {
 
     @Test
     void sameSeedGivesTheSameTraceAndAnotherSeedAnother() {
-        for (Preset preset : Presets.DEFAULT) {
+        for (Preset preset : Presets.forRandomTests()) {
             Machine boot = Machine.boot(preset.bounds());
             List<Op> trace = new Generator(preset).trace(boot, 7);
             assertThat(new Generator(preset).trace(boot, 7)).isEqualTo(trace);
@@ -71,7 +71,7 @@ class RandomSearchTest {
 
     @Test
     void mostStepsAreEnabled() {
-        for (Preset preset : Presets.DEFAULT) {
+        for (Preset preset : Presets.forRandomTests()) {
             Machine boot = Machine.boot(preset.bounds());
             Generator generator = new Generator(preset);
             int rejected = 0;

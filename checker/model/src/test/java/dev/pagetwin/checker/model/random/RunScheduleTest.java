@@ -50,7 +50,7 @@ class RunScheduleTest {
 
     private static List<PlannedRun> runs(Design design, PlannedRun.Origin... origins) {
         RunSchedule schedule =
-                new RunSchedule(design, Designs.compare(design), Presets.DEFAULT, KnownScenario.committed());
+                new RunSchedule(design, Designs.compare(design), Presets.forRandomTests(), KnownScenario.committed());
         return IntStream.range(0, TRIES)
                 .mapToObj(number -> schedule.run(number, number))
                 .filter(run -> List.of(origins).contains(run.origin()))
@@ -104,8 +104,9 @@ class RunScheduleTest {
         assertThat(Run.of(scenario.preset().bounds(), bug.design(), Compare.REFINEMENT, scenario.ops())
                         .divergence())
                 .isNull();
-        assertThat(execute(new RunSchedule(bug.design(), Compare.REFINEMENT, Presets.DEFAULT, List.of(scenario))
-                        .run(0, 0)))
+        assertThat(execute(
+                        new RunSchedule(bug.design(), Compare.REFINEMENT, Presets.forRandomTests(), List.of(scenario))
+                                .run(0, 0)))
                 .isNotNull();
     }
 
@@ -147,7 +148,8 @@ class RunScheduleTest {
     @Test
     @Tag("slow")
     void blocksAlternateBetweenTagsAndDataWithEverySeed() throws Exception {
-        RunSchedule schedule = new RunSchedule(design("CleansOnce"), Compare.REFINEMENT, Presets.DEFAULT, List.of());
+        RunSchedule schedule =
+                new RunSchedule(design("CleansOnce"), Compare.REFINEMENT, Presets.forRandomTests(), List.of());
         int number = IntStream.range(0, TRIES)
                 .filter(candidate -> schedule.run(candidate, 0).preset().name().equals("wave-tag-block-history"))
                 .findFirst()
@@ -195,7 +197,7 @@ class RunScheduleTest {
     @ValueSource(strings = {"end-writeback-clears-dirty", "shmem-unuse-forgets-restore"})
     void theExhaustiveRunsFindANarrowRaceWithoutASeed(String id) {
         SeededBug bug = SeededBugs.named(id);
-        RunSchedule schedule = new RunSchedule(bug.design(), bug.compare(), Presets.DEFAULT, List.of());
+        RunSchedule schedule = new RunSchedule(bug.design(), bug.compare(), Presets.forRandomTests(), List.of());
         assertThat(IntStream.range(0, TRIES).mapToObj(number -> schedule.run(number, 0)))
                 .filteredOn(planned -> planned.origin() == PlannedRun.Origin.EXHAUSTIVE)
                 .anyMatch(planned -> planned.execute() != null);
@@ -228,8 +230,8 @@ class RunScheduleTest {
 
     @Test
     void aPassSaysWhetherTheExhaustiveRunsWereCompleted() throws Exception {
-        RunSchedule schedule =
-                new RunSchedule(design("Frugal"), Compare.REFINEMENT, Presets.DEFAULT, KnownScenario.committed());
+        RunSchedule schedule = new RunSchedule(
+                design("Frugal"), Compare.REFINEMENT, Presets.forRandomTests(), KnownScenario.committed());
         assertThat(schedule.describeExhausted(TRIES)).startsWith("each failing allocation");
         assertThat(schedule.describeExhausted(TRIES / 2)).startsWith("only ");
     }
@@ -278,7 +280,7 @@ class RunScheduleTest {
     @Test
     void aShortSearchSaysWhatItLeftOut() {
         RunSchedule schedule =
-                new RunSchedule(StoreDesign.SLAB, Compare.STATE, Presets.DEFAULT, KnownScenario.committed());
+                new RunSchedule(StoreDesign.SLAB, Compare.STATE, Presets.forRandomTests(), KnownScenario.committed());
         assertThat(schedule.describeReplays(100)).startsWith("100 of ");
         assertThat(schedule.describeWaves(100)).startsWith("only 0 of ");
         assertThat(schedule.describeWaves(TRIES))

@@ -30,7 +30,7 @@ class FastComparisonTest {
 
     @TestFactory
     Stream<DynamicTest> singlePassCountsMatchTheAccounting() {
-        return Presets.DEFAULT.stream()
+        return Presets.forRandomTests().stream()
                 .map(preset -> DynamicTest.dynamicTest(preset.name(), () -> assertSameCounts(preset)));
     }
 

@@ -18,7 +18,7 @@ class HarmTest {
 
     @Test
     void aCorrectStateHasNoHarmOrRisk() {
-        for (Preset preset : Presets.DEFAULT) {
+        for (Preset preset : Presets.forRandomTests()) {
             if (preset.isTiny()) {
                 Generator generator = new Generator(preset);
                 for (int seed = 0; seed < WALKS; seed++) {

@@ -85,7 +85,9 @@ public enum SuitePart {
     }
 
     private static void coreMm(SuiteRuns runs) {
-        runs.search(new RunSchedule(Reference.MTE, Compare.STATE, Presets.DEFAULT, KnownScenario.committed()), 4_000);
+        runs.search(
+                new RunSchedule(Reference.MTE, Compare.STATE, Presets.forRandomTests(), KnownScenario.committed()),
+                4_000);
     }
 
     private static void tagStores(SuiteRuns runs) {

@@ -32,7 +32,7 @@ class RejectionScopeTest {
 
     @TestFactory
     Stream<DynamicTest> aScopedRejectionHoldsForAllOtherArguments() {
-        return Presets.DEFAULT.stream()
+        return Presets.forRandomTests().stream()
                 .map(preset -> DynamicTest.dynamicTest(preset.name(), () -> {
                     List<List<Op>> alphabet = preset.alphabet();
                     for (Machine m : states(preset)) {
