@@ -317,6 +317,13 @@ static __attribute__((noinline)) long do_inspect(const struct call *call, u64 ad
 	}
 }
 
+/* Reclaim chooses a list by these counts. With stale ones it overlooks new pages. */
+static void refresh_lru_sizes(void)
+{
+	flush(VM "stat_refresh");
+	checked_number("/cgroup/memory.stat", "");
+}
+
 /* memory.reclaim retries for millions of instructions when it cannot get its amount. A signal ends
  * that. */
 static long do_reclaim(int fd, u64 size, long longer)
@@ -335,6 +342,21 @@ static long reclaim_in_cgroups(u64 size, long longer)
 		shared->second_cgroup_was_made ? do_reclaim(others_reclaim_fd, size, longer) : 0;
 
 	return do_reclaim(reclaim_fd, size, longer) ?: result;
+}
+
+/* A page that was used twice goes to the active list. Reclaim ages that list only after it has seen
+ * the inactive one shrink. So a settled run that has the time reclaims again with fresh counts. */
+static long do_reclaim_call(const struct call *call, u64 size)
+{
+	int rounds = shared->setup.settled && call->wait ? 3 : 1;
+	long result = reclaim_in_cgroups(size, call->wait * MICROSECOND);
+
+	while (--rounds && !result) {
+		settle_between_calls();
+		refresh_lru_sizes();
+		result = reclaim_in_cgroups(size, call->wait * MICROSECOND);
+	}
+	return result;
 }
 
 /* Returns a field of a node's meminfo, in kB. */
@@ -401,13 +423,6 @@ static long do_kswapd(const struct call *call)
 	result = run_kswapd(KSWAPD_TIME + call->wait * MICROSECOND);
 	checked_echo(VM "min_free_kbytes", "%d", (int)usual);
 	return result;
-}
-
-/* Reclaim chooses a list by these counts. With stale ones it overlooks new pages. */
-static void refresh_lru_sizes(void)
-{
-	flush(VM "stat_refresh");
-	checked_number("/cgroup/memory.stat", "");
 }
 
 /* Puts the first node below its minimum, and keeps the second above for everybody else. The
@@ -1050,7 +1065,7 @@ static long make_call(struct thread *self)
 	case CALL_INSPECT:
 		return do_inspect(call, pointer, size);
 	case CALL_RECLAIM:
-		return reclaim_in_cgroups(size, call->wait * MICROSECOND);
+		return do_reclaim_call(call, size);
 	case CALL_CGROUP_MOVE:
 		return enter_second_cgroup();
 	case CALL_CGROUP_REMOVE:

@@ -262,6 +262,8 @@ static void run_process(void *argument)
 			await(&self->go);
 		}
 		set_priority(self, shared->setup.slow_io ? SLOW_IO_PRIORITY : 0);
+		if (shared->setup.settled)
+			settle_between_calls();
 		prepared = take_call(self, shared->next);
 		process->leaving = self->call.type == CALL_EXIT || self->call.kill;
 		run_call(self, prepared);

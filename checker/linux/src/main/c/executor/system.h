@@ -523,6 +523,16 @@ static void drain_lru_batches(void)
 	check(allow(ENOSYS, sys(move_pages, 0, 0, &none, &none, &none)), "move_pages", "");
 }
 
+/* The end of a write moves its folio to a batch, so the I/O comes first. */
+static void settle_between_calls(void)
+{
+	int swap = shared->settings.swap;
+
+	if (swap != ARG_SWAP_ZRAM && swap != ARG_SWAP_BRD && swap != ARG_SWAP_ONE_SLOT)
+		sleep(0, 3L * MILLISECOND);
+	drain_lru_batches();
+}
+
 static int swap_cached(void)
 {
 	flush(VM "stat_refresh");

@@ -13,9 +13,11 @@ import java.util.Set;
 final class ZapRuns extends PteRuns {
     private final boolean zapIdle;
     private final boolean freeClearsFlags;
+    private final boolean hasFile;
 
     ZapRuns(Core k, Set<Guarantee> design) {
         super(k, design);
+        hasFile = k.geometry.offsets() > 0;
         zapIdle = design.contains(Guarantee.ZAP_IDLE);
         freeClearsFlags = design.contains(Guarantee.FREE_CLEARS_FLAGS);
     }
@@ -43,10 +45,10 @@ final class ZapRuns extends PteRuns {
     }
 
     /**
-     * The fast loop for PTEs of one kind that map shared pages. If {@code frees}, freeing needs no hook and it also
+     * The fast loop for PTEs of one kind that map shared anonymous pages. If {@code frees}, freeing needs no hook and it also
      * handles singly mapped pages.
      */
-    private static int drop(long[] words, int at, int n, long[] pages, boolean frees) {
+    private int drop(long[] words, int at, int n, long[] pages, boolean frees) {
         long kind = PteCodec.kind(words[at]);
         for (int i = 0; i < n; i++) {
             long pte = words[at + i];
@@ -57,8 +59,8 @@ final class ZapRuns extends PteRuns {
             long page = pages[pfn];
             if (frees && FrameWord.isSole(page)) {
                 pages[pfn] = FrameWord.UNUSED;
-            } else if (FrameWord.isShared(page)) {
-                pages[pfn] = FrameWord.unshared(page, PteCodec.isDirty(pte));
+            } else if (FrameWord.isShared(page) && !(hasFile && k.cache.holds(Ids.pfn(pfn)))) {
+                pages[pfn] = FrameWord.unshared(page);
             } else {
                 return i;
             }
@@ -81,7 +83,7 @@ final class ZapRuns extends PteRuns {
         }
         if (swapped) {
             k.zap.freeSwapAndCache(swap.slot(pte));
-        } else if (frames.drop(PteCodec.pfn(pte), PteCodec.isDirty(pte))) {
+        } else if (frames.drop(PteCodec.pfn(pte), PteCodec.isDirty(pte) && k.cache.holds(PteCodec.pfn(pte)))) {
             free(PteCodec.pfn(pte));
         }
         return true;

@@ -249,16 +249,6 @@ public class PageTables {
         return PteCodec.canonical(pte);
     }
 
-    /** Whether {@link #get} reports any PTE in the range as dirty. */
-    public final boolean anyDirty(int mm, @VpnNo int va, int count) {
-        for (int i = va; i < va + count; i++) {
-            if (PteCodec.isDirty(word(mm, i))) {
-                return true;
-            }
-        }
-        return PteCodec.isDirty(get(mm, va)) || PteCodec.isDirty(get(mm, Ids.vpn(va + count - 1)));
-    }
-
     /** {@code wrprotect_ptes}: write-protects PTEs of consecutive pages. */
     public void wrprotectAll(int mm, @VpnNo int va, int count) {
         for (int i = va; i < va + count; i++) {

@@ -64,9 +64,9 @@ public final class FrameWord {
         return (word & (ALONE | MANY)) == 0 && (word & REFERENCES) != 0 && (word & MAPPINGS) != 0;
     }
 
-    /** Drops a reference and a mapping of a shared page, and transfers the PTE's dirty bit. */
-    public static long unshared(long word, boolean dirty) {
-        return word - ONE | (dirty ? DIRTY : 0);
+    /** Drops a reference and a mapping of a shared anonymous page. */
+    public static long unshared(long word) {
+        return word - ONE;
     }
 
     // ---- mprotect

@@ -76,7 +76,7 @@ public class Batch extends KernelPath {
         if (!k.mms.leaf(mm, va) && PteCodec.isPresent(pte) && k.mapping.staysExclusive(PteCodec.pfn(pte))) {
             return ResultCode.rejected(Rejection.PINNED);
         }
-        int most = batchLength(mm, va, k.mms.lastVa(), /* write= */ false);
+        int most = equallyDirty(mm, va, pte, batchLength(mm, va, k.mms.lastVa(), /* write= */ false));
         int n = 0;
         while (n < most && !k.mapping.staysExclusive(Ids.pfn(PteCodec.pfn(pte) + n))) {
             n++;
@@ -89,16 +89,38 @@ public class Batch extends KernelPath {
             k.frames.get(PteCodec.pfn(pte));
             fork.clearExclusive(Ids.pfn(PteCodec.pfn(pte) + i));
         }
-        if (k.mms.tables().anyDirty(mm, va, n)) {
-            copy = PteCodec.mkDirty(copy);
+        if (hasWritablePte(mm, va, n)) {
+            k.mms.tables().wrprotectAll(mm, va, n);
         }
-        k.mms.tables().wrprotectAll(mm, va, n);
         k.mapping.mapAll(child, va, copy, n);
         for (int i = 0; i < n; i++) {
             k.arch.copyPte(mm, child, Ids.vpn(va + i), PteCodec.advance(copy, i));
         }
         fork.proceed(mm, child, va + n);
         return ResultCode.OK;
+    }
+
+    /** How many of {@code count} PTEs are as dirty as {@code first}. One read answers for a whole folded block. */
+    private int equallyDirty(int mm, @VpnNo int va, long first, int count) {
+        int n = count == 0 ? 0 : k.mms.tables().batchHint(mm, va);
+        while (n < count && isAsDirty(k.mms.pte(mm, Ids.vpn(va + n)), first)) {
+            n += k.mms.tables().batchHint(mm, Ids.vpn(va + n));
+        }
+        return Math.min(n, count);
+    }
+
+    private boolean hasWritablePte(int mm, @VpnNo int va, int count) {
+        for (int i = 0; i < count; i++) {
+            if (PteCodec.prot(k.mms.word(mm, Ids.vpn(va + i))).writable()) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    /** {@code FPB_RESPECT_DIRTY}: the child's PTEs are all made from the first. */
+    protected boolean isAsDirty(long pte, long first) {
+        return PteCodec.isDirty(pte) == PteCodec.isDirty(first);
     }
 
     // ---- zap
@@ -230,7 +252,9 @@ public class Batch extends KernelPath {
         boolean cached = k.frames.cached(pfn);
         boolean needsLock = cached || k.frames.dirty(pfn);
         boolean stays = cached && !k.release.canFreeSwap(pfn);
-        if (k.frames.folioMapcount(pfn) == n && !stays && !(needsLock && k.frames.locked(pfn))) {
+        boolean mayGo =
+                k.frames.folioMapcount(pfn) == n || !k.mms.leaf(mm, va) && lazyFree.sparesOtherProcesses(mm, pfn);
+        if (mayGo && !stays && !(needsLock && k.frames.locked(pfn))) {
             if (cached) {
                 k.release.deleteFromSwapCache(pfn);
             }
@@ -257,11 +281,19 @@ public class Batch extends KernelPath {
             return ResultCode.rejected(rejection == null ? Rejection.NOT_LARGE : rejection);
         }
         @PfnNo int pfn = PteCodec.pfn(k.mms.pte(mm, va));
+        int dirtyPtes = 0;
         for (int i = 0; i < n; i++) {
-            k.release.keepDirty(k.mms.pte(mm, Ids.vpn(va + i)), pfn);
+            // One read decides both, since another CPU may dirty the PTE between two.
+            long word = k.mms.word(mm, Ids.vpn(va + i));
+            k.release.keepDirty(word, pfn);
+            dirtyPtes += PteCodec.isDirty(word) ? 1 : 0;
         }
         boolean held = busy || k.frames.refcount(pfn) != k.pmd.mappings(pfn);
         if (held || k.frames.dirty(pfn)) {
+            if (!k.mms.leaf(mm, va) && dirtyPtes > 0 && dirtyPtes < n) {
+                // Linux clears the batch before it looks, and restores it from the merged bits.
+                k.mms.tables().setAll(mm, va, k.mms.tables().getAndClearAll(mm, va, n), n);
+            }
             k.frames.setLazyFree(pfn, false);
             return ResultCode.failed(Errno.EBUSY);
         }

@@ -164,7 +164,6 @@ public class Collapse extends KernelPath {
                     PteCodec.present(
                             Ids.pfn(to + at - first), VmaFlags.prot(vma), VmaFlags.mte(vma), /* dirty= */ true));
             if (PteCodec.isPresent(old)) {
-                k.release.keepDirty(old, PteCodec.pfn(old));
                 // folio_remove_rmap_pte, free_swap_cache and folio_put.
                 k.release.unmap(PteCodec.pfn(old));
             }

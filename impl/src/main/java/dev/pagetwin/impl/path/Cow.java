@@ -155,7 +155,6 @@ public class Cow extends KernelPath {
         boolean unshare = k.calls.unshare(mm);
         byte vma = k.mms.vma(mm, va);
         Prot prot = unshare ? VmaFlags.prot(vma).min(Prot.RO) : Prot.RW;
-        k.release.keepDirty(pte, from);
         k.mapping.mapNew(mm, va, PteCodec.present(to, prot, VmaFlags.mte(vma), !unshare));
         k.release.unmap(from);
     }

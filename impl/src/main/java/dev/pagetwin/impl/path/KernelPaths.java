@@ -49,6 +49,8 @@ public class KernelPaths {
     public final Pin pin;
     public final Unpin unpin;
     public final Dma dma;
+    public final GupWrite gupWrite;
+    public final DirtyPte dirtyPte;
     public final Unshare unshare;
     public final ForkCopy forkCopy;
     public final Mlock mlock;
@@ -110,6 +112,8 @@ public class KernelPaths {
         pin = paths.make(Pin.class, core, Pin::new);
         unpin = paths.make(Unpin.class, core, Unpin::new);
         dma = paths.make(Dma.class, core, Dma::new);
+        gupWrite = paths.make(GupWrite.class, core, GupWrite::new);
+        dirtyPte = paths.make(DirtyPte.class, core, DirtyPte::new);
         unshare = paths.make(Unshare.class, core, Unshare::new);
         forkCopy = paths.make(ForkCopy.class, core, ForkCopy::new);
         mlock = paths.make(Mlock.class, core, Mlock::new);

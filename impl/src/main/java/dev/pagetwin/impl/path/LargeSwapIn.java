@@ -92,10 +92,8 @@ public class LargeSwapIn extends KernelPath {
             boolean exists = first + i < k.geometry.slots();
             rejection = exists ? k.guards.canReadSlot(Ids.slot(first + i)) : Rejection.SLOT_UNUSED;
         }
-        for (int i = 0; rejection == null && bypass && i < 1 << order; i++) {
-            rejection = swapIn.bypassesSwapCache(Ids.slot(first + i)) ? null : Rejection.NO_BYPASS;
-        }
-        return rejection;
+        boolean mustUseSwapCache = rejection == null && bypass && !swapIn.bypassesSwapCache(k.calls.slot(mm));
+        return mustUseSwapCache ? Rejection.NO_BYPASS : rejection;
     }
 
     /** {@code swapcache_prepare} of all slots that are read. */
@@ -141,7 +139,7 @@ public class LargeSwapIn extends KernelPath {
             return swapIn.map(mm, writable);
         }
         k.calls.end(mm);
-        k.release.deleteFromSwapCache(pfn);
+        k.release.dropFromSwapCache(head);
         k.release.put(pfn);
         return ResultCode.failed(Errno.EAGAIN);
     }

@@ -1,5 +1,6 @@
 package dev.pagetwin.impl.path;
 
+import dev.pagetwin.impl.Ids;
 import dev.pagetwin.impl.ResultCode;
 import dev.pagetwin.impl.mm.PteCodec;
 import dev.pagetwin.spec.id.Errno;
@@ -34,7 +35,7 @@ public class LazyFree extends KernelPath {
             k.arch.zapPte(mm, va, pte);
             k.mms.setPte(mm, va, PteCodec.NONE);
             freeSwapAndCache(k.swap.slot(pte));
-        } else if (PteCodec.isPresent(pte) && markable(PteCodec.pfn(pte))) {
+        } else if (PteCodec.isPresent(pte) && markable(mm, PteCodec.pfn(pte))) {
             markPage(mm, va, PteCodec.pfn(pte));
         }
         return ResultCode.OK;
@@ -45,12 +46,12 @@ public class LazyFree extends KernelPath {
         k.zap.freeSwapAndCache(slot);
     }
 
-    private boolean markable(@PfnNo int pfn) {
+    private boolean markable(int mm, @PfnNo int pfn) {
         boolean cached = k.frames.cached(pfn);
         boolean needsLock = cached || k.frames.dirty(pfn);
         return !k.frames.large(pfn)
                 && !isKsm(pfn)
-                && mappedOnce(pfn)
+                && (mappedOnce(pfn) || sparesOtherProcesses(mm, pfn))
                 && !(needsLock && k.frames.locked(pfn))
                 && (!cached || k.release.canFreeSwap(pfn));
     }
@@ -63,6 +64,31 @@ public class LazyFree extends KernelPath {
     /** Whether the page has no other mapping that would lose its content. */
     protected boolean mappedOnce(@PfnNo int pfn) {
         return k.frames.mapcount(pfn) == 1;
+    }
+
+    /** Whether a shared folio is clean, and each other process has either a dirty PTE or has given up the content. */
+    boolean sparesOtherProcesses(int mm, @PfnNo int pfn) {
+        if (k.frames.dirty(pfn) || k.frames.cached(pfn) || k.frames.locked(pfn)) {
+            return false;
+        }
+        for (int other = 0; other < k.geometry.mms() && !k.frames.lazyFree(pfn); other++) {
+            if (other != mm && k.mms.alive(other) && hasCleanPte(other, k.frames.head(pfn))) {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    private boolean hasCleanPte(int mm, @PfnNo int head) {
+        @VpnNo int va = k.mms.firstWithPage(mm, 0, k.mms.lastVa());
+        while (va != Ids.NO_VPN) {
+            long pte = k.mms.pte(mm, va);
+            if (PteCodec.isPresent(pte) && !PteCodec.isDirty(pte) && k.frames.head(PteCodec.pfn(pte)) == head) {
+                return true;
+            }
+            va = k.mms.firstWithPage(mm, va + 1, k.mms.lastVa());
+        }
+        return false;
     }
 
     private void markPage(int mm, @VpnNo int va, @PfnNo int pfn) {

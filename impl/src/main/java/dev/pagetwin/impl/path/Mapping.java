@@ -133,4 +133,13 @@ public class Mapping extends KernelPath {
     public boolean waitsForTags(long pte) {
         return PteCodec.exposesTags(pte) && k.frames.tagsLocked(PteCodec.pfn(pte));
     }
+
+    /** An unmap that fails after it has cleared the PTE: the folio gets the dirty bit, and a contpte block is unfolded. */
+    public void clearAndRestore(int mm, @VpnNo int va) {
+        long pte = k.mms.pte(mm, va);
+        k.release.keepDirty(pte, PteCodec.pfn(pte));
+        if (k.frames.large(PteCodec.pfn(pte))) {
+            k.mms.setPte(mm, va, k.mms.clearPte(mm, va));
+        }
+    }
 }

@@ -100,6 +100,7 @@ public class Migrate extends KernelPath {
         }
         boolean exclusive = k.frames.anonExclusive(pfn);
         if (!tryShare(pfn)) {
+            k.mapping.clearAndRestore(mm, va);
             k.arch.remapOne(mm, va, pte, pfn);
             return ResultCode.failed(Errno.EBUSY);
         }

@@ -16,6 +16,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * {@link Reclaim} then takes over the locked page.
  */
 public class Pageout extends KernelPath {
+    /** The references of an unmapped page that only the page cache and reclaim hold. */
+    private static final int CACHED_AND_ISOLATED = 2;
+
     public Pageout(Core k) {
         super(k);
     }
@@ -64,6 +67,27 @@ public class Pageout extends KernelPath {
         k.frames.removeRmap(pfn);
         k.release.put(pfn);
         return ResultCode.OK;
+    }
+
+    /** {@code __remove_mapping} of a page that was never written. Fails with EBUSY if it has an extra reference. */
+    public long drop(@PfnNo int pfn) {
+        Rejection rejection = isolated(pfn);
+        if (rejection != null) {
+            return ResultCode.rejected(rejection);
+        }
+        if (k.frames.mapcount(pfn) > 0) {
+            return ResultCode.rejected(Rejection.STILL_MAPPED);
+        }
+        if (k.frames.dirty(pfn)) {
+            return ResultCode.rejected(Rejection.DIRTY);
+        }
+        boolean isUnused = k.frames.refcount(pfn) == CACHED_AND_ISOLATED;
+        if (isUnused) {
+            k.cache.delete(k.cache.offset(pfn));
+            k.release.put(pfn);
+        }
+        k.release.unlock(pfn);
+        return isUnused ? ResultCode.OK : ResultCode.failed(Errno.EBUSY);
     }
 
     /**

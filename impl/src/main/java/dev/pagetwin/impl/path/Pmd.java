@@ -115,6 +115,7 @@ public class Pmd extends KernelPath {
         long pte = k.mms.pte(mm, first);
         k.mms.clearPmd(mm, first);
         if (PteCodec.isPresent(pte)) {
+            k.release.keepDirty(pte, PteCodec.pfn(pte));
             getMappings(PteCodec.pfn(pte), pages - 1);
         }
         for (int i = 0; i < pages; i++) {
@@ -172,7 +173,6 @@ public class Pmd extends KernelPath {
         }
         k.mms.clearPmd(mm, va);
         if (PteCodec.isPresent(pte)) {
-            k.release.keepDirty(pte, PteCodec.pfn(pte));
             removeRmap(PteCodec.pfn(pte), pages);
             k.release.freeSwapCache(PteCodec.pfn(pte));
             k.release.put(PteCodec.pfn(pte));

@@ -140,6 +140,7 @@ public class Reclaim extends KernelPath {
         if (!tryShare(pfn)) {
             k.arch.remapOne(mm, va, pte, pfn);
             undoSwapDuplicateForPin(slot);
+            k.mapping.clearAndRestore(mm, va);
             return Errno.EBUSY;
         }
         return null;
@@ -337,10 +338,7 @@ public class Reclaim extends KernelPath {
 
     /** Removes the folio from the swap cache, leaving its only copy in swap. */
     protected void removeMapping(@PfnNo int pfn) {
-        k.tagAccess.beginAllocations(FailNth.NEVER);
-        k.arch.swapCacheDropped(pfn, k.frames.slot(pfn));
-        k.tagAccess.endAllocations();
-        k.release.deleteFromSwapCache(pfn);
+        k.release.dropFromSwapCache(pfn);
         k.release.unlock(pfn);
     }
 }

@@ -129,6 +129,14 @@ public class Release extends KernelPath {
         }
     }
 
+    /** As {@link #deleteFromSwapCache}, for a clean folio whose slots stay in use and are now its only copy. */
+    public void dropFromSwapCache(@PfnNo int head) {
+        k.tagAccess.beginAllocations(FailNth.NEVER);
+        k.arch.swapCacheDropped(head, k.frames.slot(head));
+        k.tagAccess.endAllocations();
+        deleteFromSwapCache(head);
+    }
+
     /**
      * Whether {@link #freeSwap} is allowed: the folio is in the swap cache, unlocked, not under writeback, and has swap
      * count 0.

@@ -80,6 +80,10 @@ public class Shmem extends KernelPath {
         @PfnNo int pfn = k.cache.page(k.mms.offset(mm, va));
         k.frames.get(pfn);
         k.mapping.map(mm, va, entry(mm, va, pfn, write));
+        if (write) {
+            // fault_dirty_shared_page.
+            k.frames.setDirty(pfn, true);
+        }
         return ResultCode.OK;
     }
 

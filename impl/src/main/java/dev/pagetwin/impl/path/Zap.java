@@ -88,10 +88,17 @@ public class Zap extends KernelPath {
     }
 
     protected void zapPresent(long pte, @PfnNo int pfn) {
-        k.release.keepDirty(pte, pfn);
+        if (k.cache.holds(pfn)) {
+            keepDirty(pte, pfn);
+        }
         removeRmap(pfn);
         k.release.freeSwapCache(pfn);
         k.release.put(pfn);
+    }
+
+    /** Passes the dirty bit on to a shmem folio, whose content outlives the PTE. */
+    protected void keepDirty(long pte, @PfnNo int pfn) {
+        k.release.keepDirty(pte, pfn);
     }
 
     protected void removeRmap(@PfnNo int pfn) {

@@ -2,6 +2,7 @@ package dev.pagetwin.impl.path;
 
 import dev.pagetwin.impl.Ids;
 import dev.pagetwin.impl.ResultCode;
+import dev.pagetwin.impl.mm.CallKind;
 import dev.pagetwin.impl.mm.PteCodec;
 import dev.pagetwin.impl.mm.VmaFlags;
 import dev.pagetwin.spec.id.Errno;
@@ -16,10 +17,12 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  */
 public class ZeroPage extends KernelPath {
     private final Migrate migrate;
+    private final Fork fork;
 
     public ZeroPage(Core k) {
         super(k);
         migrate = new Migrate(k);
+        fork = new Fork(k);
     }
 
     /** {@code do_anonymous_page}, for a read. */
@@ -110,5 +113,19 @@ public class ZeroPage extends KernelPath {
     /** {@code pages_identical} with the zero page: a tagged page is equal to no other. */
     protected boolean isUnused(@PfnNo int pfn) {
         return k.frames.data(pfn) == 0 && !k.storage.tagged(pfn);
+    }
+
+    /** {@code vma_needs_copy} is false: fork passes over a PTE of the zero page. */
+    public long skip(int mm) {
+        Rejection rejection = k.guards.inCall(mm, CallKind.FORKING);
+        if (rejection != null) {
+            return ResultCode.rejected(rejection);
+        }
+        @VpnNo int va = k.calls.va(mm);
+        if (!PteCodec.isZero(k.mms.pte(mm, va))) {
+            return ResultCode.rejected(Rejection.NOT_ZERO_PAGE);
+        }
+        fork.proceed(mm, k.calls.child(mm), va + 1);
+        return ResultCode.OK;
     }
 }

@@ -75,8 +75,8 @@ class FrameWordTest {
                 sole++;
             } else if (FrameWord.isShared(word)) {
                 assertThat(frames.isSmallAndUncached(PFN)).isTrue();
-                assertThat(frames.drop(PFN, dirty)).isFalse();
-                assertThat(frames.words()[PFN]).isEqualTo(FrameWord.unshared(word, dirty));
+                assertThat(frames.drop(PFN, /* dirty= */ false)).isFalse();
+                assertThat(frames.words()[PFN]).isEqualTo(FrameWord.unshared(word));
                 shared++;
             }
         }

@@ -4,6 +4,7 @@ import dev.pagetwin.spec.Checks;
 import dev.pagetwin.spec.KernelCheck;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.Result;
+import dev.pagetwin.spec.op.GupWrite;
 import dev.pagetwin.spec.op.Ldg;
 import dev.pagetwin.spec.op.Load;
 import dev.pagetwin.spec.op.Op;
@@ -71,11 +72,15 @@ final class AccessInvariants {
                 && (entry.tagged() || !access.isTagAccess());
     }
 
-    /** An observation changes no state, a tracer writes through the kernel's mapping, and the zero page has no flags. */
+    /** An observation changes no state, GUP writes through the kernel's mapping, and the zero page has no flags. */
     private static boolean setsFlags(TakenStep step, MemoryAccess access) {
         Op op = step.op();
         Pte.Present entry = step.after().mm(access.mm()).present(access.va());
-        if (op instanceof Load || op instanceof Ldg || op instanceof Ptrace.Poke || entry == null) {
+        if (op instanceof Load
+                || op instanceof Ldg
+                || op instanceof Ptrace.Poke
+                || op instanceof GupWrite
+                || entry == null) {
             return true;
         }
         return entry.age() == AccessFlag.YOUNG && (entry.dirty() || !access.isStore());

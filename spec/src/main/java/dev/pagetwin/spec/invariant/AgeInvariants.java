@@ -5,6 +5,7 @@ import dev.pagetwin.spec.KernelCheck;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.op.Age;
 import dev.pagetwin.spec.op.Batch;
+import dev.pagetwin.spec.op.DirtyPte;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.state.AccessFlag;
 import dev.pagetwin.spec.state.Mm;
@@ -85,6 +86,13 @@ final class AgeInvariants {
         PageFault fault = PageFault.reusing(step.op());
         if (fault != null && fault.mm().equals(id)) {
             return step.pageBefore(id, fault.va());
+        }
+        // A batch that is put back has the flag of any of its PTEs.
+        if (step.op() instanceof Batch.Discard discard && discard.mm().equals(id)) {
+            return step.pageBefore(id, discard.va());
+        }
+        if (step.op() instanceof DirtyPte dirtying && dirtying.mm().equals(id)) {
+            return step.pageBefore(id, dirtying.va());
         }
         return step.op() instanceof Age.Cold advice && advice.races() ? agedPage(step, id) : null;
     }

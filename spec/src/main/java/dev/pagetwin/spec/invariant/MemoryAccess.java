@@ -3,6 +3,7 @@ package dev.pagetwin.spec.invariant;
 import dev.pagetwin.spec.id.HeapTags;
 import dev.pagetwin.spec.id.TagSpan;
 import dev.pagetwin.spec.op.Age;
+import dev.pagetwin.spec.op.GupWrite;
 import dev.pagetwin.spec.op.Ldg;
 import dev.pagetwin.spec.op.Load;
 import dev.pagetwin.spec.op.Op;
@@ -20,7 +21,7 @@ import java.util.function.UnaryOperator;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * A load or store at an address, by a CPU, a device behind the SMMU or a tracer.
+ * A load or store at an address, by a CPU, a device behind the SMMU, the kernel or a tracer.
  *
  * @param isTagAccess whether it reads or writes tags, and not data
  * @param store the change of the page's content, or null for a load
@@ -54,6 +55,9 @@ record MemoryAccess(
             return ofData(store.mm(), store.va(), old -> old.withData(store.data()));
         }
         if (op instanceof Smmu.Store store) {
+            return ofData(store.mm(), store.va(), old -> old.withData(store.data()));
+        }
+        if (op instanceof GupWrite store) {
             return ofData(store.mm(), store.va(), old -> old.withData(store.data()));
         }
         if (op instanceof Stg store) {

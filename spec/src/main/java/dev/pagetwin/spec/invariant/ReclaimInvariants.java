@@ -83,26 +83,51 @@ final class ReclaimInvariants {
                 || !before.folios().any(Folio::cached) && !after.folios().any(Folio::cached)) {
             return;
         }
-        BitSet wasDirty = dirtyPages(before);
-        BitSet isDirty = dirtyPages(after);
         for (Pfn page : before.bounds().pfns()) {
             SlotId slot = before.slotOf(page);
             if (slot == null) {
                 SlotId newSlot = after.slotOf(page);
                 if (newSlot != null && before.slot(newSlot).state() != SlotState.IN_USE) {
-                    checks.expect(isDirty.get(page.index()), page);
+                    checks.expect(after.folio(page).dirty(), page);
                 }
             } else if (after.free(page)) {
                 checks.expect(
-                        !before.folio(page).writeback() && (!wasDirty.get(page.index()) || after.users(slot) == 0),
-                        page);
-            } else if (wasDirty.get(page.index())
+                        !before.folio(page).writeback() && (!isNewer(before, page) || after.users(slot) == 0), page);
+            } else if (isNewer(before, page)
                     || before.page(page).data() != after.page(page).data()) {
                 Pfn holder = after.migrationTarget(page);
-                boolean isGivenUp = after.slotOf(holder) == null && after.users(slot) == 0;
-                checks.expect(isDirty.get(holder.index()) || isGivenUp || writesBack(step, page), page);
+                boolean isGivenUp = after.users(slot) == 0 && (after.slotOf(holder) == null || !isMapped(after, page));
+                checks.expect(isGivenUp || isNewer(after, holder) || writesBack(step, page), page);
             }
         }
+    }
+
+    /**
+     * Whether a page counts as newer than its copy in swap, whichever of its PTEs goes first. Zap and COW drop the dirty bit of
+     * an anonymous page, so PTEs vouch for it only if all are dirty, and no swap entry remains.
+     */
+    private static boolean isNewer(Machine m, Pfn page) {
+        if (m.free(page)) {
+            return false;
+        }
+        if (m.folio(page).dirty()
+                || m.mms()
+                        .any(mm -> mm.call() instanceof Call.Poking tracer
+                                && tracer.page().equals(page))) {
+            return true;
+        }
+        SlotId slot = m.slotOf(page);
+        int dirtyPtes = m.mms()
+                .sum(mm -> mm.ptes()
+                        .count(pte -> pte instanceof Pte.Present entry
+                                && entry.dirty()
+                                && entry.page().equals(page)));
+        return dirtyPtes > 0 && dirtyPtes == m.mappings(page) && (slot == null || m.users(slot) == 0);
+    }
+
+    /** Whether a PTE or a migration entry refers to the page. */
+    private static boolean isMapped(Machine m, Pfn page) {
+        return m.mms().any(mm -> mm.ptes().keys().stream().anyMatch(va -> page.equals(mm.page(va))));
     }
 
     /** A store through a remaining PTE could tear the copy. An asynchronous device has its copy only when writeback ends. */

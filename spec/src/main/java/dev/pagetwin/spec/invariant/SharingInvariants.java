@@ -15,6 +15,7 @@ import dev.pagetwin.spec.state.Pte;
 import dev.pagetwin.spec.state.SlotId;
 import dev.pagetwin.spec.state.Va;
 import java.util.List;
+import java.util.function.Predicate;
 
 /** A process takes a folio for itself exactly if nobody shares it. */
 final class SharingInvariants {
@@ -28,7 +29,8 @@ final class SharingInvariants {
 
             // The expected content allows either outcome, so only this rule sees an advice that is ignored.
             Invariant.named("MadvFreeMarksOwnFolio")
-                    .says("MADV_FREE makes a whole, unlocked folio lazyfree exactly if nobody else has it.")
+                    .says(
+                            "MADV_FREE makes a whole, unlocked folio lazyfree exactly if nobody else has it, or only through dirty PTEs.")
                     .onKernels(KernelCheck.NEEDS_STEPS)
                     .checkedOnSteps((step, checks) -> {
                         if (step.op() instanceof LazyFree.Mark advice) {
@@ -76,9 +78,21 @@ final class SharingInvariants {
         Machine m = step.before();
         Pfn page = step.pageBefore(mm, va);
         if (page != null && !m.folio(page).locked() && !m.folio(page).lazyFree()) {
-            boolean isOwn = m.folio(page).large() == large && !hasOtherOwner(m, mm, page);
-            checks.expect(!step.after().free(page) && step.after().folio(page).lazyFree() == isOwn, mm, va);
+            boolean mayGo = m.folio(page).large() == large
+                    && (!hasOtherOwner(m, mm, page) || !m.mm(mm).pmdMapped(va) && isKeptByOthersPtes(m, mm, page));
+            checks.expect(!step.after().free(page) && step.after().folio(page).lazyFree() == mayGo, mm, va);
         }
+    }
+
+    /** Whether only the PTEs of other processes say that a folio is in use, and each of them does. */
+    private static boolean isKeptByOthersPtes(Machine m, MmId mm, Pfn page) {
+        Folio folio = m.folio(page);
+        Predicate<Pte> isClean = pte -> pte instanceof Pte.Present entry
+                && !entry.dirty()
+                && m.head(entry.page()).equals(m.head(page));
+        boolean othersAreDirty = m.mms().keys().stream()
+                .noneMatch(other -> !other.equals(mm) && m.mm(other).ptes().any(isClean));
+        return othersAreDirty && !folio.dirty() && !folio.cached() && !folio.ksm();
     }
 
     private static boolean hasOtherUser(Machine m, MmId mm, Pfn page) {

@@ -164,8 +164,8 @@ final class StructureInvariants {
     }
 
     /** A save at unmap misses a large folio's pages that were zapped before. No swap entry refers to their slots. */
-    private static boolean needsSavedTags(Machine m, SlotId slot) {
-        return m.bounds().profile().save() == Profile.SaveAt.WRITEBACK || m.users(slot) > 0;
+    private static boolean needsSavedTags(Machine m, Pfn page, SlotId slot) {
+        return m.users(slot) > 0 || m.bounds().profile().save() == Profile.SaveAt.WRITEBACK && m.mappings(page) > 0;
     }
 
     private static void checkTagState(Machine m, Checks checks) {
@@ -174,7 +174,7 @@ final class StructureInvariants {
             SlotId slot = m.slotOf(id);
             if (!page.tagged()) {
                 checks.expect(page.tags().isZero(), id);
-            } else if (slot != null && !dirty.get(id.index()) && needsSavedTags(m, slot)) {
+            } else if (slot != null && !dirty.get(id.index()) && needsSavedTags(m, id, slot)) {
                 checks.expect(page.tags().equals(m.slot(slot).expected().tags()), id);
             }
             if (page.reserved()) {

@@ -24,13 +24,13 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * Batched operations on the PTEs of one large folio, under one page table lock ({@code folio_pte_batch}). A batch acts
- * like the single-PTE steps in sequence, except that one dirty PTE makes all resulting PTEs dirty.
+ * like the single-PTE steps in sequence. Except in fork, one dirty PTE makes all resulting PTEs dirty.
  */
 public final class Batch {
     private Batch() {}
 
     /**
-     * fork copies the next batch of a large folio's PTEs at once. If one of them is dirty, all of the child's are.
+     * fork copies the next batch of a large folio's PTEs at once. The batch ends where the dirty bit changes.
      * Locks: both page table locks.
      */
     @Operation(kernel = "copy_present_ptes", text = "fork copies a PTE batch of {mm}")
@@ -44,7 +44,11 @@ public final class Batch {
         private List<Va> nextBatch(Machine m) {
             Va next = m.call(mm, Forking.class).next();
             Predicate<Pfn> shared = page -> !Mapping.staysExclusive(m, page);
-            return PteBatch.matching(m, mm, next, Guards.last(m.bounds()), /* write= */ false, shared);
+            List<Va> batch = PteBatch.matching(m, mm, next, Guards.last(m.bounds()), /* write= */ false, shared);
+            return batch.stream()
+                    .takeWhile(va -> m.mm(mm).presentAt(va).dirty()
+                            == m.mm(mm).presentAt(next).dirty())
+                    .toList();
         }
 
         @Override
@@ -56,9 +60,7 @@ public final class Batch {
                         .step(out)
                         .machine();
             }
-            MmId child = m.call(mm, Forking.class).child();
-            return Outcome.ok(
-                    PteBatch.anyDirty(m, mm, batch) ? PteBatch.withDirty(out, child, batch, /* dirty= */ true) : out);
+            return Outcome.ok(out);
         }
     }
 
@@ -163,11 +165,13 @@ public final class Batch {
             return Outcome.ok(out);
         }
 
-        private static boolean canBecomeLazyFree(Machine m, Pfn page) {
+        private boolean canBecomeLazyFree(Machine m, Pfn page) {
             Folio folio = m.folio(page);
             boolean held = folio.cached() && (folio.locked() || !Release.canFreeSwap(m, page));
             boolean once = Folios.mappings(m, page) + m.mappingsWithoutRef(page) == folio.pages();
-            return once && !held && !(folio.dirty() && folio.locked());
+            // madvise_free_huge_pmd() always checks the map count.
+            boolean mayGo = once || !m.mm(mm).pmdMapped(va) && LazyFree.sparesOtherProcesses(m, mm, page);
+            return mayGo && !held && !(folio.dirty() && folio.locked());
         }
 
         private Machine markLazyFree(Machine m, List<Va> batch, Pfn page) {
@@ -181,7 +185,8 @@ public final class Batch {
     /**
      * Reclaim discards a whole large lazyfree folio ({@code folio_unmap_pte_batch}). Fails with EBUSY if it was
      * redirtied or has an extra reference. Some kernels do this to a PMD mapping too ({@code unmap_huge_pmd_locked});
-     * others split it first. The mapping is cleared before the check and restored on failure; accesses wait meanwhile.
+     * others split it first. The mapping is cleared before the check and restored on failure, with the merged bits if only some PTEs were dirty.
+     * Accesses wait meanwhile.
      * Locks: folio lock and page table lock.
      *
      * @param busy whether another task holds a transient reference
@@ -204,7 +209,11 @@ public final class Batch {
             boolean dirty = m.folio(page).dirty() || PteBatch.anyDirty(m, mm, batch);
             if (busy || dirty || m.references(page) > Folios.mappings(m, page)) {
                 Folio kept = m.folio(page).withDirty(dirty).withLazyFree(false);
-                return Outcome.failed(Errno.EBUSY, m.withFolio(m.head(page), kept));
+                boolean allDirty = batch.stream()
+                        .allMatch(address -> m.mm(mm).presentAt(address).dirty());
+                Machine restored =
+                        PteBatch.anyDirty(m, mm, batch) && !allDirty ? PteBatch.gatherYoungAndDirty(m, mm, batch) : m;
+                return Outcome.failed(Errno.EBUSY, restored.withFolio(m.head(page), kept));
             }
             Machine out = PmdMappings.split(m, mm, va);
             for (Va address : batch) {

@@ -164,10 +164,6 @@ public record Collapse(MmId mm, Va va, int order, @Nullable Pfn page, boolean bu
             Machine out = setLocks(m.withCall(mm, null), sources, FolioLock.NONE);
             for (int i = 0; i < 1 << call.order(); i++) {
                 Va va = call.va().plus(i);
-                Pte.Present entry = m.mm(mm).present(va);
-                if (entry != null && entry.dirty()) {
-                    out = out.withFolio(entry.page(), out.folio(entry.page()).withDirty(true));
-                }
                 out = Mapping.mapNewPage(
                         out, mm, va, new Pte.Present(call.to().plus(i), vma.prot(), vma.mte(), /* dirty= */ true));
             }

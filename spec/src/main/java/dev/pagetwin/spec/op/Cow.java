@@ -99,8 +99,6 @@ public final class Cow {
             }
             Vma vma = m.mm(mm).vmas().at(call.va());
             Prot prot = call.unshare() ? vma.prot().min(Prot.RO) : Prot.RW;
-            Folio from = m.folio(call.from());
-            out = out.withFolio(call.from(), from.withDirty(from.dirty() || entry.dirty()));
             Pte.Present copy = new Pte.Present(call.to(), prot, vma.mte(), !call.unshare());
             out = Mapping.mapNewPage(out, mm, call.va(), copy);
             return Outcome.ok(Release.putAfterUnmap(out, call.from()));

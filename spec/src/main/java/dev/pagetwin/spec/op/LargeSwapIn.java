@@ -29,7 +29,7 @@ public final class LargeSwapIn {
      * orders, and finally to {@code swap-in.read}. Locks: the lock of the slots' cluster.
      *
      * @param page the first frame to read into
-     * @param bypass whether the swap cache is skipped, which claims the slots
+     * @param bypass whether the swap cache is skipped, which claims the slots. Only the swap count of the fault's slot decides
      */
     @Operation(kernel = "alloc_swap_folio", text = "large folio {page} is read for {mm}")
     public record Read(MmId mm, Pfn page, int order, boolean bypass) implements Op {
@@ -45,8 +45,8 @@ public final class LargeSwapIn {
             for (int i = 0; rejection == null && i < 1 << order; i++) {
                 rejection = SwapIn.canReadSlot(m, first.plus(i));
             }
-            for (int i = 0; rejection == null && bypass && i < 1 << order; i++) {
-                rejection = SwapIn.bypassesSwapCache(m, first.plus(i)) ? null : NO_BYPASS;
+            if (rejection == null && bypass && !SwapIn.bypassesSwapCache(m, call.slot())) {
+                return NO_BYPASS;
             }
             return rejection == null
                     ? Folios.canAllocate(

@@ -14,6 +14,7 @@ import dev.pagetwin.spec.state.MmId;
 import dev.pagetwin.spec.state.Pfn;
 import dev.pagetwin.spec.state.Pte;
 import dev.pagetwin.spec.state.Va;
+import java.util.function.Predicate;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
@@ -25,11 +26,8 @@ public final class LazyFree {
 
     /**
      * {@code MADV_FREE} on one page. A swap entry is freed at once; a page is cleaned, removed from the swap cache and
-     * marked lazyfree. Skipped if the page is shared, KSM, dirty and locked, or in a large folio, or if its slot has
-     * users. Locks: {@code mmap_lock} (read); page table lock; folio lock.
-     *
-     * <p>The kernel checks the map count only if the folio is dirty or in the swap cache. A page that bypassed the swap
-     * cache is neither, and after fork its content would vanish for the child too.
+     * marked lazyfree. Skipped if the page is KSM, dirty and locked, or in a large folio, if its slot has users, or if it is
+     * shared and another process could lose it. Locks: {@code mmap_lock} (read); page table lock; folio lock.
      */
     @Operation(kernel = "madvise_free_pte_range", by = PROGRAM, text = "{mm}: MADV_FREE on {va}")
     public record Mark(MmId mm, Va va) implements Op {
@@ -58,11 +56,12 @@ public final class LazyFree {
                     .withGhost(mm, va, Content::lazilyFreed));
         }
 
-        private static boolean canBecomeLazyFree(Machine m, Pfn page) {
+        private boolean canBecomeLazyFree(Machine m, Pfn page) {
             Folio folio = m.folio(page);
             boolean needsLock = folio.cached() || folio.dirty();
             boolean stays = folio.cached() && !Release.canFreeSwap(m, page);
-            return !folio.large() && !folio.ksm() && m.mappings(page) == 1 && !stays && !(needsLock && folio.locked());
+            boolean mayGo = m.mappings(page) == 1 || sparesOtherProcesses(m, mm, page);
+            return !folio.large() && !folio.ksm() && mayGo && !stays && !(needsLock && folio.locked());
         }
 
         private Machine markLazyFree(Machine m, Pte.Present entry) {
@@ -107,6 +106,25 @@ public final class LazyFree {
                     mm, Zap.resetExpectedContent(m, m.mm(mm), va, reason).withoutPte(va));
             return Outcome.ok(Release.putAfterUnmap(out, page));
         }
+    }
+
+    /**
+     * Whether a shared folio may become lazyfree. Linux checks the map count only if the folio is dirty or in the swap cache,
+     * and otherwise relies on the dirty PTEs of the other processes. The model checks those too: after a swap cache bypass
+     * they are clean, and their content would vanish.
+     */
+    static boolean sparesOtherProcesses(Machine m, MmId mm, Pfn page) {
+        Folio folio = m.folio(page);
+        if (folio.dirty() || folio.cached() || folio.locked()) {
+            return false;
+        }
+        Predicate<Pte> isClean = pte -> pte instanceof Pte.Present entry
+                && !entry.dirty()
+                && m.head(entry.page()).equals(m.head(page));
+        return folio.lazyFree()
+                || m.mms().keys().stream()
+                        .allMatch(
+                                other -> other.equals(mm) || !m.mm(other).ptes().any(isClean));
     }
 
     /** Preconditions for discarding a PTE of a lazyfree folio. */

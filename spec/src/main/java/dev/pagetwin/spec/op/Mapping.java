@@ -50,6 +50,14 @@ final class Mapping {
                 .withPte(mm, va, nonPresent);
     }
 
+    /** An unmap that fails after it has cleared the PTE: the folio gets the dirty bit, and a contpte block may fold again. */
+    static Machine clearAndRestore(Machine m, MmId mm, Va va) {
+        Pte.Present entry = m.mm(mm).presentAt(va);
+        Folio folio = m.folio(entry.page());
+        Machine restored = folio.large() ? Age.makeOldPtesUnknown(m, mm, va) : m;
+        return restored.withFolio(entry.page(), folio.withDirty(folio.dirty() || entry.dirty()));
+    }
+
     /** Whether the page must stay exclusive because it is pinned ({@code page_maybe_dma_pinned}). */
     static boolean staysExclusive(Machine m, Pfn page) {
         return m.page(page).exclusive() && Folios.pins(m, page) > 0;

@@ -67,7 +67,7 @@ public final class Migrate {
         public Outcome step(Machine m) {
             Pte.Present entry = m.mm(mm).presentAt(va);
             if (Mapping.staysExclusive(m, entry.page())) {
-                return Outcome.failed(Errno.EBUSY, m);
+                return Outcome.failed(Errno.EBUSY, Mapping.clearAndRestore(m, mm, va));
             }
             boolean exclusive = m.page(entry.page()).exclusive();
             return Outcome.ok(Mapping.replace(m, mm, va, entry.migrating(exclusive)));

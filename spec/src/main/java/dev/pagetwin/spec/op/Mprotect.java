@@ -36,13 +36,14 @@ public record Mprotect(MmId mm, Va va, int len, Prot prot, boolean mte) implemen
 
     @Override
     public Outcome step(Machine m) {
-        Mm space = PmdMappings.splitAcross(m, mm, va, Guards.last(va, len)).mm(mm);
+        Machine split = PmdMappings.splitAcross(m, mm, va, Guards.last(va, len));
+        Mm space = split.mm(mm);
         for (int i = 0; i < len; i++) {
             Va page = Va.of(va.index() + i);
             boolean tagged = mte || space.vmas().at(page).mte();
             space = space.withVmas(space.vmas().with(page, space.vmas().at(page).protectedAs(prot, tagged)));
         }
-        return Outcome.ok(proceed(m.withMm(mm, space), mm, va.index(), Guards.last(va, len)));
+        return Outcome.ok(proceed(split.withMm(mm, space), mm, va.index(), Guards.last(va, len)));
     }
 
     /** Advances to the next populated PTE that is not a swap entry, or ends the call. */

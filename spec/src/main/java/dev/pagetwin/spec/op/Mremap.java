@@ -89,7 +89,8 @@ public record Mremap(
 
     /** Removes the VMAs of the destination and the tail; their PTEs are cleared next. */
     private Machine begin(Machine m, Moving call) {
-        Mm space = split(m, call).mm(mm);
+        Machine split = split(m, call);
+        Mm space = split.mm(mm);
         for (Va page : m.bounds().vaIds()) {
             if (call.clears(page)) {
                 space = space.withVmas(space.vmas().without(page));
@@ -98,7 +99,7 @@ public record Mremap(
                 }
             }
         }
-        return startIfClear(m.withMm(mm, space), mm, call);
+        return startIfClear(split.withMm(mm, space), mm, call);
     }
 
     /** Splits PMD mappings that cross a range boundary or would be misaligned at the destination. */

@@ -136,6 +136,10 @@ public sealed interface Op
                 LargeReuse,
                 TagHeap,
                 ReplaceFolio,
+                GupWrite,
+                DirtyPte,
+                Pageout.Drop,
+                ZeroPage.Skip,
                 Raced,
                 Bulk {
 

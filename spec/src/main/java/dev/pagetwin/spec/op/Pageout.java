@@ -1,6 +1,7 @@
 package dev.pagetwin.spec.op;
 
 import static dev.pagetwin.spec.id.Rejection.*;
+import static dev.pagetwin.spec.id.Rejection.DIRTY;
 import static dev.pagetwin.spec.op.Ends.WORK;
 
 import dev.pagetwin.spec.Machine;
@@ -23,7 +24,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * Reclaim of a shmem page ({@code shrink_folio_list}): unmap it, then move it from the page cache to the swap cache,
- * where {@link Reclaim} takes over. Unlike the kernel, the model also swaps out pages that were never written.
+ * where {@link Reclaim} takes over. A page that was never written may be dropped instead.
  */
 public final class Pageout {
     private Pageout() {}
@@ -118,6 +119,34 @@ public final class Pageout {
                     .withSlot(slot, new Slot(SlotState.IN_USE, m.blank()))
                     .withFile(m.file().with(off, new FileEntry.Swapped(slot)));
             return Outcome.ok(Folios.saveTags(out, SaveAt.UNMAP, page, slot));
+        }
+    }
+
+    /**
+     * Frees an unmapped page that was never written, and leaves a hole. With an extra reference it is put back (EBUSY). Locks:
+     * folio lock.
+     */
+    @Operation(kernel = "__remove_mapping", ends = WORK, text = "shmem page {page} is dropped")
+    public record Drop(Pfn page) implements Op {
+        @Override
+        public @Nullable Rejection guard(Machine m) {
+            Rejection rejection = isolated(m, page);
+            if (rejection != null) {
+                return rejection;
+            }
+            if (m.mappings(page) > 0) {
+                return STILL_MAPPED;
+            }
+            return m.folio(page).dirty() ? DIRTY : null;
+        }
+
+        @Override
+        public Outcome step(Machine m) {
+            if (m.references(page) > m.kept(page)) {
+                return Outcome.failed(Errno.EBUSY, unlocked(m, page));
+            }
+            Offset off = Guards.guaranteed(m.file().offsetOf(page));
+            return Outcome.ok(Release.put(unlocked(m, page).withFile(m.file().without(off)), page));
         }
     }
 

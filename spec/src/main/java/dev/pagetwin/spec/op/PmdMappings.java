@@ -24,8 +24,18 @@ final class PmdMappings {
         return m.mm(mm).leaves().has(va) ? null : NOT_PMD_MAPPED;
     }
 
-    /** Splits the PMD mapping at the address, if any, into PTEs ({@code __split_huge_pmd}). */
+    /** Splits the PMD mapping at the address, if any, into PTEs ({@code __split_huge_pmd}). A dirty PMD marks its folio dirty. */
     static Machine split(Machine m, MmId mm, Va va) {
+        Va first = m.mm(mm).leafOf(va);
+        Pte.Present pmd = first == null ? null : m.mm(mm).present(first);
+        Machine out = asPtes(m, mm, va);
+        return pmd != null && pmd.dirty()
+                ? out.withFolio(pmd.page(), m.folio(pmd.page()).withDirty(true))
+                : out;
+    }
+
+    /** Makes the PMD mapping at the address, if any, a row of PTEs, for a step that removes it whole. */
+    static Machine asPtes(Machine m, MmId mm, Va va) {
         Va first = m.mm(mm).leafOf(va);
         return first == null ? m : m.withMm(mm, m.mm(mm).withoutLeaf(first));
     }

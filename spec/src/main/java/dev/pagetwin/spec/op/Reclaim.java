@@ -116,7 +116,7 @@ public final class Reclaim {
             }
             Pfn page = m.mm(mm).presentAt(va).page();
             if (Mapping.staysExclusive(m, page)) {
-                return Outcome.failed(Errno.EBUSY, m);
+                return Outcome.failed(Errno.EBUSY, Mapping.clearAndRestore(m, mm, va));
             }
             SlotId slot = Folios.slot(m, page);
             Pte.Swap nonPresent = new Pte.Swap(slot, m.page(page).exclusive());

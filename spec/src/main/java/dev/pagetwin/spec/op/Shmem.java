@@ -86,6 +86,7 @@ public final class Shmem {
 
     /**
      * A fault maps a shmem page that is in the page cache ({@code finish_fault}). The PTE is writable if the VMA is.
+     * A write dirties the folio too ({@code fault_dirty_shared_page}).
      * Locks: {@code mmap_lock} (read); folio lock; page table lock.
      *
      * @param write whether the access is a write
@@ -119,7 +120,8 @@ public final class Shmem {
         @Override
         public Outcome step(Machine m) {
             Pfn page = Guards.guaranteed(m.file().resident(ShmemFaults.offset(m, mm, va)));
-            return Outcome.ok(Mapping.setPte(m, mm, va, entry(m, page)));
+            Machine out = write ? m.withFolio(page, m.folio(page).withDirty(true)) : m;
+            return Outcome.ok(Mapping.setPte(out, mm, va, entry(m, page)));
         }
     }
 

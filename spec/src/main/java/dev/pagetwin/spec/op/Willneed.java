@@ -26,7 +26,7 @@ public record Willneed(MmId mm, Va va, Pfn page) implements Op {
         if (rejection != null) {
             return rejection;
         }
-        SlotId slot = slot(m);
+        SlotId slot = slotAt(m, mm, va);
         if (slot == null) {
             return NOT_SWAPPED;
         }
@@ -34,8 +34,9 @@ public record Willneed(MmId mm, Va va, Pfn page) implements Op {
         return rejection == null ? Guards.canAllocate(m, page, /* tagged= */ false) : rejection;
     }
 
-    private @Nullable SlotId slot(Machine m) {
-        Offset offset = m.mm(mm).vmas().at(va).offset();
+    /** The slot of the page at an address, private or shmem; null if it is not in swap. */
+    public static @Nullable SlotId slotAt(Machine m, MmId mm, Va va) {
+        Offset offset = m.offset(mm, va);
         if (offset != null) {
             return m.file().swapped(offset);
         }
@@ -45,7 +46,7 @@ public record Willneed(MmId mm, Va va, Pfn page) implements Op {
 
     @Override
     public Outcome step(Machine m) {
-        SlotId slot = Guards.guaranteed(slot(m));
+        SlotId slot = Guards.guaranteed(slotAt(m, mm, va));
         return Outcome.ok(SwapIn.read(m, slot, page, 0, false, false));
     }
 }

@@ -8,7 +8,6 @@ import dev.pagetwin.spec.Outcome;
 import dev.pagetwin.spec.id.Rejection;
 import dev.pagetwin.spec.id.ZapReason;
 import dev.pagetwin.spec.state.Call.Zapping;
-import dev.pagetwin.spec.state.Folio;
 import dev.pagetwin.spec.state.Mm;
 import dev.pagetwin.spec.state.MmId;
 import dev.pagetwin.spec.state.Pfn;
@@ -42,7 +41,7 @@ public record Zap(MmId mm) implements Op {
 
     /** Zaps one PTE, or a whole PMD mapping ({@code zap_huge_pmd}). */
     static Machine zapPteOrPmd(Machine m, MmId mm, Va va, ZapReason reason) {
-        Machine out = PmdMappings.split(m, mm, va);
+        Machine out = PmdMappings.asPtes(m, mm, va);
         for (Va address : m.mm(mm).pagesAt(va)) {
             out = zapPte(out, mm, address, reason);
         }
@@ -62,10 +61,12 @@ public record Zap(MmId mm) implements Op {
         return pte instanceof Pte.Swap s ? freeSwapAndCache(out, s.slot()) : out;
     }
 
+    /** Only a shmem folio takes over the dirty bit. A write to an anonymous page is given up with its PTE. */
     private static Machine zapPresent(Machine m, Pte.Present entry) {
         Pfn page = entry.page();
-        Folio folio = m.folio(page);
-        return Release.putAfterUnmap(m.withFolio(page, folio.withDirty(folio.dirty() || entry.dirty())), page);
+        boolean dirtiesFolio = entry.dirty() && m.file().holds(page);
+        return Release.putAfterUnmap(
+                dirtiesFolio ? m.withFolio(page, m.folio(page).withDirty(true)) : m, page);
     }
 
     /** {@code free_swap_and_cache}: after the slot's last swap entry, also frees its unmapped swap cache page. */
@@ -77,7 +78,8 @@ public record Zap(MmId mm) implements Op {
 
     /** Starts a zap: removes the VMAs (except for {@code MADV_DONTNEED}) and resets unpopulated pages. */
     static Machine begin(Machine m, MmId mm, Va first, Va last, ZapReason reason) {
-        Mm space = PmdMappings.splitAcross(m, mm, first, last).mm(mm);
+        Machine split = PmdMappings.splitAcross(m, mm, first, last);
+        Mm space = split.mm(mm);
         for (int i = first.index(); i <= last.index(); i++) {
             Va va = Va.of(i);
             if (reason != ZapReason.DONTNEED) {
@@ -88,7 +90,7 @@ public record Zap(MmId mm) implements Op {
             }
         }
         Zapping call = new Zapping(first, last, reason);
-        return finishIfDone(m.withMm(mm, space.withCall(call)), mm, call);
+        return finishIfDone(split.withMm(mm, space.withCall(call)), mm, call);
     }
 
     /** Zeroes or removes the expected content of a zapped private page. shmem keeps its content. */

@@ -7,6 +7,7 @@ import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.Outcome;
 import dev.pagetwin.spec.id.Errno;
 import dev.pagetwin.spec.id.Rejection;
+import dev.pagetwin.spec.state.Call.Forking;
 import dev.pagetwin.spec.state.Folio;
 import dev.pagetwin.spec.state.MmId;
 import dev.pagetwin.spec.state.Page;
@@ -111,6 +112,29 @@ public final class ZeroPage {
         public Outcome step(Machine m) {
             Vma vma = m.mm(mm).vmas().at(va);
             return Outcome.ok(m.withPte(mm, va, new Pte.Zero(vma.prot().readable(), vma.mte())));
+        }
+    }
+
+    /**
+     * fork passes over the next PTE, which maps the zero page. Linux does so in a VMA that has never had an anonymous page.
+     * Locks: {@code mmap_lock} of both (write).
+     */
+    @Operation(kernel = "vma_needs_copy", text = "fork passes over a zero page of {mm}")
+    public record Skip(MmId mm) implements Op {
+        @Override
+        public @Nullable Rejection guard(Machine m) {
+            if (!m.alive(mm)) {
+                return NO_SUCH_MM;
+            }
+            if (!(m.mm(mm).call() instanceof Forking call)) {
+                return NO_SUCH_CALL;
+            }
+            return m.mm(mm).ptes().get(call.next()) instanceof Pte.Zero ? null : NOT_ZERO_PAGE;
+        }
+
+        @Override
+        public Outcome step(Machine m) {
+            return Outcome.ok(Fork.proceed(m, mm, m.call(mm, Forking.class)));
         }
     }
 }

@@ -1,7 +1,10 @@
 package dev.pagetwin.spec.plan;
 
 import static dev.pagetwin.spec.plan.Plans.DONE;
+import static dev.pagetwin.spec.plan.Plans.WAIT;
 import static dev.pagetwin.spec.plan.Plans.attempt;
+import static dev.pagetwin.spec.plan.Plans.byRelease;
+import static dev.pagetwin.spec.plan.Plans.either;
 import static dev.pagetwin.spec.plan.Plans.first;
 import static dev.pagetwin.spec.plan.Plans.forEach;
 import static dev.pagetwin.spec.plan.Plans.given;
@@ -15,16 +18,13 @@ import static dev.pagetwin.spec.plan.Plans.when;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.Result;
 import dev.pagetwin.spec.op.Age;
-import dev.pagetwin.spec.op.Dma;
+import dev.pagetwin.spec.op.GupWrite;
 import dev.pagetwin.spec.op.Ldg;
 import dev.pagetwin.spec.op.Load;
-import dev.pagetwin.spec.op.Migrate;
 import dev.pagetwin.spec.op.Op;
-import dev.pagetwin.spec.op.Pin;
 import dev.pagetwin.spec.op.Ptrace;
 import dev.pagetwin.spec.op.Stg;
 import dev.pagetwin.spec.op.Store;
-import dev.pagetwin.spec.op.Unpin;
 import dev.pagetwin.spec.state.AccessFlag;
 import dev.pagetwin.spec.state.Pfn;
 import dev.pagetwin.spec.state.Pte;
@@ -39,7 +39,7 @@ import java.util.Set;
 import java.util.function.Function;
 import java.util.function.Predicate;
 
-/** The calls that read, write, populate or pin pages. */
+/** The calls that read, write or populate pages. */
 record AccessPlans(Call call, Span at, FolioSizes sizes) {
     /** In these calls the kernel makes the access, and returns an error in place of a signal. */
     private static final Set<CallType> BY_KERNEL = EnumSet.of(
@@ -135,6 +135,12 @@ record AccessPlans(Call call, Span at, FolioSizes sizes) {
                 faults(va, true).then(sequence(NO_SIGNAL, take(new Store(at.mm(), va, data(va)))), this::signal));
     }
 
+    /** A write by the kernel, through {@code get_user_pages}. */
+    Plan kernelStore() {
+        Plan write = first(take(new GupWrite(at.mm(), at.va(), data(at.va()))), WAIT);
+        return faults(at.va(), true).then(sequence(NO_SIGNAL, write), this::signal);
+    }
+
     Plan stg() {
         return at.eachPage(va -> storeTags(va, call.get(Arg.GRANULE)));
     }
@@ -147,7 +153,7 @@ record AccessPlans(Call call, Span at, FolioSizes sizes) {
         return faults(va, true).then(sequence(attempt(stg), given(m -> storeTags(va, granule + 1))), this::signal);
     }
 
-    private int data(Va va) {
+    int data(Va va) {
         return CallPlans.dataValue(call.written(va.index() - call.va(), call.get(Arg.GRANULE)));
     }
 
@@ -165,16 +171,16 @@ record AccessPlans(Call call, Span at, FolioSizes sizes) {
     /** {@code MADV_POPULATE_READ} and {@code MADV_POPULATE_WRITE}. */
     Plan populate(boolean write) {
         return at.untilHole(part -> part.eachPage(va -> new FaultPlans(at.mm(), va, write, sizes, returns("ENOMEM"))
-                .then(write ? makeDirty(va) : DONE, name -> returns(name.equals("SIGBUS") ? "EFAULT" : "EINVAL"))));
+                .then(write ? touchForWrite(va) : DONE, name -> returns(name.equals("SIGBUS") ? "EFAULT" : "EINVAL"))));
     }
 
-    /** A write fault leaves a dirty PTE. The model's swap-in does not, so the same data is stored again. */
-    private Plan makeDirty(Va va) {
+    /** {@code FOLL_TOUCH} dirties the folio behind a clean PTE, which is the same as to write its data again. */
+    private Plan touchForWrite(Va va) {
         return given(m -> {
             Pte.Present pte = m.mm(at.mm()).presentAt(va);
             return pte.dirty()
                     ? DONE
-                    : take(new Store(at.mm(), va, m.page(pte.page()).data()));
+                    : first(take(new GupWrite(at.mm(), va, m.page(pte.page()).data())), WAIT);
         });
     }
 
@@ -182,42 +188,39 @@ record AccessPlans(Call call, Span at, FolioSizes sizes) {
     Plan populateIfAsked(Plan refused) {
         Plan populate = at.eachPage(va -> given(m -> {
             Vma vma = m.mm(at.mm()).vmas().get(va);
-            return faults(va, vma != null && vma.prot().writable() && !vma.shared())
-                    .then(DONE, name -> refused);
+            boolean write = vma != null && vma.prot().writable() && !vma.shared();
+            return faults(va, write).then(write ? touchForWrite(va) : DONE, name -> refused);
         }));
         return call.has(Arg.POPULATE) ? populate : DONE;
+    }
+
+    /**
+     * An mprotect, and the write faults with which it breaks COW in a locked VMA that becomes writable. It takes none after
+     * {@code MLOCK_ONFAULT}, which the model's VMAs do not record.
+     */
+    Plan populatingLocked(Plan mprotect) {
+        return given(before -> sequence(mprotect, given(m -> {
+            List<Va> pages = at.pages().stream()
+                    .filter(va -> isLockedPrivate(before, va, /* writable= */ false)
+                            && isLockedPrivate(m, va, /* writable= */ true))
+                    .toList();
+            Plan populate = forEach(now -> pages, va -> faults(va, true).then(touchForWrite(va), name -> DONE));
+            return pages.isEmpty() ? DONE : either(DONE, populate);
+        })));
+    }
+
+    private boolean isLockedPrivate(Machine m, Va va, boolean writable) {
+        Vma vma = m.mm(at.mm()).vmas().get(va);
+        return vma != null && vma.locked() && !vma.shared() && vma.prot().writable() == writable;
     }
 
     Plan softOffline() {
         Plan offline = given(m -> {
             Pfn page = m.mm(at.mm()).page(at.va());
-            return page == null ? returns("EIO") : MigrationPlans.softOffline(page);
+            return page == null
+                    ? byRelease(returns("EIO"), returns("ENOTRECOVERABLE"))
+                    : MigrationPlans.softOffline(page);
         });
         return faults(at.va(), false).then(offline, name -> returns("EFAULT"));
-    }
-
-    /** A process has one pin at a time. A long-term pin first moves its page out of tag storage. */
-    Plan pin() {
-        Plan pin = given(m -> {
-            Pfn page = m.mm(at.mm()).presentAt(at.va()).page();
-            if (m.file().holds(page)) {
-                return lacks("pins on shmem");
-            }
-            return m.blockAround(page) == null
-                    ? take(new Pin(at.mm(), at.va(), /* write= */ true))
-                    : sequence(take(new Migrate.Isolate(page)), MigrationPlans.evacuate(page), pin());
-        });
-        return sequence(
-                unpin(),
-                faults(at.va(), true).then(makeDirty(at.va()), name -> returns("EFAULT")),
-                faults(at.va(), true).then(pin, name -> returns("EFAULT")));
-    }
-
-    Plan unpin() {
-        return forEach(m -> m.mm(at.mm()).pins().keys(), va -> attempt(new Unpin(at.mm(), va)));
-    }
-
-    Plan dma() {
-        return forEach(m -> m.mm(at.mm()).pins().keys(), va -> take(new Dma(at.mm(), va, data(at.va()))));
     }
 }

@@ -1,11 +1,13 @@
 package dev.pagetwin.spec.plan;
 
 import static dev.pagetwin.spec.plan.Plans.DONE;
+import static dev.pagetwin.spec.plan.Plans.NEVER;
 import static dev.pagetwin.spec.plan.Plans.attempt;
 import static dev.pagetwin.spec.plan.Plans.first;
 import static dev.pagetwin.spec.plan.Plans.forEach;
 import static dev.pagetwin.spec.plan.Plans.given;
 import static dev.pagetwin.spec.plan.Plans.lacks;
+import static dev.pagetwin.spec.plan.Plans.meets;
 import static dev.pagetwin.spec.plan.Plans.orFailing;
 import static dev.pagetwin.spec.plan.Plans.prefer;
 import static dev.pagetwin.spec.plan.Plans.returns;
@@ -24,22 +26,20 @@ import dev.pagetwin.spec.op.Ksm;
 import dev.pagetwin.spec.op.LazyFree;
 import dev.pagetwin.spec.op.Pmd;
 import dev.pagetwin.spec.op.Willneed;
+import dev.pagetwin.spec.state.Folio;
 import dev.pagetwin.spec.state.IdMap;
 import dev.pagetwin.spec.state.MmId;
 import dev.pagetwin.spec.state.Page;
 import dev.pagetwin.spec.state.Pfn;
+import dev.pagetwin.spec.state.Pte;
+import dev.pagetwin.spec.state.SlotId;
 import dev.pagetwin.spec.state.Va;
 import dev.pagetwin.spec.state.Vma;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.function.Function;
-import java.util.stream.IntStream;
 
 /** The calls that ask the kernel to move, free or merge the pages of a range. */
 final class AdvicePlans {
-    /** The executor gives move_pages(2) at most this many addresses, spread over the range. */
-    private static final int MOVED_ADDRESSES = 32;
-
     private AdvicePlans() {}
 
     /** A folio that another process maps too is passed over. */
@@ -72,7 +72,25 @@ final class AdvicePlans {
     static Plan free(Span at) {
         return sequence(
                 splitPartlyCovered(at),
-                at.eachPage(va -> prefer(take(new Batch.Free(at.mm(), va)), attempt(new LazyFree.Mark(at.mm(), va)))));
+                at.eachPage(va -> prefer(freeWholeFolio(at, va), attempt(new LazyFree.Mark(at.mm(), va)))),
+                at.eachFolio(folio -> when(m -> isMarkedOnlyByLinux(m, at, folio), meets(Limit.FREE_OF_SHARED_PAGE))));
+    }
+
+    private static Plan freeWholeFolio(Span at, Va va) {
+        return given(m -> {
+            Pte.Present pte = m.mm(at.mm()).present(va);
+            return pte != null && at.mapsWhole(m, m.head(pte.page())) ? take(new Batch.Free(at.mm(), va)) : NEVER;
+        });
+    }
+
+    /** Linux asks who else maps a folio only if that is dirty or in the swap cache. */
+    private static boolean isMarkedOnlyByLinux(Machine m, Span at, Pfn head) {
+        Folio folio = m.folio(head);
+        boolean isPmdMapped = at.pages().stream()
+                .anyMatch(va ->
+                        head.equals(m.mm(at.mm()).page(va)) && m.mm(at.mm()).pmdMapped(va));
+        boolean isUnchecked = !folio.lazyFree() && !folio.dirty() && !folio.cached() && !isPmdMapped;
+        return isUnchecked && at.mapsWhole(m, head) && Rmap.of(m, head).isShared(m);
     }
 
     private static Plan splitPartlyCovered(Span at) {
@@ -83,8 +101,8 @@ final class AdvicePlans {
         }));
     }
 
-    /** The model's VMAs lack the flag, so the caller must keep large folios out. A PMD mapping across either end is split. */
-    static Plan noHugePages(Span at) {
+    /** The model's VMAs lack the two flags, so the caller must keep out the large folios that they would change. A PMD mapping across either end is split. */
+    static Plan adviseHugePages(Span at) {
         return at.eachPage(va -> given(m -> {
             Va pmd = m.mm(at.mm()).leafOf(va);
             if (pmd == null
@@ -98,9 +116,12 @@ final class AdvicePlans {
     }
 
     static Plan willneed(Span at) {
-        return at.eachPage(va -> given(m -> m.mm(at.mm()).mapped(va) != null
-                ? DONE
-                : first(Allocation.forSwapRead(0, page -> new Willneed(at.mm(), va, page)), DONE)));
+        return at.eachPage(va -> given(m -> {
+            SlotId slot = Willneed.slotAt(m, at.mm(), va);
+            return slot == null
+                    ? DONE
+                    : first(Allocation.forSwapRead(slot, 0, page -> new Willneed(at.mm(), va, page)), DONE);
+        }));
     }
 
     static Plan split(Span at, int order) {
@@ -110,18 +131,9 @@ final class AdvicePlans {
 
     /** If a folio stays, the result of move_pages(2) depends on the reason and on its batches. */
     static Plan migrate(Span at, int node, boolean onlyExclusive) {
-        int count = Math.min(at.len(), MOVED_ADDRESSES);
-        List<Span> addresses = IntStream.range(0, count)
-                .mapToObj(i -> new Span(at.mm(), at.va().plus(i * at.len() / count), 1))
-                .toList();
-        Function<Pfn, Plan> move = folio -> given(m -> {
-            Plan migration = MigrationPlans.migrateOrSplit(folio, node, show(Remark.Kind.RESULT, Remark.UNKNOWN));
-            Plan ifElsewhere = usuallyIf(now -> Allocation.nodeOf(now, folio) != node, migration);
-            return onlyExclusive ? Rmap.of(m, folio).ifSeemsShared(prefer(DONE, migration), ifElsewhere) : ifElsewhere;
-        });
         return sequence(
                 onlyExclusive ? at.eachFolio(AdvicePlans::needsExactSharing) : DONE,
-                count == at.len() ? at.eachFolio(move) : forEach(m -> addresses, address -> address.eachFolio(move)));
+                new MovePagesPlans(at, node, onlyExclusive).all());
     }
 
     /** Linux 7.3 tracks two processes for each large folio. After a third, it may take the folio for shared when it is not. */
@@ -158,10 +170,10 @@ final class AdvicePlans {
                                 DONE),
                         take(new Collapse(mm, start, order, null, /* busy= */ false))),
                 attempt(new Collapse.Copy(mm)),
-                attempt(new Collapse.Install(mm)));
+                first(sequence(take(new Collapse.Install(mm)), meets(Limit.COLLAPSE_TO_PMD)), DONE));
     }
 
-    /** ksmd merges each page of the range into the first equal one. */
+    /** ksmd keeps the second of some equal pages, at which it finds the first, and merges the others into it. */
     static Plan merge(Span at) {
         MmId mm = at.mm();
         return sequence(
@@ -170,7 +182,7 @@ final class AdvicePlans {
                         m -> equalPages(m, at, va).size() > 1, take(new Ksm.Protect(mm, va, /* busy= */ false)))),
                 at.eachPage(va -> given(m -> {
                     List<Pfn> equal = equalPages(m, at, va);
-                    return equal.isEmpty() ? DONE : prefer(take(new Ksm.Merge(mm, va, equal.get(0))), DONE);
+                    return equal.size() < 2 ? DONE : prefer(take(new Ksm.Merge(mm, va, equal.get(1))), DONE);
                 })));
     }
 

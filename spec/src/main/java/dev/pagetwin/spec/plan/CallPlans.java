@@ -2,18 +2,22 @@ package dev.pagetwin.spec.plan;
 
 import static dev.pagetwin.spec.plan.Plans.DONE;
 import static dev.pagetwin.spec.plan.Plans.WAIT;
+import static dev.pagetwin.spec.plan.Plans.byRelease;
 import static dev.pagetwin.spec.plan.Plans.first;
 import static dev.pagetwin.spec.plan.Plans.given;
 import static dev.pagetwin.spec.plan.Plans.lacks;
+import static dev.pagetwin.spec.plan.Plans.meets;
 import static dev.pagetwin.spec.plan.Plans.returns;
 import static dev.pagetwin.spec.plan.Plans.sequence;
 import static dev.pagetwin.spec.plan.Plans.take;
 import static dev.pagetwin.spec.plan.Plans.when;
 
+import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.id.ForkAdvice;
 import dev.pagetwin.spec.op.Mlock;
 import dev.pagetwin.spec.op.Munlock;
 import dev.pagetwin.spec.state.MmId;
+import dev.pagetwin.spec.state.Pfn;
 import dev.pagetwin.spec.state.Va;
 import dev.pagetwin.spec.state.Vma;
 import dev.pagetwin.spec.syscall.Arg;
@@ -111,13 +115,14 @@ public record CallPlans(FolioSizes sizes, List<Integer> shownGranules) {
             case VM_READ, DIRECT_WRITE -> pages.pinnedLoad();
             case LDG -> pages.ldg();
             case CHECKED_LOAD -> pages.checkedLoad();
-            case STORE, VM_WRITE, MEM_WRITE, DIRECT_READ -> pages.store();
+            case STORE -> pages.store();
+            case VM_WRITE, MEM_WRITE, DIRECT_READ -> pages.kernelStore();
             case STG -> pages.stg();
             case PTRACE_PEEK -> pages.peek();
             case PTRACE_POKE -> pages.poke();
-            case PIN -> pages.pin();
-            case DMA -> pages.dma();
-            case UNPIN -> pages.unpin();
+            case PIN -> new PinPlans(at, sizes).pin();
+            case DMA -> new PinPlans(at, sizes).dma(pages.data(at.va()));
+            case UNPIN -> new PinPlans(at, sizes).unpin();
             case FILE_READ, FILE_SPLICE -> FilePlans.read(call);
             default -> mapping(call, at, pages);
         };
@@ -129,8 +134,14 @@ public record CallPlans(FolioSizes sizes, List<Integer> shownGranules) {
             case MMAP -> sequence(VmaPlans.mmap(call, at), pages.populateIfAsked(DONE));
             case MUNMAP -> VmaPlans.munmap(at);
             case MUNMAP_ALL -> VmaPlans.munmapAll(mm);
-            case MPROTECT -> at.untilHole(part -> VmaPlans.mprotect(part, VmaPlans.prot(call), call.has(Arg.MTE)));
-            case MREMAP -> VmaPlans.mremap(call, at);
+            case MPROTECT ->
+                pages.populatingLocked(
+                        at.untilHole(part -> VmaPlans.mprotect(part, VmaPlans.prot(call), call.has(Arg.MTE))));
+            // A KSM page is found by its address, so a move unmerges it.
+            case MREMAP ->
+                sequence(
+                        call.get(Arg.TO) == call.va() ? DONE : AdvicePlans.unmerge(at, sizes),
+                        VmaPlans.mremap(call, at));
             case MLOCK ->
                 sequence(
                         at.untilHole(part -> take(new Mlock(mm, part.va(), part.len()))),
@@ -161,7 +172,7 @@ public record CallPlans(FolioSizes sizes, List<Integer> shownGranules) {
             case PAGEOUT -> at.advise(Vma::locked, AdvicePlans::pageout);
             case PROCESS_MADVISE -> AdvicePlans.pageoutHalves(at);
             case WILLNEED -> at.advise(vma -> false, AdvicePlans::willneed);
-            case RECLAIM -> ReclaimPlans.reclaimAll(call.len(), call.has(Arg.WAIT));
+            case RECLAIM -> ReclaimPlans.reclaimAll(call.len(), call.get(Arg.WAIT), sizes);
             case SWAPOFF -> ReclaimPlans.swapoff();
             case MIGRATE -> AdvicePlans.migrate(at, call.get(Arg.NODE), call.has(Arg.MOVE));
             case SOFT_OFFLINE -> pages.softOffline();
@@ -169,10 +180,22 @@ public record CallPlans(FolioSizes sizes, List<Integer> shownGranules) {
             case COLLAPSE -> AdvicePlans.collapse(at, sizes);
             case KSM -> at.advise(vma -> false, AdvicePlans::merge);
             case UNMERGEABLE -> at.advise(vma -> false, part -> AdvicePlans.unmerge(part, sizes));
-            case NOHUGEPAGE -> at.advise(vma -> false, AdvicePlans::noHugePages);
+            case HUGEPAGE, NOHUGEPAGE -> at.advise(vma -> false, AdvicePlans::adviseHugePages);
+            case OBSERVE -> when(m -> hasUnevenlySharedPmd(m, at), byRelease(DONE, meets(Limit.EXCLUSIVE_BIT_OF_PMD)));
             // Each call completes its own I/O, and thp only changes the sizes for later calls.
-            case OBSERVE, SLEEP, THP -> DONE;
+            case SLEEP, THP -> DONE;
             default -> lacks(call.type().text());
         };
+    }
+
+    /** Whether the range has a PMD mapping, of whose pages only some have another mapping. */
+    private static boolean hasUnevenlySharedPmd(Machine m, Span at) {
+        for (Va va : at.pages()) {
+            Pfn page = m.mm(at.mm()).page(va);
+            if (page != null && m.mm(at.mm()).pmdMapped(va) && m.mappings(page) != m.mappings(m.head(page))) {
+                return true;
+            }
+        }
+        return false;
     }
 }

@@ -5,6 +5,13 @@ import java.util.function.Predicate;
 
 /** Says which of a plan's choices are open. */
 public interface Choosing {
+    /** Which pages a swap fault may read along with its own. Shmem has no readahead by address. */
+    enum ReadaheadMode {
+        NONE,
+        BY_ADDRESS,
+        BY_SLOT
+    }
+
     /** Whether the kernel has the operation. */
     boolean takes(Op op);
 
@@ -16,6 +23,20 @@ public interface Choosing {
 
     /** Whether an allocation may fail now. */
     boolean injectsFailure();
+
+    default ReadaheadMode readahead() {
+        return ReadaheadMode.NONE;
+    }
+
+    /** Whether the run may have had a page before, which the machine does not remember. */
+    default boolean hasAllocatedPages() {
+        return true;
+    }
+
+    /** Whether the run has met this limit before. A choice that changes only what the limit makes unknown need not be made then. */
+    default boolean hasMet(Limit limit) {
+        return false;
+    }
 
     /** Every policy of a kernel that has these operations, and no failures. */
     static Choosing everyPolicy(Predicate<Op> release) {

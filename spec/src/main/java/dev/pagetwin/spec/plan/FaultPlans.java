@@ -4,21 +4,22 @@ import static dev.pagetwin.spec.plan.Plans.DONE;
 import static dev.pagetwin.spec.plan.Plans.NEVER;
 import static dev.pagetwin.spec.plan.Plans.WAIT;
 import static dev.pagetwin.spec.plan.Plans.attempt;
+import static dev.pagetwin.spec.plan.Plans.byRelease;
 import static dev.pagetwin.spec.plan.Plans.first;
 import static dev.pagetwin.spec.plan.Plans.forEach;
 import static dev.pagetwin.spec.plan.Plans.given;
-import static dev.pagetwin.spec.plan.Plans.lacks;
+import static dev.pagetwin.spec.plan.Plans.meets;
 import static dev.pagetwin.spec.plan.Plans.orFailing;
 import static dev.pagetwin.spec.plan.Plans.prefer;
 import static dev.pagetwin.spec.plan.Plans.sequence;
 import static dev.pagetwin.spec.plan.Plans.show;
 import static dev.pagetwin.spec.plan.Plans.take;
-import static dev.pagetwin.spec.plan.Plans.usuallyIf;
 import static dev.pagetwin.spec.plan.Plans.when;
 
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.id.Prot;
 import dev.pagetwin.spec.op.Cow;
+import dev.pagetwin.spec.op.DirtyPte;
 import dev.pagetwin.spec.op.Fault;
 import dev.pagetwin.spec.op.Large;
 import dev.pagetwin.spec.op.LargeReuse;
@@ -34,6 +35,7 @@ import dev.pagetwin.spec.state.Va;
 import dev.pagetwin.spec.state.Vma;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.function.Function;
 
 /**
@@ -98,10 +100,20 @@ record FaultPlans(MmId mm, Va va, boolean write, FolioSizes sizes, Plan outOfMem
     }
 
     private Plan firstRead() {
-        Op huge = new Pmd.Fault(mm, FolioSizes.alignDown(va, sizes.order()), null);
         return sequence(
-                usuallyIf(m -> sizes.pmd() && huge.guard(m) == null, lacks("the huge zero page")),
+                when(m -> sizes.pmd() && isInEmptyPmd(m), meets(Limit.HUGE_ZERO_PAGE)),
                 take(new ZeroPage.Fault(mm, va)));
+    }
+
+    private boolean isInEmptyPmd(Machine m) {
+        Va first = FolioSizes.alignDown(va, sizes.order());
+        Vma vma = m.mm(mm).vmas().at(va);
+        return m.bounds().inRange(first, 1 << sizes.order())
+                && new Span(mm, first, 1 << sizes.order())
+                        .pages().stream()
+                                .allMatch(page ->
+                                        Objects.equals(vma, m.mm(mm).vmas().get(page))
+                                                && !m.mm(mm).ptes().has(page));
     }
 
     private Plan firstWrite() {
@@ -132,12 +144,39 @@ record FaultPlans(MmId mm, Va va, boolean write, FolioSizes sizes, Plan outOfMem
         Op map = new Shmem.Fault(mm, va, write);
         Plan around = forEach(
                 m -> neighbours(m, offset, vma), page -> attempt(new Shmem.Fault(mm, page, /* write= */ false)));
-        return sequence(
-                first(
-                        take(map),
-                        sequence(Allocation.page(page -> new Shmem.Add(offset, page), outOfMemory), attempt(map)),
-                        sequence(new SwapInPlans(mm, va, write, sizes, outOfMemory).shmem(), attempt(map))),
-                write ? DONE : prefer(around, DONE));
+        Plan fault = first(
+                take(map),
+                sequence(Allocation.page(page -> new Shmem.Add(offset, page), outOfMemory), attempt(map)),
+                sequence(new SwapInPlans(mm, va, write, sizes, outOfMemory).shmem(), attempt(map)));
+        if (write) {
+            return fault;
+        }
+        // set_pte_range() of Linux 7.3 saves the hardware an update if the folio is dirty anyway.
+        return given(before -> sequence(fault, prefer(around, DONE), given(m -> {
+            List<Va> ofDirtyFolios = newCleanPtes(mm, before, m).stream()
+                    .filter(page -> m.folio(m.mm(mm).presentAt(page).page()).dirty())
+                    .toList();
+            return ofDirtyFolios.isEmpty() ? DONE : byRelease(DONE, dirty(mm, ofDirtyFolios));
+        })));
+    }
+
+    /** The addresses at which a fault has installed a clean, writable PTE. */
+    static List<Va> newCleanPtes(MmId mm, Machine before, Machine after) {
+        List<Va> pages = new ArrayList<>();
+        for (Va page : after.mm(mm).ptes().keys()) {
+            Pte.Present pte = after.mm(mm).present(page);
+            if (pte != null
+                    && pte.prot().writable()
+                    && !pte.dirty()
+                    && before.mm(mm).present(page) == null) {
+                pages.add(page);
+            }
+        }
+        return pages;
+    }
+
+    static Plan dirty(MmId mm, List<Va> pages) {
+        return forEach(m -> pages, page -> attempt(new DirtyPte(mm, page)));
     }
 
     private List<Va> neighbours(Machine m, Offset offset, Vma vma) {
@@ -158,6 +197,15 @@ record FaultPlans(MmId mm, Va va, boolean write, FolioSizes sizes, Plan outOfMem
     /** Makes the page exclusive without making it writable, if it is mapped and shared. */
     Plan unshare() {
         Plan copy = Allocation.page(page -> new Unshare.Copy(mm, va, page, /* busy= */ false), outOfMemory);
-        return first(take(new Unshare.Reuse(mm, va)), sequence(copy, attempt(new Cow.Map(mm))), DONE);
+        Plan map = first(sequence(take(new Cow.Map(mm)), byRelease(dirty(mm, List.of(va)), DONE)), DONE);
+        Plan notReused = when(this::isSoleOwnerOfLargeFolio, byRelease(DONE, meets(Limit.LARGE_FOLIO_UNSHARE)));
+        return first(take(new Unshare.Reuse(mm, va)), sequence(notReused, copy, map), DONE);
+    }
+
+    private boolean isSoleOwnerOfLargeFolio(Machine m) {
+        Pte.Present pte = m.mm(mm).present(va);
+        return pte != null
+                && m.folio(pte.page()).large()
+                && !Rmap.of(m, pte.page()).isShared(m);
     }
 }

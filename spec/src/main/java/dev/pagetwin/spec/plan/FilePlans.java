@@ -5,6 +5,7 @@ import static dev.pagetwin.spec.plan.Plans.first;
 import static dev.pagetwin.spec.plan.Plans.forEach;
 import static dev.pagetwin.spec.plan.Plans.given;
 import static dev.pagetwin.spec.plan.Plans.lacks;
+import static dev.pagetwin.spec.plan.Plans.meets;
 import static dev.pagetwin.spec.plan.Plans.repeatWhile;
 import static dev.pagetwin.spec.plan.Plans.returns;
 import static dev.pagetwin.spec.plan.Plans.sequence;
@@ -54,7 +55,11 @@ final class FilePlans {
                 call.len(),
                 offset -> sequence(
                         swapIn(offset),
-                        first(Allocation.page(page -> new Shmem.Add(offset, page), returns("ENOMEM")), DONE)));
+                        first(
+                                sequence(
+                                        Allocation.page(page -> new Shmem.Add(offset, page), returns("ENOMEM")),
+                                        meets(Limit.FALLOCATED_PAGE)),
+                                DONE)));
     }
 
     static Plan read(Call call) {

@@ -6,6 +6,7 @@ import static dev.pagetwin.spec.plan.Plans.attempt;
 import static dev.pagetwin.spec.plan.Plans.first;
 import static dev.pagetwin.spec.plan.Plans.forEach;
 import static dev.pagetwin.spec.plan.Plans.given;
+import static dev.pagetwin.spec.plan.Plans.meets;
 import static dev.pagetwin.spec.plan.Plans.orFailing;
 import static dev.pagetwin.spec.plan.Plans.prefer;
 import static dev.pagetwin.spec.plan.Plans.repeat;
@@ -34,12 +35,7 @@ final class MigrationPlans {
             Plan whole = migrate(folio, node, ifStays);
             Plan inPieces =
                     sequence(split(folio, 0), forEach(now -> m.pagesOf(folio), page -> migrate(page, node, DONE)));
-            Rmap rmap = Rmap.of(m, folio);
-            // Only migration brings a folio to node 1. It unmaps PTE by PTE, which queues the folio, and the copy
-            // inherits that.
-            boolean wasUnmappedByPtes = Allocation.nodeOf(m, folio) != 0
-                    && rmap.addresses(m).stream().noneMatch(at -> m.mm(at.mm()).pmdMapped(at.va()));
-            return rmap.isPartlyMapped(m) || wasUnmappedByPtes ? prefer(inPieces, whole) : prefer(whole, inPieces);
+            return Rmap.of(m, folio).isQueuedForSplit(m) ? prefer(inPieces, whole) : prefer(whole, inPieces);
         });
     }
 
@@ -60,7 +56,8 @@ final class MigrationPlans {
                 take(new Migrate.Isolate(page)),
                 move(page, (m, to) -> Allocation.nodeOf(m, to) == Allocation.nodeOf(m, page)),
                 first(take(new SoftOffline(page)), sequence(take(new Migrate.Finish(page)), returns("EBUSY"))));
-        return sequence(first(split(page, 0), DONE), first(migration, returns("EBUSY")));
+        // The split frees a page of zeroes, which then needs no migration.
+        return sequence(first(split(page, 0), DONE), when(m -> !m.free(page), first(migration, returns("EBUSY"))));
     }
 
     /** Migrates an isolated folio to frames whose tag storage holds no data. */
@@ -92,6 +89,7 @@ final class MigrationPlans {
             Rmap rmap = Rmap.of(m, page);
             return sequence(
                     take(new Migrate.Isolate(rmap.head())),
+                    isPartlyTagged(m, rmap.head()) ? meets(Limit.SPLIT_OF_PARTLY_TAGGED) : DONE,
                     splitPmds(rmap),
                     unmap(rmap),
                     attempt(new Split(rmap.head(), /* busy= */ false, order, /* uneven= */ false)),
@@ -99,6 +97,11 @@ final class MigrationPlans {
                     remap(rmap),
                     forEach(now -> m.pagesOf(page), piece -> attempt(new Migrate.Finish(piece))));
         });
+    }
+
+    private static boolean isPartlyTagged(Machine m, Pfn head) {
+        return m.pagesOf(head).stream()
+                .anyMatch(page -> m.page(page).tagged() != m.page(head).tagged());
     }
 
     static Plan splitPmds(Rmap rmap) {

@@ -5,6 +5,7 @@ import dev.pagetwin.spec.id.Prot;
 import dev.pagetwin.spec.op.Dma;
 import dev.pagetwin.spec.op.Exit;
 import dev.pagetwin.spec.op.Fork;
+import dev.pagetwin.spec.op.GupWrite;
 import dev.pagetwin.spec.op.LazyFree;
 import dev.pagetwin.spec.op.Ldg;
 import dev.pagetwin.spec.op.Load;
@@ -53,6 +54,8 @@ public final class OpCalls {
             return at(CallType.PTRACE_POKE, o.mm(), o.va(), 1)
                     .with(Arg.GRANULE, o.granule())
                     .with(Arg.TAG, o.tag());
+        } else if (op instanceof GupWrite o) {
+            return at(CallType.VM_WRITE, o.mm(), o.va(), 1).with(Arg.DATA, o.data());
         } else if (op instanceof Dma o) {
             return at(CallType.DMA, o.mm(), o.va(), 1).with(Arg.DATA, o.data());
         }

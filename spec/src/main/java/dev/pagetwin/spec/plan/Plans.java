@@ -161,6 +161,11 @@ final class Plans {
         return sequence(show(Remark.Kind.RESULT, result), End.RETURN);
     }
 
+    /** Notes that Linux may differ from here on. */
+    static Plan meets(Limit limit) {
+        return show(Remark.Kind.LIMIT, limit);
+    }
+
     /** Ends the whole call, because the model cannot express what Linux does here. */
     static Plan lacks(String feature) {
         return new Lack(feature);

@@ -9,6 +9,7 @@ import static dev.pagetwin.spec.plan.Plans.first;
 import static dev.pagetwin.spec.plan.Plans.forEach;
 import static dev.pagetwin.spec.plan.Plans.given;
 import static dev.pagetwin.spec.plan.Plans.lacks;
+import static dev.pagetwin.spec.plan.Plans.meets;
 import static dev.pagetwin.spec.plan.Plans.orFailing;
 import static dev.pagetwin.spec.plan.Plans.prefer;
 import static dev.pagetwin.spec.plan.Plans.repeatWhile;
@@ -40,11 +41,19 @@ import dev.pagetwin.spec.state.SwapDeviceId;
 import dev.pagetwin.spec.state.Va;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.function.Function;
 import java.util.stream.IntStream;
 
 /** Reclaim and swapoff. */
 public final class ReclaimPlans {
+    /** The most pages that the executor itself has in the cgroup, and the same if all smaller folio sizes are enabled. */
+    private static final int EXECUTOR_PAGES = 32, EXECUTOR_PAGES_IN_FOLIOS = 160;
+
+    /** The time in which reclaim comes to every page of a litmus test, and its I/O ends. */
+    private static final int THOROUGH_MICROSECONDS = 10_000;
+
+    /** Each further folio that may stay doubles the number of outcomes. */
+    private static final int MOST_DOUBTFUL_FOLIOS = 3;
+
     private ReclaimPlans() {}
 
     /** Whether all data of a folio is zero. Linux swaps such a folio without I/O, whatever its tags. */
@@ -53,22 +62,37 @@ public final class ReclaimPlans {
     }
 
     /**
-     * {@code memory.reclaim}. A second pass frees what the first has written.
+     * {@code memory.reclaim}. A second pass frees what the first has written. A short call may end before it comes to a mapped
+     * folio, since the executor's own pages use up its amount or its time.
      *
-     * @param waits whether the call lasts until the I/O is complete
+     * @param microseconds for how much longer the call may try
      */
-    static Plan reclaimAll(int pages, boolean waits) {
-        Function<Machine, List<Pfn>> folios = m -> m.folios().keys();
-        Plan pass = forEach(folios, folio -> usuallyIf(m -> !Rmap.of(m, folio).isMlocked(m), reclaim(folio)));
-        return sequence(
-                usuallyIf(
-                        m -> m.folios().sum(folio -> folio.lock() == FolioLock.OFFLINE ? 0 : folio.pages()) > pages,
-                        lacks("the order of the LRU lists, for a reclaim of only some pages")),
-                forEach(
-                        folios,
-                        folio -> usuallyIf(m -> Rmap.of(m, folio).isPartlyMapped(m), MigrationPlans.split(folio, 0))),
-                pass,
-                waits ? pass : either(pass, DONE));
+    static Plan reclaimAll(int pages, int microseconds, FolioSizes sizes) {
+        int ofExecutor = sizes.smaller() ? EXECUTOR_PAGES_IN_FOLIOS : EXECUTOR_PAGES;
+        return given(start -> {
+            int inUse = start.folios().sum(folio -> folio.lock() == FolioLock.OFFLINE ? 0 : folio.pages());
+            boolean isShort = pages < inUse + ofExecutor || microseconds < THOROUGH_MICROSECONDS;
+            List<Pfn> doubtful = start.folios().keys().stream()
+                    .filter(folio -> isShort && start.mappingsOfFolio(folio) > 0)
+                    .toList();
+            boolean areMany = doubtful.size() > MOST_DOUBTFUL_FOLIOS;
+            Plan pass = forEach(m -> m.folios().keys(), folio -> {
+                Plan turn = usuallyIf(m -> !Rmap.of(m, folio).isMlocked(m), reclaim(folio));
+                return !areMany && doubtful.contains(folio) ? either(turn, DONE) : turn;
+            });
+            return sequence(
+                    usuallyIf(
+                            m -> inUse > pages, lacks("the order of the LRU lists, for a reclaim of only some pages")),
+                    areMany ? meets(Limit.SHORT_RECLAIM) : DONE,
+                    forEach(m -> m.folios().keys(), folio -> shrinkDeferredSplit(folio, isShort)),
+                    pass,
+                    pass);
+        });
+    }
+
+    private static Plan shrinkDeferredSplit(Pfn folio, boolean mayEndBefore) {
+        Plan split = usuallyIf(m -> Rmap.of(m, folio).isPartlyMapped(m), MigrationPlans.split(folio, 0));
+        return mayEndBefore ? when(m -> Rmap.of(m, folio).isPartlyMapped(m), either(split, DONE), split) : split;
     }
 
     /** One turn of a folio in {@code shrink_folio_list}. A lazyfree folio that was written again stays until the next. */
@@ -81,8 +105,21 @@ public final class ReclaimPlans {
             if (m.file().holds(folio)) {
                 return swapOutShmem(folio, rmap);
             }
-            Plan swapOut = swapOut(folio, m.folio(folio).order(), rmap);
-            return m.folio(folio).lazyFree() ? sequence(discard(rmap), prefer(DONE, swapOut)) : swapOut;
+            Plan whole = swapOut(folio, m.folio(folio).order(), rmap);
+            Plan inPieces = sequence(
+                    MigrationPlans.split(folio, 0),
+                    forEach(now -> m.pagesOf(folio), page -> first(reclaim(page), DONE)));
+            Plan swapOut = rmap.isQueuedForSplit(m) && !m.folio(folio).cached() ? prefer(inPieces, whole) : whole;
+            if (!m.folio(folio).lazyFree()) {
+                return swapOut;
+            }
+            // A PMD mapping that cannot be discarded as a whole is split, and its PTEs are tried.
+            boolean isDirty = m.folio(folio).dirty() || rmap.hasDirtyPte(m);
+            boolean stays = isDirty || m.pinsOfFolio(folio) > 0;
+            Plan discard = sequence(
+                    stays ? prefer(MigrationPlans.splitPmds(rmap), DONE) : DONE, discard(rmap), prefer(DONE, swapOut));
+            // Linux 7.3 leaves a clean folio lazyfree if only a reference keeps it.
+            return stays && !isDirty ? byRelease(discard, DONE) : discard;
         });
     }
 
@@ -95,7 +132,7 @@ public final class ReclaimPlans {
     }
 
     private static Plan swapOut(Pfn folio, int order, Rmap rmap) {
-        Plan unmap = rmap.walk((mm, va) -> orFailing(
+        Plan unmap = rmap.walkUntilLocked((mm, va) -> orFailing(
                 attempt(new Reclaim.Unmap(mm, va, Op.Alloc.OK, Op.Alloc.OK)),
                 either(
                         take(new Reclaim.Unmap(mm, va, Op.Alloc.FAILS, Op.Alloc.OK)),
@@ -103,8 +140,10 @@ public final class ReclaimPlans {
         return sequence(
                 first(
                         take(new Reclaim.Isolate(folio)),
-                        Allocation.slots(order, slot -> new Reclaim.AddToSwap(folio, slot))),
+                        given(m -> Allocation.slots(
+                                order, rmap.firstAddress(m), slot -> new Reclaim.AddToSwap(folio, slot)))),
                 MigrationPlans.splitPmds(rmap),
+                when(m -> m.folio(folio).ksm() && m.mappings(folio) > 1, meets(Limit.KSM_PAGE_IN_SWAP)),
                 unmap,
                 writeAndFree(folio));
     }
@@ -116,7 +155,10 @@ public final class ReclaimPlans {
         return sequence(
                 take(new Pageout.Isolate(folio)),
                 rmap.walk((mm, va) -> attempt(new Pageout.Unmap(mm, va))),
-                prefer(sequence(toSwapCache, writeAndFree(folio)), take(new Pageout.Putback(folio))));
+                prefer(
+                        take(new Pageout.Drop(folio)),
+                        sequence(toSwapCache, writeAndFree(folio)),
+                        take(new Pageout.Putback(folio))));
     }
 
     /** After asynchronous I/O a folio stays in the swap cache, until reclaim comes to it again. */
@@ -170,7 +212,7 @@ public final class ReclaimPlans {
 
     private static Plan readForSwapoff(SlotId slot) {
         Plan read = orFailing(
-                Allocation.forSwapRead(0, page -> new Readahead(slot, page)),
+                Allocation.forSwapRead(slot, 0, page -> new Readahead(slot, page)),
                 sequence(take(new Swapoff.Interrupt()), returns("ENOMEM")));
         return when(m -> m.cachedAt(slot) == null, read, NEVER);
     }

@@ -20,6 +20,8 @@ public record Remark(Kind kind, String value) {
         FAULT,
         /** The move's operation is an injected failure. */
         INJECTED,
+        /** The call meets the {@link Limit} that the value names, and goes on. */
+        LIMIT,
         /** The model cannot go on, since it lacks what the value names. */
         LACKS
     }

@@ -13,7 +13,7 @@ import dev.pagetwin.spec.state.Vma;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.BiFunction;
-import java.util.function.Predicate;
+import java.util.function.Function;
 
 /** The PTEs and migration entries of a folio's pages, as {@code rmap_walk} finds them. The pages stay the same after a split. */
 record Rmap(Pfn head, int pages) {
@@ -33,6 +33,11 @@ record Rmap(Pfn head, int pages) {
             }
         }
         return addresses;
+    }
+
+    /** The number of the first virtual page that maps the folio; 0 if there is none. */
+    int firstAddress(Machine m) {
+        return addresses(m).stream().mapToInt(at -> at.va().index()).findFirst().orElse(0);
     }
 
     private boolean isAt(Machine m, MmId mm, Va va) {
@@ -59,13 +64,28 @@ record Rmap(Pfn head, int pages) {
         return m.mappingsOfFolio(head) > 0 && m.pagesOf(head).stream().anyMatch(page -> m.mappings(page) == 0);
     }
 
+    /**
+     * Whether Linux has marked the folio as partly mapped. Only migration brings a folio to node 1. It unmaps PTE by PTE, which
+     * sets the mark, and the copy inherits that.
+     */
+    boolean isQueuedForSplit(Machine m) {
+        boolean wasUnmappedByPtes = Allocation.nodeOf(m, head) != 0
+                && addresses(m).stream().noneMatch(at -> m.mm(at.mm()).pmdMapped(at.va()));
+        return isPartlyMapped(m) || wasUnmappedByPtes;
+    }
+
     /** A large folio that lies only partly in a locked VMA is not mlocked. */
     boolean isMlocked(Machine m) {
-        Predicate<Address> isLocked = at -> {
-            Vma vma = m.mm(at.mm()).vmas().get(at.va());
-            return vma != null && vma.locked();
-        };
-        return addresses(m).stream().filter(isLocked).count() >= pages;
+        return addresses(m).stream().filter(at -> isLocked(m, at)).count() >= pages;
+    }
+
+    private static boolean isLocked(Machine m, Address at) {
+        Vma vma = m.mm(at.mm()).vmas().get(at.va());
+        return vma != null && vma.locked();
+    }
+
+    boolean hasDirtyPte(Machine m) {
+        return m.mms().keys().stream().anyMatch(mm -> m.anyPteDirty(mm, head));
     }
 
     boolean hasMigrationEntries(Machine m) {
@@ -74,8 +94,16 @@ record Rmap(Pfn head, int pages) {
 
     /** Runs a plan once at each address. */
     Plan walk(BiFunction<MmId, Va, Plan> plan) {
-        return forEach(
-                this::addresses, at -> given(m -> isAt(m, at.mm(), at.va()) ? plan.apply(at.mm(), at.va()) : DONE));
+        return walk(this::addresses, plan);
+    }
+
+    /** As {@link #walk(BiFunction)}, but ends at the first locked VMA, as {@code try_to_unmap_one} does. */
+    Plan walkUntilLocked(BiFunction<MmId, Va, Plan> plan) {
+        return walk(m -> addresses(m).stream().takeWhile(at -> !isLocked(m, at)).toList(), plan);
+    }
+
+    private Plan walk(Function<Machine, List<Address>> addresses, BiFunction<MmId, Va, Plan> plan) {
+        return forEach(addresses, at -> given(m -> isAt(m, at.mm(), at.va()) ? plan.apply(at.mm(), at.va()) : DONE));
     }
 
     /** Runs a plan at the first address where it is enabled. Repeated, this also finds what fork or mremap adds meanwhile. */

@@ -20,6 +20,7 @@ import dev.pagetwin.spec.syscall.Call;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.IntPredicate;
 import java.util.function.Predicate;
@@ -29,6 +30,20 @@ import java.util.stream.IntStream;
 record Span(MmId mm, Va va, int len) {
     static Span of(Call call) {
         return new Span(MmId.of(call.mm()), Va.of(call.va()), call.len());
+    }
+
+    /** The private VMA around a page. The model has no VMA boundary between pages with equal attributes. */
+    static Span ofVma(Machine m, MmId mm, Va va) {
+        IdMap<Va, Vma> vmas = m.mm(mm).vmas();
+        int first = va.index();
+        int end = va.index() + 1;
+        while (first > 0 && Objects.equals(vmas.get(Va.of(first - 1)), vmas.get(va))) {
+            first--;
+        }
+        while (end < m.bounds().vas() && Objects.equals(vmas.get(Va.of(end)), vmas.get(va))) {
+            end++;
+        }
+        return new Span(mm, Va.of(first), end - first);
     }
 
     List<Va> pages() {
@@ -84,6 +99,21 @@ record Span(MmId mm, Va va, int len) {
     /** As munmap(2): holes do not matter. */
     Plan whereMapped(Function<Span, Plan> plan) {
         return eachPart(vma -> false, plan, DONE);
+    }
+
+    /** Runs a plan for each VMA's part of these pages. */
+    Plan eachVma(BiFunction<Vma, Span, Plan> plan) {
+        return given(m -> {
+            IdMap<Va, Vma> vmas = m.mm(mm).vmas();
+            Vma vma = vmas.get(va);
+            int size = 1;
+            while (vma != null && size < len && Objects.equals(vma.plus(size), vmas.get(va.plus(size)))) {
+                size++;
+            }
+            return sequence(
+                    vma == null ? DONE : plan.apply(vma, new Span(mm, va, size)),
+                    size == len ? DONE : new Span(mm, va.plus(size), len - size).eachVma(plan));
+        });
     }
 
     private Plan eachPart(Predicate<Vma> refuses, Function<Span, Plan> plan, Plan atHole) {

@@ -3,9 +3,11 @@ package dev.pagetwin.spec.plan;
 import static dev.pagetwin.spec.plan.Plans.DONE;
 import static dev.pagetwin.spec.plan.Plans.WAIT;
 import static dev.pagetwin.spec.plan.Plans.byRelease;
+import static dev.pagetwin.spec.plan.Plans.either;
 import static dev.pagetwin.spec.plan.Plans.first;
 import static dev.pagetwin.spec.plan.Plans.given;
 import static dev.pagetwin.spec.plan.Plans.lacks;
+import static dev.pagetwin.spec.plan.Plans.meets;
 import static dev.pagetwin.spec.plan.Plans.orFailing;
 import static dev.pagetwin.spec.plan.Plans.repeat;
 import static dev.pagetwin.spec.plan.Plans.repeatWhile;
@@ -32,15 +34,19 @@ import dev.pagetwin.spec.op.Munmap;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.Shmem;
 import dev.pagetwin.spec.op.Zap;
+import dev.pagetwin.spec.op.ZeroPage;
+import dev.pagetwin.spec.state.Call.Forking;
 import dev.pagetwin.spec.state.Folio;
+import dev.pagetwin.spec.state.IdMap;
 import dev.pagetwin.spec.state.MmId;
 import dev.pagetwin.spec.state.Offset;
+import dev.pagetwin.spec.state.Pte;
 import dev.pagetwin.spec.state.Va;
 import dev.pagetwin.spec.state.Vma;
 import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Call;
+import java.util.List;
 import java.util.Locale;
-import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 
 /** The calls that change VMAs and processes. After an injected failure a call is made again, as the executor does. */
@@ -81,16 +87,30 @@ final class VmaPlans {
         return repeat(first(take(new Batch.Zap(mm)), take(new Zap(mm))));
     }
 
-    /** Linux leaves the PTEs alone if no VMA changes. */
+    /** Linux takes one VMA at a time, and leaves the PTEs of one alone if that does not change. */
     static Plan mprotect(Span at, Prot prot, boolean mte) {
         MmId mm = at.mm();
-        Predicate<Vma> changes = vma -> vma.prot() != prot || mte && !vma.mte();
         Plan single = first(take(new Mprotect.ClearTags(mm)), take(new Mprotect.ChangePte(mm)));
-        return when(
-                m -> at.pages().stream().map(m.mm(mm).vmas()::at).anyMatch(changes),
-                sequence(
-                        take(new Mprotect(mm, at.va(), at.len(), prot, mte)),
-                        eachPte(new Batch.Protect(mm), single, Plans::repeat)));
+        return at.eachVma((vma, part) -> vma.prot() == prot && (vma.mte() || !mte)
+                ? DONE
+                : sequence(
+                        take(new Mprotect(mm, part.va(), part.len(), prot, mte)),
+                        eachPte(new Batch.Protect(mm), single, Plans::repeat),
+                        when(
+                                m -> mte && !vma.mte() && continuesFolio(m, part),
+                                byRelease(DONE, meets(Limit.FOLD_AFTER_TAGGING)))));
+    }
+
+    /** Whether the range begins within a large folio, whose page before it has the same protection and tagging. */
+    private static boolean continuesFolio(Machine m, Span at) {
+        Pte.Present first = m.mm(at.mm()).present(at.va());
+        Pte.Present before =
+                at.va().index() == 0 ? null : m.mm(at.mm()).present(at.va().plus(-1));
+        return first != null
+                && before != null
+                && m.head(first.page()).equals(m.head(before.page()))
+                && first.prot() == before.prot()
+                && first.tagged() == before.tagged();
     }
 
     /** mprotect and mremap take the PTEs of a large folio in batches in Linux 7.3, and singly in 6.12. */
@@ -165,7 +185,31 @@ final class VmaPlans {
                 Allocation.page(page -> new ForkCopy(mm, page), zap(child)));
         return repeatWhile(
                 m -> !m.alive(child),
-                sequence(take(new Fork(mm, child)), repeatWhile(m -> m.beingForked(child), copyNext)));
+                sequence(take(new Fork(mm, child)), repeatWhile(m -> m.beingForked(child), skipOr(copyNext, mm))));
+    }
+
+    /** fork copies no PTEs of a VMA without an {@code anon_vma}. One that maps only the zero page may have one from earlier. */
+    private static Plan skipOr(Plan copyNext, MmId mm) {
+        Plan skip = take(new ZeroPage.Skip(mm));
+        return (m, choosing) -> {
+            if (new ZeroPage.Skip(mm).guard(m) != null) {
+                return copyNext.next(m, choosing);
+            }
+            Forking fork = m.call(mm, Forking.class);
+            IdMap<Va, Pte> ptes = m.mm(mm).ptes();
+            List<Va> populated = Span.ofVma(m, mm, fork.next()).pages().stream()
+                    .filter(ptes::has)
+                    .toList();
+            Plan plan;
+            if (!populated.stream().allMatch(va -> ptes.at(va) instanceof Pte.Zero)) {
+                plan = copyNext;
+            } else if (!populated.get(0).equals(fork.next())) {
+                plan = m.mm(fork.child()).ptes().has(populated.get(0)) ? copyNext : skip;
+            } else {
+                plan = choosing.hasAllocatedPages() ? either(skip, copyNext) : skip;
+            }
+            return plan.next(m, choosing);
+        };
     }
 
     static Plan adviseFork(Span span, ForkAdvice advice) {

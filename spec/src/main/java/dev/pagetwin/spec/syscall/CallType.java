@@ -13,7 +13,7 @@ public enum CallType {
     /** The settings with which a program starts; not a step. */
     SETUP(
             "setup pages below hugetlb low tagged file origin sealed swap order smaller zswap mglru"
-                    + " readahead limit slow-io io-errors cpus kmem ram unchecked handler tracking pool",
+                    + " readahead limit slow-io settled io-errors cpus kmem ram unchecked handler tracking pool",
             Rule.UNDEFINED),
 
     READ("read va len", Reads.READ, CallFlag.READS_DATA, CallFlag.READS_TAGS),

@@ -12,17 +12,18 @@ public final class Errno {
                     + " ENOLCK ENOSYS ENOTEMPTY ELOOP")
             .split(" "));
 
-    private static final Map<Long, String> LATER = Map.of(
-            61L, "ENODATA",
-            75L, "EOVERFLOW",
-            95L, "EOPNOTSUPP",
-            110L, "ETIMEDOUT",
-            114L, "EALREADY",
-            115L, "EINPROGRESS",
-            122L, "EDQUOT",
-            125L, "ECANCELED",
-            133L, "EHWPOISON",
-            524L, "ENOTSUPP");
+    private static final Map<Long, String> LATER = Map.ofEntries(
+            Map.entry(61L, "ENODATA"),
+            Map.entry(75L, "EOVERFLOW"),
+            Map.entry(95L, "EOPNOTSUPP"),
+            Map.entry(110L, "ETIMEDOUT"),
+            Map.entry(114L, "EALREADY"),
+            Map.entry(115L, "EINPROGRESS"),
+            Map.entry(122L, "EDQUOT"),
+            Map.entry(125L, "ECANCELED"),
+            Map.entry(131L, "ENOTRECOVERABLE"),
+            Map.entry(133L, "EHWPOISON"),
+            Map.entry(524L, "ENOTSUPP"));
 
     private Errno() {}
 

@@ -135,7 +135,7 @@ class CowTest extends PathTest {
                 .isEqualTo(new Pte.Present(P1, Prot.RW, /* tagged= */ true, /* dirty= */ true));
         assertThat(m.mm(A).call()).isNull();
         assertThat(m.mappings(P0)).isEqualTo(1);
-        assertThat(m.folio(P0).dirty()).as("what the old entry knew").isTrue();
+        assertThat(m.folio(P0).dirty()).as("the old PTE's dirty bit is dropped").isFalse();
     }
 
     @Test

@@ -91,10 +91,25 @@ class LazyFreeTest extends PathTest {
     }
 
     @Test
-    void aPageThatOthersMapIsSkipped() {
+    void aSharedPageIsMarkedWhileTheOthersPtesAreDirty() {
         Machine m = OWNER.fork(A, B).then(MARK).machine();
-        assertThat(m.folio(P0).lazyFree()).isFalse();
+        assertThat(m.folio(P0).lazyFree()).isTrue();
+        assertThat(m.mm(B).presentAt(V0).dirty()).isTrue();
         assertThat(m.mm(B).ghost().at(V0).discardable()).isFalse();
+    }
+
+    @Test
+    void aSharedPageIsSkippedIfAnotherPteIsCleanOrTheFolioIsDirty() {
+        Scenario.boot()
+                .then(new Mmap(A, V0, 1, Prot.RW, true))
+                .then(new Fault(A, V0, /* write= */ false, P0))
+                .fork(A, B)
+                .then(MARK)
+                .shows(m -> m.folio(P0).lazyFree(), false);
+        OWNER.then(new GupWrite(A, V0, 1))
+                .fork(A, B)
+                .then(MARK)
+                .shows(m -> m.folio(P0).lazyFree(), false);
     }
 
     @Test

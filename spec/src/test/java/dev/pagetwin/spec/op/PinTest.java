@@ -97,8 +97,9 @@ class PinTest extends PathTest {
     @Test
     void migrationDoesNotUnmapAPinnedPage() {
         Scenario isolated = PINNED.then(new Migrate.Isolate(P0));
+        Machine before = isolated.machine();
         assertThat(isolated.fails(new Migrate.Unmap(A, V0), Errno.EBUSY).machine())
-                .isEqualTo(isolated.machine());
+                .isEqualTo(before.withFolio(P0, before.folio(P0).withDirty(true)));
         assertThat(isolated.then(new Migrate.Finish(P0)).machine()).isEqualTo(PINNED.machine());
     }
 

@@ -50,6 +50,7 @@ class ShmemTest extends PathTest {
     private static final Op ISOLATE = new Pageout.Isolate(P0);
     private static final Op UNMAP = new Pageout.Unmap(A, V0);
     private static final Op WRITEPAGE = new Pageout.Writepage(P0, S0, Alloc.OK);
+    private static final Op DROP = new Pageout.Drop(P0);
     private static final Op PUTBACK = new Pageout.Putback(P0);
 
     private static final Scenario BOOT = boot(Scenario.SYNC);
@@ -385,7 +386,39 @@ class ShmemTest extends PathTest {
         rows.addAll(faultRejections());
         rows.addAll(swapIns());
         rows.addAll(pageouts());
+        rows.addAll(drops());
         return rows;
+    }
+
+    private static List<Row> drops() {
+        return List.of(
+                row(DROP, "a hole", VMA, Rejection.PAGE_FREE),
+                row(DROP, "not isolated", VMA.then(ADD), Rejection.NOT_ISOLATED),
+                row(DROP, "mapped", VMA.then(ADD).then(READ_FAULT).then(ISOLATE), Rejection.STILL_MAPPED),
+                row(DROP, "written", UNMAPPED, Rejection.DIRTY));
+    }
+
+    @Test
+    void aPageThatWasOnlyReadIsDroppedAndLeavesAHole() {
+        VMA.then(ADD)
+                .then(READ_FAULT)
+                .then(ISOLATE)
+                .then(UNMAP)
+                .then(DROP)
+                .shows(m -> m.free(P0), true)
+                .shows(m -> m.file().entries().has(O0), false);
+    }
+
+    @Test
+    void aWriteFaultOrAZapDirtiesTheFolio() {
+        VMA.then(ADD).then(FAULT).shows(m -> m.folio(P0).dirty(), true);
+        VMA.then(ADD)
+                .then(READ_FAULT)
+                .store(A, V0, 5)
+                .shows(m -> m.folio(P0).dirty(), false)
+                .then(new Munmap(A, V0, 1))
+                .zapAll(A)
+                .shows(m -> m.folio(P0).dirty(), true);
     }
 
     private static List<Row> maps() {

@@ -43,9 +43,9 @@ class ZapTest extends PathTest {
     }
 
     @Test
-    void zapMovesTheDirtyBitToTheFolio() {
+    void zapDropsTheDirtyBitOfAnAnonymousPage() {
         Machine m = OWNER.fork(A, B).then(new Munmap(A, V0, 1)).then(ZAP).machine();
-        assertThat(m.folio(P0).dirty()).isTrue();
+        assertThat(m.folio(P0).dirty()).isFalse();
     }
 
     @Test

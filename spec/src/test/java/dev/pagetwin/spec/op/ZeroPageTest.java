@@ -36,6 +36,15 @@ class ZeroPageTest extends PathTest {
     }
 
     @Test
+    void forkMayLeaveItOut() {
+        zero(true)
+                .then(new Fork(A, B))
+                .then(new ZeroPage.Skip(A))
+                .shows(m -> m.beingForked(B), false)
+                .shows(m -> m.mm(B).ptes().has(V0), false);
+    }
+
+    @Test
     void readsAsZeroAndUsesNoFrame() {
         Scenario s = zero(true).reads(A, V0, 0).readsTag(A, V0, 0);
         assertThat(s.machine().mm(A).zero(V0)).isEqualTo(new Pte.Zero(/* readable= */ true, /* tagged= */ true));
@@ -108,6 +117,9 @@ class ZeroPageTest extends PathTest {
         Scenario owner = boot.tagged(A, V0, P0);
         Scenario busy = boot.tagged(A, V1, P0);
         return List.of(
+                row(new ZeroPage.Skip(B), "no process B", boot, Rejection.NO_SUCH_MM),
+                row(new ZeroPage.Skip(A), "no fork", zero(true), Rejection.NO_SUCH_CALL),
+                row(new ZeroPage.Skip(A), "a page of its own", owner.then(new Fork(A, B)), Rejection.NOT_ZERO_PAGE),
                 row(new ZeroPage.Fault(B, V0), "no process B", boot, Rejection.NO_SUCH_MM),
                 row(READ, "A unmaps, and has no VMA", owner.then(new Munmap(A, V0, 1)), Rejection.MMAP_LOCKED),
                 row(READ, "no VMA", boot, Rejection.NOT_MAPPED),

@@ -39,7 +39,7 @@ final class Linearization {
             return withoutOwnCall(op, m);
         }
         return switch (call.type()) {
-            case STORE, STG -> write(m, call);
+            case STORE, STG, VM_WRITE -> write(m, call);
             case MUNMAP, MPROTECT, DONTNEED -> pages(call);
             case EXIT -> exit(m, MmId.of(call.mm()));
             default -> List.of(call);

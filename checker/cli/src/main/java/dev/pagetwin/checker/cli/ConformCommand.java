@@ -17,7 +17,6 @@ import dev.pagetwin.checker.linux.oracle.conform.CallSpace;
 import dev.pagetwin.checker.linux.oracle.conform.Conformance;
 import dev.pagetwin.checker.linux.oracle.conform.ConformanceReport;
 import dev.pagetwin.checker.linux.oracle.conform.LitmusSpaces;
-import dev.pagetwin.checker.linux.oracle.conform.ModelLimit;
 import dev.pagetwin.checker.linux.oracle.conform.ObservedKernel;
 import dev.pagetwin.checker.linux.verdict.ComparisonEvidence.ModelComparison;
 import dev.pagetwin.checker.linux.verdict.VerdictTable;
@@ -132,7 +131,7 @@ final class ConformCommand extends Command {
             for (CallSpace space : spaces) {
                 conformance.search(space);
             }
-            ConformanceReport report = new ConformanceReport(conformance, ModelLimit.of(release));
+            ConformanceReport report = ConformanceReport.of(conformance, release);
             return names.isEmpty() ? report : report.withoutUnseenLimits();
         }
     }

@@ -218,8 +218,8 @@ class DesignErrorsTest {
     @CsvSource(
             delimiter = '|',
             value = {
-                "set.mutable.UnifiedSet | = new TABLE() | add(buffers.get(slot)) | 3,536",
-                "map.mutable.primitive.ObjectIntHashMap | = null | put(buffers.get(slot), slot) | 5,128"
+                "set.mutable.UnifiedSet | = new TABLE() | add(buffers.get(slot)) | 3,752",
+                "map.mutable.primitive.ObjectIntHashMap | = null | put(buffers.get(slot), slot) | 5,344"
             })
     void exploreCopiesEclipseCollectionsOfBuffers(String type, String initial, String insert, String states)
             throws IOException {

@@ -215,7 +215,7 @@ class ExampleTest {
                         .words())
                 .contains(
                         "SKIP tag-storage+migration: SPARC has no dynamic tag storage",
-                        "PASS: all of 882 states in 1 preset");
+                        "PASS: all of 1,008 states in 1 preset");
     }
 
     static class WithStaticState extends LockstepContract {

@@ -36,9 +36,9 @@ class ExploreCommandTest {
         assertThat(result.code()).isEqualTo(ExitCode.PASS);
         assertThat(result.out())
                 .contains("design mte, symmetry on, 2 threads")
-                .containsPattern("tiny-unmap +exhausted +20,878 +221,642 +29 +- +0 ")
+                .containsPattern("tiny-unmap +exhausted +23,750 +252,294 +30 +- +0 ")
                 .contains("never reached  ")
-                .endsWith("PASS: all of 20,878 states in 1 preset, no divergence, deadlock or leak\n");
+                .endsWith("PASS: all of 23,750 states in 1 preset, no divergence, deadlock or leak\n");
     }
 
     @Test

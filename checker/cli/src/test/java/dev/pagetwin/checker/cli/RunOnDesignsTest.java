@@ -22,7 +22,7 @@ class RunOnDesignsTest {
 
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
-            madvise.pageout                                      | 0 | at the end, observe mm=A va=0 -> non-present swapped
+            madvise.pageout                                      | 0 | at the end: pages PTE page swap slot A 0 swap entry - swap-count=1, saved tags
             madvise.pageout; r: ldg; require r:tag=7             | 0 | 1 claim holds
             r: ldg; forbid r:tag=7                               | 1 | forbid r:tag=7 does not hold
             r: ldg; assume r:tag=1; forbid r:tag=7               | 3 | assume r:tag=1 does not hold

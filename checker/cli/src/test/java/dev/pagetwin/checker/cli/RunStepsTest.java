@@ -54,7 +54,7 @@ class RunStepsTest {
             mmap;madvise.pageout                   | 2 | make that call in a .litmus file
             mmap;split va=0                        | 2 | for va=, make the call in a .litmus file
             mmap;fault;madvise advice=pageout      | 3 | line 3: madvise changes nothing
-            mmap;fault;fork;lazy-free.mark         | 3 | line 4: lazy-free.mark changes nothing
+            mmap;fault;lazy-free.mark;lazy-free.mark | 3 | line 4: lazy-free.mark changes nothing
             mmap;fault;madvise advice=pageout = ok | 0 | every step agrees
             mmap;fault;lazy-free.mark;store data=1;lazy-free.discard | 0 | line 5: lazy-free.discard failed EBUSY
             bounds order=2;mmap len=4 mte=yes;large.fault;stg tag=5;batch.free;stg va=1 tag=6;lazy-free.discard;ldg = 0;ldg va=1 = 6 | 0 | # A v0: no-pte

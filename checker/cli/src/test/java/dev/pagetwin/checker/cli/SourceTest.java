@@ -60,7 +60,7 @@ class SourceTest {
     @Test
     void exhaustiveSearchMatchesTheReference() throws Exception {
         CliRun result = CliRun.of("explore", "--source", store("", ""), "--preset", "tiny-storage-swap", "--out", temp);
-        assertThat(result.out()).containsPattern("all of 20,263 states ");
+        assertThat(result.out()).containsPattern("all of 21,071 states ");
     }
 
     @Test

@@ -8,7 +8,9 @@ import dev.pagetwin.spec.syscall.Content;
 import dev.pagetwin.spec.syscall.Observation;
 import dev.pagetwin.spec.syscall.Program;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -80,6 +82,20 @@ public record Answer(List<Map<String, List<String>>> calls) {
 
     /** Whether two outcomes have the same value wherever both know a fact. */
     boolean agreesWith(Answer other) {
+        return differencesFrom(other).isEmpty();
+    }
+
+    /** The facts in which this outcome differs from the most similar of some others. Empty if one agrees, or there is none. */
+    public Set<Fact> differencesFromClosest(List<Answer> others) {
+        return others.stream()
+                .map(this::differencesFrom)
+                .min(Comparator.comparingInt(Set::size))
+                .orElse(Set.of());
+    }
+
+    /** The facts that both outcomes know for some page, with different values. */
+    private Set<Fact> differencesFrom(Answer other) {
+        Set<Fact> differences = new LinkedHashSet<>();
         for (Fact fact : Fact.of(List.of(this))) {
             int pages = fact.isIn(other)
                     ? Math.max(fact.valuesIn(this).size(), fact.valuesIn(other).size())
@@ -88,11 +104,11 @@ public record Answer(List<Map<String, List<String>>> calls) {
                 String ours = fact.valueIn(this, page);
                 String theirs = fact.valueIn(other, page);
                 if (!ours.equals(theirs) && !ours.equals(UNKNOWN) && !theirs.equals(UNKNOWN)) {
-                    return false;
+                    differences.add(fact);
                 }
             }
         }
-        return true;
+        return differences;
     }
 
     private static List<Content.Field> fields(Call call) {
@@ -119,8 +135,9 @@ public record Answer(List<Map<String, List<String>>> calls) {
 
         /** Returns the facts, with a single value for each whose values are all equal. */
         public Map<String, List<String>> collapsed() {
-            valuesByName.replaceAll((name, values) -> Set.copyOf(values).size() == 1 ? List.of(values.get(0)) : values);
-            return valuesByName;
+            Map<String, List<String>> collapsed = new LinkedHashMap<>(valuesByName);
+            collapsed.replaceAll((name, values) -> Set.copyOf(values).size() == 1 ? List.of(values.get(0)) : values);
+            return collapsed;
         }
     }
 

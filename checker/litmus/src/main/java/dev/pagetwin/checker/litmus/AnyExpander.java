@@ -11,8 +11,10 @@ import dev.pagetwin.spec.syscall.Program;
 import dev.pagetwin.spec.syscall.Step;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** Turns a case with {@code any} lines into a case for each choice of calls. */
@@ -75,6 +77,9 @@ final class AnyExpander {
             expander.addLines(new Prefix(Memory.initial(testCase.program().setup()), List.of(), List.of(), List.of()));
             expanded.addAll(expander.cases);
         }
+        // Adjacent any lines reach one program in several ways.
+        Set<Object> keys = new HashSet<>();
+        expanded.removeIf(testCase -> !keys.add(testCase.key()));
         expanded.sort(
                 Comparator.comparingInt(testCase -> testCase.choice().calls().size()));
         return expanded;

@@ -9,8 +9,16 @@ import java.util.Set;
 
 /** The outcomes that one case has had on one kernel or design. */
 public final class CaseRuns {
-    /** The runs that have one outcome, with the variant and program of the first. */
-    public record Tally(Variant variant, Program program, long count) {
+    /**
+     * The runs that have one outcome, with the variant and program of the first.
+     *
+     * @param release the only release for which the model has the outcome, such as {@code 6.12}; otherwise empty
+     */
+    public record Tally(Variant variant, Program program, long count, String release) {
+        private Tally plus(Tally later) {
+            return new Tally(variant, program, count + later.count, release.equals(later.release) ? release : "");
+        }
+
         /** The swept delay of the first run. */
         public int delay() {
             return program.calls().get(variant.preempted()).get(Arg.DELAY);
@@ -26,10 +34,24 @@ public final class CaseRuns {
     /** Adds {@code count} runs that have one outcome. {@code program} is the first of them. */
     public void add(Variant variant, Program program, Answer outcome, long count) {
 
-        tallies.merge(
-                outcome,
-                new Tally(variant, program, count),
-                (first, next) -> new Tally(first.variant, first.program, first.count + next.count));
+        add(outcome, new Tally(variant, program, count, ""));
+    }
+
+    public void add(Answer outcome, Tally runs) {
+        tallies.merge(outcome, runs, Tally::plus);
+    }
+
+    /** See {@link Tally#release}. Empty too if no run has the outcome. */
+    String releaseOf(Answer outcome) {
+        Tally tally = tallies.get(outcome);
+        return tally == null ? "" : tally.release;
+    }
+
+    /** The outcomes that a release can have. */
+    List<Answer> outcomesOn(String release) {
+        return outcomes().stream()
+                .filter(outcome -> List.of("", release).contains(releaseOf(outcome)))
+                .toList();
     }
 
     /** Adds runs that have failed. {@code reason} is for the table, and is empty for a kernel, whose failures may be private. */
@@ -49,8 +71,7 @@ public final class CaseRuns {
     /** These runs without some facts. Outcomes that differed only in those become one. */
     CaseRuns without(Set<Fact> facts) {
         CaseRuns narrowed = new CaseRuns();
-        tallies.forEach(
-                (outcome, tally) -> narrowed.add(tally.variant, tally.program, outcome.without(facts), tally.count));
+        tallies.forEach((outcome, tally) -> narrowed.add(outcome.without(facts), tally));
         narrowed.addFailures(failure, failed);
         narrowed.incomplete = incomplete;
         return narrowed;

@@ -72,6 +72,12 @@ public record ClaimCheck(Litmus test, Claim claim, boolean namesCases) {
         if (!tested.isModel()) {
             return unjudged(Cause.FACT_UNKNOWN, "cannot be judged: the kernel reports no " + fact.name());
         }
+        List<String> limits = tested.limitsHiding(fact.name(), cases);
+        if (!limits.isEmpty()) {
+            return unjudged(
+                    Cause.FACT_UNKNOWN,
+                    "cannot be judged: a limit of the model makes " + fact.name() + " unknown. " + limits.get(0));
+        }
         if (tested.lacks(test, fact.name())) {
             return unjudged(Cause.FACT_LACKING, "cannot be judged: the model lacks the fact " + fact.name() + " here");
         }
@@ -90,7 +96,24 @@ public record ClaimCheck(Litmus test, Claim claim, boolean namesCases) {
                 .toList();
         return certain.isEmpty()
                 ? doesNotHold(Cause.WITNESS_LEFT_OUT, broken, " after the calls that can run here", null)
-                : fails(certain, tested, "");
+                : fails(certain, tested, aboutReleases(certain, tested));
+    }
+
+    /** Says so if the model breaks a claim in these cases only with the policy of one release. */
+    private String aboutReleases(List<Litmus.Case> broken, Column tested) {
+        List<String> holding = new ArrayList<>(tested.releases());
+        for (Litmus.Case testCase : broken) {
+            holding.removeIf(release -> {
+                List<Answer> outcomes = tested.runsOf(testCase).outcomesOn(release);
+                return outcomes.isEmpty() || !claim.isKnownIn(outcomes) || !claim.holds(testCase, outcomes);
+            });
+        }
+        if (holding.isEmpty()) {
+            return "";
+        }
+        List<String> breaking = new ArrayList<>(tested.releases());
+        breaking.removeAll(holding);
+        return " as Linux " + String.join(" and ", breaking) + "; it does as " + String.join(" and ", holding);
     }
 
     private UnmetClaim blame(List<Litmus.Case> broken, Column tested, Column base) {

@@ -1,6 +1,7 @@
 package dev.pagetwin.checker.litmus;
 
 import dev.pagetwin.spec.monitor.Exemption;
+import java.util.List;
 
 /** The runs of a litmus test on one kernel or design: a column of the table of outcomes. */
 public interface Column {
@@ -16,6 +17,14 @@ public interface Column {
     /** Whether the outcomes are those that the model allows, and not those that a kernel has shown. */
     default boolean isModel() {
         return false;
+    }
+
+    /** The releases of Linux that the runs stand for, such as {@code 6.12}: a kernel's own, or those that the model follows. */
+    List<String> releases();
+
+    /** What Linux does where the model has met a limit in some cases, and so does not know a fact. One sentence for each limit. */
+    default List<String> limitsHiding(String fact, List<Litmus.Case> cases) {
+        return List.of();
     }
 
     /** Whether no outcome of a test has a known value for the fact with this name, in any call that asks for it. */

@@ -1,18 +1,19 @@
 package dev.pagetwin.checker.litmus;
 
+import dev.pagetwin.checker.common.result.OutcomeRows;
 import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.common.text.Wrap;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.StringJoiner;
+import java.util.TreeSet;
+import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
@@ -23,8 +24,8 @@ public final class JointTable {
 
     private final List<Headed> columns = new ArrayList<>();
 
-    /** For the key of each case, the outcomes that a kernel shows and the reference forbids. */
-    private final Map<Object, Set<Answer>> gaps = new HashMap<>();
+    /** For the key of each case, the outcomes that a kernel shows and the reference forbids, with the facts that set each apart. */
+    private final Map<Object, Map<Answer, Set<Fact>>> gaps = new HashMap<>();
 
     /** Adds a column. Designs come before kernels. */
     public void add(String heading, OutcomeTable<?> table) {
@@ -37,21 +38,25 @@ public final class JointTable {
     }
 
     /**
-     * Marks the outcomes of the kernels so far that the model forbids. Only kernels with its {@code pageSize} are held to it.
+     * Marks the outcomes of the kernels so far that the model forbids for their releases. Only kernels with its {@code pageSize}
+     * are held to it.
      *
-     * @param allowed all outcomes of a case on the reference; empty if those are not known
+     * @param allowed all outcomes of a case on the reference, for a release; empty if those are not known
      */
-    public void markGaps(int pageSize, Function<Litmus.Case, Collection<Answer>> allowed) {
+    public void markGaps(int pageSize, BiFunction<Litmus.Case, String, List<Answer>> allowed) {
         for (Headed column : columns) {
             if (column.table.test().pageSize() != pageSize) {
                 continue;
             }
+            Column kernel = column.table.tested();
             for (Litmus.Case testCase : column.table.test().cases()) {
-                Collection<Answer> ofReference = allowed.apply(testCase);
-                for (Answer outcome : column.table.tested().runsOf(testCase).outcomes()) {
-                    if (!ofReference.isEmpty() && ofReference.stream().noneMatch(outcome::agreesWith)) {
-                        gaps.computeIfAbsent(testCase.key(), key -> new HashSet<>())
-                                .add(outcome);
+                List<Answer> ofReference =
+                        allowed.apply(testCase, kernel.releases().get(0));
+                for (Answer outcome : kernel.runsOf(testCase).outcomes()) {
+                    Set<Fact> differences = outcome.differencesFromClosest(ofReference);
+                    if (!differences.isEmpty()) {
+                        gaps.computeIfAbsent(testCase.key(), key -> new LinkedHashMap<>())
+                                .put(outcome, differences);
                     }
                 }
             }
@@ -75,9 +80,12 @@ public final class JointTable {
         List<Litmus.Case> cases = test().cases();
         List<Litmus.Case> compared =
                 cases.stream().filter(this::isAnsweredByAll).toList();
+        Set<Fact> hidden = hiddenFacts(test());
         StringJoiner parts = new StringJoiner("; ");
         parts.add("the outcomes differ in "
-                + compared.stream().filter(this::differs).count() + " of " + Phrases.count(compared.size(), "case"));
+                + compared.stream()
+                        .filter(testCase -> differs(testCase, hidden))
+                        .count() + " of " + Phrases.count(compared.size(), "case"));
         if (compared.size() < cases.size()) {
             parts.add(Phrases.count(cases.size() - compared.size(), "case") + " not compared");
         }
@@ -90,17 +98,15 @@ public final class JointTable {
     /** The test's question, and the table. */
     public List<String> lines() {
         Litmus test = test();
-        Set<Fact> hidden = hasDesign() ? unsharedFacts(test) : Set.of();
-        Map<Object, List<CaseRuns>> narrowed = new HashMap<>();
-        Function<Litmus.Case, List<CaseRuns>> shownRuns = testCase -> narrowed.computeIfAbsent(
-                testCase.key(),
-                key -> runsOf(testCase).stream()
-                        .map(runs -> runs.without(hidden))
-                        .toList());
-        Map<OutcomeTable.Row, List<Litmus.Case>> rows =
-                OutcomeTable.rows(test, shownRuns, (testCase, outcome) -> side(testCase, outcome, hidden));
+        Set<Fact> hidden = hiddenFacts(test);
         List<String> lines = new ArrayList<>(test.questionLines());
-        lines.addAll(new OutcomeText(test, columns.stream().map(Headed::heading).toList(), shownRuns, rows).lines());
+        lines.addAll(text(test, hidden).lines());
+        if (hasGaps()) {
+            String names = gapFacts().stream()
+                    .map(fact -> test.labels().get(fact.call()) + ":" + fact.name())
+                    .collect(Collectors.joining(" "));
+            lines.addAll(Wrap.words("  - ", "Linux differs from the model in " + names));
+        }
         if (!hidden.isEmpty()) {
             lines.addAll(Wrap.words(
                     "  - ",
@@ -110,8 +116,32 @@ public final class JointTable {
         return lines;
     }
 
+    /** The table for JSON and HTML. */
+    public OutcomeRows forReports() {
+        Litmus test = test();
+        return text(test, hiddenFacts(test)).forReports();
+    }
+
+    private OutcomeText text(Litmus test, Set<Fact> hidden) {
+        Map<Object, List<CaseRuns>> narrowed = new HashMap<>();
+        Function<Litmus.Case, List<CaseRuns>> shownRuns = testCase -> narrowed.computeIfAbsent(
+                testCase.key(),
+                key -> runsOf(testCase).stream()
+                        .map(runs -> runs.without(hidden))
+                        .toList());
+        Map<OutcomeTable.Row, List<Litmus.Case>> rows =
+                OutcomeTable.rows(test, shownRuns, (testCase, outcome) -> side(testCase, outcome, hidden));
+        return new OutcomeText(test, columns.stream().map(Headed::heading).toList(), shownRuns, rows);
+    }
+
+    private Set<Fact> gapFacts() {
+        Set<Fact> facts = new TreeSet<>(Comparator.comparingInt(Fact::call).thenComparing(Fact::name));
+        gaps.values().forEach(ofCase -> ofCase.values().forEach(facts::addAll));
+        return facts;
+    }
+
     private OutcomeTable.Side side(Litmus.Case testCase, Answer shown, Set<Fact> hidden) {
-        boolean isGap = gaps.getOrDefault(testCase.key(), Set.of()).stream()
+        boolean isGap = gaps.getOrDefault(testCase.key(), Map.of()).keySet().stream()
                 .anyMatch(gap -> gap.without(hidden).equals(shown));
         if (isGap) {
             return OutcomeTable.Side.GAP;
@@ -130,8 +160,14 @@ public final class JointTable {
                                 !outcomes.contains(shown) && outcomes.stream().anyMatch(shown::agreesWith));
     }
 
-    /** The facts that only some outcomes of a case know, and that would split its rows. The facts that the test names stay. */
-    private Set<Fact> unsharedFacts(Litmus test) {
+    /**
+     * Beside a design, the facts that only some outcomes of a case know, and that would split its rows. The facts that the test
+     * names stay, and so do those of a gap.
+     */
+    private Set<Fact> hiddenFacts(Litmus test) {
+        if (!hasDesign()) {
+            return Set.of();
+        }
         Set<Fact> unshared = new LinkedHashSet<>();
         for (Litmus.Case testCase : test.cases()) {
             List<Answer> outcomes = outcomesOf(testCase);
@@ -143,6 +179,7 @@ public final class JointTable {
             }
         }
         test.cases().forEach(testCase -> testCase.writtenFacts().forEach(unshared::remove));
+        unshared.removeAll(gapFacts());
         return unshared;
     }
 
@@ -164,15 +201,33 @@ public final class JointTable {
         return true;
     }
 
-    private boolean differs(Litmus.Case testCase) {
-        for (Answer outcome : outcomesOf(testCase)) {
-            Predicate<Answer> same = hasDesign() ? outcome::agreesWith : outcome::equals;
-            if (runsOf(testCase).stream()
-                    .anyMatch(runs -> runs.outcomes().stream().noneMatch(same))) {
-                return true;
+    /** The {@code hidden} facts do not count, since the table could not show such a difference. */
+    private boolean differs(Litmus.Case testCase, Set<Fact> hidden) {
+        for (Headed first : columns) {
+            for (Headed second : columns) {
+                if (hasOutcomeBeyond(testCase, first.table.tested(), second.table.tested(), hidden)) {
+                    return true;
+                }
             }
         }
         return runsOf(testCase).stream().map(CaseRuns::failure).distinct().count() > 1;
+    }
+
+    private boolean hasOutcomeBeyond(Litmus.Case testCase, Column column, Column other, Set<Fact> hidden) {
+        for (Answer outcome : outcomesBeside(testCase, column, other)) {
+            Predicate<Answer> same = hasDesign() ? outcome.without(hidden)::agreesWith : outcome::equals;
+            if (outcomesBeside(testCase, other, column).stream().noneMatch(same)) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    /** The outcomes of a column. Beside a kernel whose release it follows, a design has only those of that release. */
+    private static List<Answer> outcomesBeside(Litmus.Case testCase, Column column, Column other) {
+        String release = other.releases().get(0);
+        CaseRuns runs = column.runsOf(testCase);
+        return !other.isModel() && column.releases().contains(release) ? runs.outcomesOn(release) : runs.outcomes();
     }
 
     private List<Answer> outcomesOf(Litmus.Case testCase) {

@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.litmus;
 
+import dev.pagetwin.spec.syscall.Call;
 import dev.pagetwin.spec.syscall.CallType;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -41,6 +42,13 @@ public record NamedFacts(List<Fact> named, List<Integer> narrowed) {
                         .filter(fact -> fact.call() != Litmus.NO_CALL)
                         .toList(),
                 narrowed.stream().map(choice::placeOf).toList());
+    }
+
+    /** The names of the facts, costs and counters that the outcome has for a call, which is counted from 0. */
+    public Set<String> shownBy(int index, Call call) {
+        Set<String> names = new LinkedHashSet<>(narrowed.contains(index) ? List.of() : Answer.names(call));
+        named.stream().filter(fact -> fact.call() == index).forEach(fact -> names.add(fact.name()));
+        return names;
     }
 
     /** Returns the outcome of a run that has {@code shown} some facts. {@code measures} gives the value of a cost or a counter. */

@@ -1,10 +1,12 @@
 package dev.pagetwin.checker.litmus;
 
+import dev.pagetwin.checker.common.result.OutcomeRows;
 import dev.pagetwin.checker.common.result.Output;
 import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.spec.monitor.Exemption;
 import dev.pagetwin.spec.syscall.Program;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -38,8 +40,12 @@ public record OutcomeTable<C extends Column>(
         }
     }
 
-    /** One row of the table. For each column, it says whether all cases of the row or none have the outcome, and have run. */
-    record Row(Answer outcome, Side side, List<Boolean> seenBy, List<Boolean> runBy) {}
+    /**
+     * One row of the table. For each column, it says whether all cases of the row or none have the outcome, and have run.
+     *
+     * @param release the only release for which the designs have the outcome; otherwise empty
+     */
+    record Row(Answer outcome, Side side, String release, List<Boolean> seenBy, List<Boolean> runBy) {}
 
     /** The columns of the table: the base, if there is one, and the kernel under test. */
     List<Column> columns() {
@@ -67,8 +73,12 @@ public record OutcomeTable<C extends Column>(
             for (Answer outcome : outcomes) {
                 List<Boolean> seenBy =
                         columns.stream().map(runs -> runs.count(outcome) > 0).toList();
+                String release = columns.stream()
+                        .map(runs -> runs.releaseOf(outcome))
+                        .max(Comparator.naturalOrder())
+                        .orElse("");
                 rows.computeIfAbsent(
-                                new Row(outcome, side.apply(testCase, outcome), seenBy, runBy),
+                                new Row(outcome, side.apply(testCase, outcome), release, seenBy, runBy),
                                 row -> new ArrayList<>())
                         .add(testCase);
             }
@@ -147,7 +157,15 @@ public record OutcomeTable<C extends Column>(
 
     /** The table as text. Empty if no run has ended. */
     public List<String> lines() {
-        return new OutcomeText(test, base == null ? List.of("runs") : List.of("base", "patch"), this::runsOf, rows())
-                .lines();
+        return text().lines();
+    }
+
+    /** The table for JSON and HTML. */
+    public OutcomeRows forReports() {
+        return text().forReports();
+    }
+
+    private OutcomeText text() {
+        return new OutcomeText(test, base == null ? List.of("runs") : List.of("base", "patch"), this::runsOf, rows());
     }
 }

@@ -1,17 +1,18 @@
 package dev.pagetwin.checker.litmus;
 
+import dev.pagetwin.checker.common.result.OutcomeRows;
 import dev.pagetwin.checker.common.text.Wrap;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.StringJoiner;
 import java.util.function.Function;
 import java.util.function.ToLongFunction;
+import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** Prints an {@link OutcomeTable}: the calls with the facts that all outcomes share, and then a row with the other facts for each outcome. */
 final class OutcomeText {
@@ -69,11 +70,39 @@ final class OutcomeText {
             lines.addAll(callLines(call, failed.isEmpty() ? " -> always " : " -> in the runs that pass, "));
         }
         lines.add(aligned(headings) + "outcome");
-        rows.forEach((row, cases) -> lines.addAll(rowLines(row, cases)));
-        failed.forEach((row, cases) -> lines.addAll(Wrap.words(
-                counts(cases, runs -> runs.failure().equals(row.reason) ? runs.failed() : 0),
-                (row.reason.isEmpty() ? "FAILED" : "FAILED: " + row.reason) + forCases(cases))));
+        for (OutcomeRows.Row row : forReports().rows()) {
+            lines.addAll(Wrap.words(aligned(row.counts()), row.text()));
+        }
         return lines;
+    }
+
+    OutcomeRows forReports() {
+        List<OutcomeRows.Row> shown = new ArrayList<>();
+        rows.forEach((row, cases) -> shown.add(new OutcomeRows.Row(
+                counts(cases, runs -> runs.count(row.outcome())),
+                values(varyingFacts, row.outcome()),
+                text(row, cases))));
+        failedRows()
+                .forEach((row, cases) -> shown.add(new OutcomeRows.Row(
+                        counts(cases, runs -> runs.failure().equals(row.reason) ? runs.failed() : 0),
+                        Map.of(),
+                        (row.reason.isEmpty() ? "FAILED" : "FAILED: " + row.reason) + forCases(cases))));
+        Map<String, String> always = new LinkedHashMap<>();
+        for (Fact fact : sharedFacts) {
+            always.putAll(
+                    values(List.of(fact), outcomesWith(fact.call(), outcomes).get(0)));
+        }
+        return new OutcomeRows(headings, always, shown);
+    }
+
+    private Map<String, String> values(List<Fact> facts, Answer outcome) {
+        Map<String, String> values = new LinkedHashMap<>();
+        for (Fact fact : facts) {
+            if (fact.isIn(outcome)) {
+                values.put(test.labels().get(fact.call()) + ":" + fact.name(), Ranges.text(fact.valuesIn(outcome)));
+            }
+        }
+        return values;
     }
 
     private Map<FailedRow, List<Litmus.Case>> failedRows() {
@@ -109,7 +138,7 @@ final class OutcomeText {
         return Wrap.words("  " + test.labels().get(call) + ": ", test.calls().get(call) + facts);
     }
 
-    private List<String> rowLines(OutcomeTable.Row row, List<Litmus.Case> cases) {
+    private String text(OutcomeTable.Row row, List<Litmus.Case> cases) {
         String nothingToShow = test.hasAny() ? "every check passes" : "every call succeeds";
         StringJoiner facts = new StringJoiner(" ").setEmptyValue(sharedFacts.isEmpty() ? nothingToShow : "as above");
         // Without its unknown facts, such a row would have nothing that sets it apart.
@@ -128,16 +157,17 @@ final class OutcomeText {
             }
         }
         String side = row.side() == OutcomeTable.Side.EITHER ? "" : " (" + row.side().text + ")";
-        return Wrap.words(counts(cases, runs -> runs.count(row.outcome())), facts + forCases(cases) + side);
+        String release = row.release().isEmpty() ? "" : " (model: only as Linux " + row.release() + ")";
+        return facts + forCases(cases) + release + side;
     }
 
     private boolean isLeftOut(Fact fact, Answer outcome) {
         return !named.contains(fact) && fact.isUnreadIn(outcome);
     }
 
-    /** The sum of a count over some cases, in each column. A column that has run none of them has a dash. */
-    private String counts(List<Litmus.Case> cases, ToLongFunction<CaseRuns> count) {
-        List<String> sums = new ArrayList<>();
+    /** The sum of a count over some cases, in each column. It is null for a column that has run none of them. */
+    private List<@Nullable Long> counts(List<Litmus.Case> cases, ToLongFunction<CaseRuns> count) {
+        List<@Nullable Long> sums = new ArrayList<>();
         for (int column = 0; column < headings.size(); column++) {
             long sum = 0;
             boolean hasRun = false;
@@ -146,9 +176,9 @@ final class OutcomeText {
                 sum += count.applyAsLong(runs);
                 hasRun |= runs.hasRun();
             }
-            sums.add(hasRun ? String.format(Locale.ROOT, "%,d", sum) : "-");
+            sums.add(hasRun ? Long.valueOf(sum) : null);
         }
-        return aligned(sums);
+        return sums;
     }
 
     private String aligned(List<String> cells) {

@@ -1,5 +1,6 @@
 package dev.pagetwin.impl.arch.mte;
 
+import dev.pagetwin.impl.Ids;
 import dev.pagetwin.spec.id.PfnNo;
 import dev.pagetwin.spec.id.SlotNo;
 import java.util.Arrays;
@@ -27,8 +28,10 @@ public class MteCached extends MteSwapTags {
 
     @Override
     public void swapCacheDropped(@PfnNo int pfn, @SlotNo int slot) {
-        if (taken.get(slot)) {
-            save(pfn, slot);
+        for (int i = 0; i < env().folioPages(pfn); i++) {
+            if (taken.get(slot + i)) {
+                save(Ids.pfn(pfn + i), Ids.slot(slot + i));
+            }
         }
     }
 

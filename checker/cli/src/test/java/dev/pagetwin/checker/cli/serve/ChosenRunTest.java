@@ -56,13 +56,13 @@ class ChosenRunTest {
     void theDiagramsFollowAPageThroughSwapAndMunmap() {
         ChosenRun run = open(null, "mmap mte=yes", "stg va=v0 tag=7", "madvise.pageout", "fork child=B");
         assertThat(Projection.ofPage(run.recording(), MmId.of(0), Va.of(0)))
-                .containsEntry(DiagramState.SAVED_SHARED, "s0")
+                .containsEntry(DiagramState.SAVED_SHARED, "s4")
                 .containsEntry(DiagramState.PTE_SWAP, "A v0");
 
         run.choose("exit mm=B", "");
         run.choose("munmap", "");
         assertThat(Projection.ofPage(run.recording(), MmId.of(0), Va.of(0)))
-                .containsEntry(DiagramState.SAVED_NONE, "s0")
+                .containsEntry(DiagramState.SAVED_NONE, "s4")
                 .containsEntry(DiagramState.PAGE_FREE, "p0");
     }
 

@@ -1,9 +1,13 @@
 package dev.pagetwin.checker.common.report;
 
+import dev.pagetwin.checker.common.result.OutcomeRows;
+import dev.pagetwin.checker.common.result.TestResult;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.StringJoiner;
+import java.util.stream.Stream;
 
 /**
  * The HTML report of a run, with links to its counterexamples.
@@ -38,9 +42,42 @@ public record RunPage(
      *
      * @param plot an SVG chart, or empty
      * @param head the table headings; a leading {@code >} marks a numeric column
-     * @param rows the table rows; the table is omitted if empty
+     * @param rows the table rows; the table is omitted if empty. A cell of several lines keeps its layout
      */
-    public record Section(String title, String note, String plot, List<String> head, List<List<String>> rows) {}
+    public record Section(String title, String note, String plot, List<String> head, List<List<String>> rows) {
+        /** A section for each test that has a table of outcomes. */
+        public static List<Section> ofOutcomes(List<TestResult> tests) {
+            List<Section> sections = new ArrayList<>();
+            for (TestResult test : tests) {
+                OutcomeRows table = test.outcomes();
+                if (table != null) {
+                    sections.add(of(test.name(), table));
+                }
+            }
+            return sections;
+        }
+
+        private static Section of(String title, OutcomeRows table) {
+            List<String> head = new ArrayList<>(List.of("outcome"));
+            table.columns().forEach(column -> head.add(">" + column));
+            List<List<String>> rows = table.rows().stream()
+                    .map(row -> Stream.concat(Stream.of(row.text()), row.counts().stream())
+                            .toList())
+                    .toList();
+            StringJoiner always = new StringJoiner(" ", "In every outcome: ", "").setEmptyValue("");
+            table.always().forEach((fact, value) -> always.add(fact + "=" + value));
+            return new Section(title, always.toString(), "", head, rows);
+        }
+    }
+
+    /** The variables of the partial {@code sections}. */
+    public static List<Map<String, Object>> parts(List<Section> sections) {
+        List<Map<String, Object>> parts = new ArrayList<>();
+        for (Section section : sections) {
+            parts.add(part(section, parts.size()));
+        }
+        return parts;
+    }
 
     /** Renders the HTML. */
     public String html() {
@@ -59,11 +96,7 @@ public record RunPage(
         }
         model.put("notes", notes);
         model.put("found", found);
-        List<Map<String, Object>> parts = new ArrayList<>();
-        for (Section section : sections) {
-            parts.add(part(section, parts.size()));
-        }
-        model.put("sections", parts);
+        model.put("sections", parts(sections));
         model.put("data", Templates.data(document));
         return Templates.page(RunPage.class, "run", model, "");
     }
@@ -79,7 +112,16 @@ public record RunPage(
         for (List<String> row : section.rows()) {
             List<Map<String, Object>> cells = new ArrayList<>();
             for (int i = 0; i < row.size(); i++) {
-                cells.add(Map.of("text", row.get(i), "num", numbers.get(i), "first", i == 0));
+                boolean isListing = i > 0 && row.get(i).contains("\n");
+                cells.add(Map.of(
+                        "text",
+                        isListing ? "" : row.get(i),
+                        "lines",
+                        isListing ? row.get(i).lines().toList() : List.of(),
+                        "num",
+                        numbers.get(i),
+                        "first",
+                        i == 0));
             }
             rows.add(Map.of("cells", cells));
         }

@@ -1,6 +1,7 @@
 package dev.pagetwin.checker.common.report;
 
 import dev.pagetwin.checker.common.result.BadInput;
+import dev.pagetwin.checker.common.result.OutcomeRows;
 import dev.pagetwin.checker.common.result.Output;
 import dev.pagetwin.checker.common.result.RunContext;
 import dev.pagetwin.checker.common.result.RunResult;
@@ -97,15 +98,16 @@ public record RunReport(String command, RunResult result) {
             String name,
             String verdict,
             String message,
+            @Json.OmitNull @Nullable OutcomeRows outcomes,
             @Json.OmitNull @Nullable String detail,
             @Json.Inline @Nullable FailureJson failure) {
         static TestJson of(TestResult test) {
-            boolean explained =
-                    test.verdict() == Verdict.INCONCLUSIVE && !test.detail().isEmpty();
+            boolean explained = test.verdict() != Verdict.FAIL && !test.detail().isEmpty();
             return new TestJson(
                     test.name(),
                     Output.lower(test.verdict()),
                     test.message(),
+                    test.outcomes(),
                     explained ? test.detail() : null,
                     test.verdict() == Verdict.FAIL ? FailureJson.of(test) : null);
         }
@@ -163,7 +165,8 @@ public record RunReport(String command, RunResult result) {
                 .map(test ->
                         List.of(test.name(), test.text(), test.html() == null ? test.detail() : "see " + page(test)))
                 .toList();
-        RunPage.Section table = new RunPage.Section("Tests", "", "", List.of("test", "result", "detail"), rows);
-        return new RunPage(command, result.lastLine(), result.summary(), List.of(), List.of(table), json()).html();
+        List<RunPage.Section> sections = new ArrayList<>(RunPage.Section.ofOutcomes(result.tests()));
+        sections.add(new RunPage.Section("Tests", "", "", List.of("test", "result", "detail"), rows));
+        return new RunPage(command, result.lastLine(), result.summary(), List.of(), sections, json()).html();
     }
 }

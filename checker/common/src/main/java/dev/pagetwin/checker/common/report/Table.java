@@ -49,18 +49,23 @@ public final class Table {
      * to another table below, which repeats the first column.
      */
     public List<String> lines(Colours colours) {
+        return lines(colours, Wrap.WIDTH);
+    }
+
+    /** Like {@link #lines(Colours)}, within so many characters. */
+    public List<String> lines(Colours colours, int lineWidth) {
         List<String> lines = new ArrayList<>();
         int next = 1;
         do {
             int[] widths = new int[headings.size()];
             widths[0] = width(0, /* word= */ false);
-            int room = Wrap.WIDTH - width(0, /* word= */ true);
+            int room = lineWidth - width(0, /* word= */ true);
             int from = next;
             while (next < widths.length && (next == from || room >= GAP.length() + width(next, /* word= */ true))) {
                 widths[next] = width(next, /* word= */ false);
                 room -= GAP.length() + width(next++, /* word= */ true);
             }
-            narrow(widths);
+            narrow(widths, lineWidth);
             if (from > 1) {
                 lines.add("");
             }
@@ -72,13 +77,13 @@ public final class Table {
     }
 
     /** Narrows the widest wrappable column until the table fits. */
-    private void narrow(int[] widths) {
+    private void narrow(int[] widths, int lineWidth) {
         for (int over = Arrays.stream(widths)
                                 .filter(w -> w > 0)
                                 .map(w -> w + GAP.length())
                                 .sum()
                         - GAP.length()
-                        - Wrap.WIDTH;
+                        - lineWidth;
                 over > 0;
                 over--) {
             int widest = -1;

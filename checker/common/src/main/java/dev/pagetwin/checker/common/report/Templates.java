@@ -13,6 +13,7 @@ import java.security.NoSuchAlgorithmException;
 import java.util.Base64;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Set;
 
 /** Renders Mustache templates as self-contained HTML. */
 public final class Templates {
@@ -25,7 +26,7 @@ public final class Templates {
             .emptyStringIsFalse(true)
             .zeroIsFalse(true);
 
-    private static final String SHARED_PARTIAL = "head";
+    private static final Set<String> SHARED_PARTIALS = Set.of("head", "sections");
 
     private Templates() {}
 
@@ -41,7 +42,7 @@ public final class Templates {
         variables.put("styleHash", hash(style));
         variables.put("scriptHash", hash(code));
         return COMPILER.withLoader(
-                        partial -> template(partial.equals(SHARED_PARTIAL) ? Templates.class : owner, partial))
+                        partial -> template(SHARED_PARTIALS.contains(partial) ? Templates.class : owner, partial))
                 .compile(template(owner, template))
                 .execute(variables);
     }

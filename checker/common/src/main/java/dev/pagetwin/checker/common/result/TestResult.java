@@ -15,6 +15,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param counterexample the file written for this failure
  * @param location where the SARIF report points
  * @param html renders a self-contained HTML report of this test
+ * @param outcomes the table of a litmus test, which {@code detail} has as text
  * @param excuse why the target is not to blame for this result
  */
 public record TestResult(
@@ -27,6 +28,7 @@ public record TestResult(
         @Nullable Path counterexample,
         @Nullable Location location,
         @Nullable Supplier<String> html,
+        @Nullable OutcomeRows outcomes,
         Excuse excuse) {
     /** Why a result that is no PASS does not count against the target. */
     public enum Excuse {
@@ -46,11 +48,12 @@ public record TestResult(
     /** A result whose signature is its name and message. */
     public static TestResult of(String name, Verdict verdict, String message) {
         String signature = name + ": " + message;
-        return new TestResult(name, verdict, message, signature, signature, "", null, null, null, Excuse.NONE);
+        return new TestResult(name, verdict, message, signature, signature, "", null, null, null, null, Excuse.NONE);
     }
 
     public TestResult withName(String name) {
-        return new TestResult(name, verdict, message, signature, title, detail, counterexample, location, html, excuse);
+        return new TestResult(
+                name, verdict, message, signature, title, detail, counterexample, location, html, outcomes, excuse);
     }
 
     /** Sets a signature that is also the title. */
@@ -59,23 +62,33 @@ public record TestResult(
     }
 
     public TestResult withSignature(String signature, String title) {
-        return new TestResult(name, verdict, message, signature, title, detail, counterexample, location, html, excuse);
+        return new TestResult(
+                name, verdict, message, signature, title, detail, counterexample, location, html, outcomes, excuse);
     }
 
     public TestResult withDetail(String detail) {
-        return new TestResult(name, verdict, message, signature, title, detail, counterexample, location, html, excuse);
+        return new TestResult(
+                name, verdict, message, signature, title, detail, counterexample, location, html, outcomes, excuse);
     }
 
     public TestResult withCounterexample(Path counterexample) {
-        return new TestResult(name, verdict, message, signature, title, detail, counterexample, location, html, excuse);
+        return new TestResult(
+                name, verdict, message, signature, title, detail, counterexample, location, html, outcomes, excuse);
     }
 
     public TestResult withLocation(Location location) {
-        return new TestResult(name, verdict, message, signature, title, detail, counterexample, location, html, excuse);
+        return new TestResult(
+                name, verdict, message, signature, title, detail, counterexample, location, html, outcomes, excuse);
     }
 
     public TestResult withHtml(Supplier<String> html) {
-        return new TestResult(name, verdict, message, signature, title, detail, counterexample, location, html, excuse);
+        return new TestResult(
+                name, verdict, message, signature, title, detail, counterexample, location, html, outcomes, excuse);
+    }
+
+    public TestResult withOutcomes(OutcomeRows outcomes) {
+        return new TestResult(
+                name, verdict, message, signature, title, detail, counterexample, location, html, outcomes, excuse);
     }
 
     /** Marks this failure as expected. */
@@ -84,7 +97,8 @@ public record TestResult(
     }
 
     TestResult excused(Excuse excuse) {
-        return new TestResult(name, verdict, message, signature, title, detail, counterexample, location, html, excuse);
+        return new TestResult(
+                name, verdict, message, signature, title, detail, counterexample, location, html, outcomes, excuse);
     }
 
     /** Whether this failure is expected, and so does not fail the run. */

@@ -2,6 +2,7 @@ package dev.pagetwin.checker.linux.report;
 
 import dev.pagetwin.checker.common.report.Colours;
 import dev.pagetwin.checker.common.report.Json;
+import dev.pagetwin.checker.common.report.RunPage;
 import dev.pagetwin.checker.common.report.RunReport;
 import dev.pagetwin.checker.common.result.Output;
 import dev.pagetwin.checker.common.result.RunContext;
@@ -287,6 +288,7 @@ public record KernelReport(
                         patch,
                         title,
                         problems(),
+                        RunPage.Section.ofOutcomes(tests),
                         Stream.of(Topic.BASE, Topic.BROKEN, Topic.WARNING, Topic.SERIES, Topic.KERNEL)
                                 .flatMap(topic -> row(topic, true).stream())
                                 .toList(),

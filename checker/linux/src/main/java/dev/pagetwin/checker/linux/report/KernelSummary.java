@@ -137,6 +137,11 @@ public final class KernelSummary {
         tables = comparison;
     }
 
+    /** Whether a litmus test's table is in its own result. */
+    public boolean showsTables() {
+        return tables == null;
+    }
+
     /** The lines that show a test's question and table in its result. There are none if the table is diverted. */
     public List<String> present(OutcomeTable<Sweep> table) {
         if (tables != null) {

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.pagetwin.checker.common.host.Directories;
+import dev.pagetwin.checker.common.report.RunPage;
 import dev.pagetwin.checker.common.report.RunReport;
 import dev.pagetwin.checker.common.report.Templates;
 import dev.pagetwin.checker.common.result.TestResult;
@@ -30,6 +31,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * @param patch the title of the series; empty without one
  * @param problems the tests that have failed or are inconclusive
+ * @param tables the outcomes of litmus tests
  * @param header the few lines that precede the diff
  * @param coverage has no hunks if there is no series
  * @param matrix from {@link Matrix}; null if there was no search
@@ -38,6 +40,7 @@ public record PatchPage(
         String patch,
         String verdict,
         List<TestResult> problems,
+        List<RunPage.Section> tables,
         List<String> header,
         List<TestResult> changes,
         CoverageReport coverage,
@@ -76,6 +79,7 @@ public record PatchPage(
         model.put("others", folded);
         model.put("otherCount", folded.size());
         model.put("header", header);
+        model.put("sections", RunPage.parts(tables));
         model.put("changes", changes.stream().map(PatchPage::test).toList());
         model.put("changeCount", changes.size());
         model.put("summary", summary);

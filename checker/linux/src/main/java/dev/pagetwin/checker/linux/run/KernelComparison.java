@@ -2,12 +2,14 @@ package dev.pagetwin.checker.linux.run;
 
 import dev.pagetwin.checker.common.result.RunContext;
 import dev.pagetwin.checker.common.result.RunResult;
+import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.linux.report.KernelSummary;
 import dev.pagetwin.checker.linux.report.Topic;
 import dev.pagetwin.checker.litmus.JointTable;
 import dev.pagetwin.checker.litmus.Litmus;
 import dev.pagetwin.checker.model.verdict.LitmusEvidence.JointOutcomes;
 import dev.pagetwin.checker.model.verdict.ModelVerdicts;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -36,45 +38,52 @@ public final class KernelComparison implements OpenKernel {
 
     @Override
     public RunResult run(UserTests tests, RunContext context) {
-        KernelSummary summary = new KernelSummary();
         Map<String, JointTable> tables = new LinkedHashMap<>();
+        Map<String, KernelSummary> ofKernels = new LinkedHashMap<>();
+        kernels.forEach((name, target) -> {
+            if (!context.stop().requested()) {
+                ofKernels.put(name, runOn(name, target, tests, tables, context));
+            }
+        });
+        RunResult ofDesigns = designs == null || context.stop().requested()
+                ? new RunResult(List.of(), List.of(), "", null, null)
+                : designs.addTo(tables, tests.litmus(), context);
+        List<TestResult> ofColumns = new ArrayList<>(ofDesigns.tests());
+        ofKernels.values().forEach(kernel -> ofColumns.addAll(kernel.tests()));
 
-        for (Map.Entry<String, KernelTarget> kernel : kernels.entrySet()) {
-            if (context.stop().requested()) {
-                break;
-            }
-            String name = kernel.getKey();
-            RunContext named = context.withProgress(OverallProgress.further(context, name));
-            KernelSummary own = new KernelSummary();
-            own.divertTables(table -> tables.computeIfAbsent(table.test().name(), test -> new JointTable())
-                    .add(name, table));
-            try {
-                KernelTarget target = kernel.getValue();
-                KernelRun.run(target, guests.runner(target.vm()), null, named, own, run -> tests.run(run, null, 1));
-            } finally {
-                guests.release();
-            }
-            summary.addKernel(name, own);
-        }
-        if (designs != null && !context.stop().requested()) {
-            RunResult ofDesigns = designs.addTo(tables, tests.litmus(), context);
-            ofDesigns.tests().forEach(summary::show);
-            if (!ofDesigns.summary().isEmpty()) {
-                summary.line(Topic.NOTE, String.join(" ", ofDesigns.summary()));
-            }
-            if (!ofDesigns.conclusion().isEmpty()) {
-                summary.caveat("on the model, " + ofDesigns.conclusion());
-            }
-        }
+        KernelSummary summary = new KernelSummary();
         for (JointTable table : tables.values()) {
-            if (table.hasGaps()) {
-                summary.caveat("pagetwin's model has a gap");
-            }
             if (!table.isEmpty()) {
-                summary.show(ModelVerdicts.judge(new JointOutcomes(table, summary.tests())));
+                summary.show(ModelVerdicts.judge(new JointOutcomes(table, ofColumns)));
             }
+        }
+        ofKernels.forEach(summary::addKernel);
+        ofDesigns.tests().forEach(summary::show);
+        if (!ofDesigns.summary().isEmpty()) {
+            summary.line(Topic.NOTE, String.join(" ", ofDesigns.summary()));
+        }
+        if (!ofDesigns.conclusion().isEmpty()) {
+            summary.caveat("on the model, " + ofDesigns.conclusion());
+        }
+        if (tables.values().stream().anyMatch(JointTable::hasGaps)) {
+            summary.caveat("pagetwin's model has a gap");
         }
         return summary.report(summary.tests(), context, UserTests.PASSED).brief();
+    }
+
+    /** Runs the tests on one kernel, and adds its column to their tables. */
+    private KernelSummary runOn(
+            String name, KernelTarget target, UserTests tests, Map<String, JointTable> tables, RunContext context) {
+        RunContext named = context.withProgress(OverallProgress.further(context, name));
+        KernelSummary own = new KernelSummary();
+        own.divertTables(table -> tables.computeIfAbsent(table.test().name(), test -> new JointTable())
+                .add(name, table));
+        try {
+            KernelRun.run(target, guests.runner(target.vm()), null, named, own, run -> tests.run(run, null, 1));
+        } finally {
+            guests.release();
+        }
+        return own;
     }
 
     @Override

@@ -60,7 +60,9 @@ record SweptTest(
                         triage.endedEarly(),
                         LitmusEvidence.ModelLimits.NONE))
                 : verdictByBug(bug);
-        summary.show(verdict.withDetail(String.join("\n", detail(bug, skipped))));
+        TestResult detailed = verdict.withDetail(String.join("\n", detail(bug, skipped)));
+        summary.show(
+                summary.showsTables() && !triage.withholdsAny() ? detailed.withOutcomes(table.forReports()) : detailed);
         for (TestResult claim : claims) {
             if (bug == null || claim.isNewFailure()) {
                 summary.add(claim);

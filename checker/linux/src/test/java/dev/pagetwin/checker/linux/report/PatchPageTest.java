@@ -32,6 +32,7 @@ class PatchPageTest {
                                 List.of(failure),
                                 List.of(),
                                 List.of(),
+                                List.of(),
                                 report,
                                 List.of("the summary"),
                                 List.of(),
@@ -67,7 +68,9 @@ class PatchPageTest {
                 List.of(),
                 List.of());
 
-        assertThat(new PatchPage("", "PASS", List.of(), List.of(), List.of(), coverage, List.of(), List.of(), null)
+        assertThat(new PatchPage(
+                                "", "PASS", List.of(), List.of(), List.of(), List.of(), coverage, List.of(), List.of(),
+                                null)
                         .html())
                 .containsOnlyOnce("<h3>mm/a.c")
                 .containsOnlyOnce("line3;")

@@ -80,7 +80,7 @@ final class ContpteAgeBugs {
                             write(mm, va, PteCodec.mkOld(PteCodec.withoutCont(word(mm, va))));
                         }
                     }),
-            contpte("zap-takes-first-only", "tiny-contpte-age-blocks", AGREEMENT)
+            contpte("batch-clear-takes-first-only", "tiny-contpte-age-blocks", AGREEMENT)
                     .inTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
                         @Override
                         public long getAndClearAll(int mm, int va, int count) {

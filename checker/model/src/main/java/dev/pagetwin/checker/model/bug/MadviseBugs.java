@@ -4,11 +4,16 @@ import static dev.pagetwin.checker.model.bug.Row.bug;
 import static dev.pagetwin.checker.model.bug.Row.visible;
 import static dev.pagetwin.checker.model.bug.SeededBug.AGREEMENT;
 
+import dev.pagetwin.impl.mm.PteCodec;
+import dev.pagetwin.impl.path.Batch;
+import dev.pagetwin.impl.path.DirtyPte;
+import dev.pagetwin.impl.path.GupWrite;
 import dev.pagetwin.impl.path.LazyFree;
 import dev.pagetwin.impl.path.Reclaim;
 import dev.pagetwin.impl.path.SoftOffline;
 import dev.pagetwin.impl.path.Stg;
 import dev.pagetwin.impl.path.Willneed;
+import dev.pagetwin.spec.id.Prot;
 import dev.pagetwin.spec.id.Rejection;
 import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
@@ -23,6 +28,23 @@ final class MadviseBugs {
                         @Override
                         protected void dirty(int mm, int va) {}
                     }),
+            bug("gup-write-leaves-folio-clean", "fork+madv-free", "OnlyLazyFreeIsDiscardable")
+                    .in(GupWrite.class, k -> new GupWrite(k) {
+                        @Override
+                        protected void markDirty(int pfn) {}
+                    }),
+            bug("dirty-pte-makes-writable", "swap+madv-free", AGREEMENT).in(DirtyPte.class, k -> new DirtyPte(k) {
+                @Override
+                protected long dirtied(long pte) {
+                    return PteCodec.present(PteCodec.pfn(pte), Prot.RW, PteCodec.isTagged(pte), /* dirty= */ true);
+                }
+            }),
+            bug("batch-fork-takes-first-dirty-bit", "contpte+fork", AGREEMENT).in(Batch.class, k -> new Batch(k) {
+                @Override
+                protected boolean isAsDirty(long pte, long first) {
+                    return true;
+                }
+            }),
             bug("discard-ignores-dirty", "swap+fork+madv-free", "EmptyEntryReadsZero")
                     .in(LazyFree.class, k -> new LazyFree(k) {
                         @Override

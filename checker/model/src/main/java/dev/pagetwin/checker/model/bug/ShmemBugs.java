@@ -11,6 +11,7 @@ import dev.pagetwin.impl.path.Migrate;
 import dev.pagetwin.impl.path.Pageout;
 import dev.pagetwin.impl.path.Punch;
 import dev.pagetwin.impl.path.Shmem;
+import dev.pagetwin.impl.path.Zap;
 import dev.pagetwin.spec.id.Rejection;
 import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
@@ -26,6 +27,10 @@ final class ShmemBugs {
                         @Override
                         protected void restore(int off, int slot, int pfn) {}
                     }),
+            bug("zap-loses-shmem-dirty", "swap+shmem", AGREEMENT).in(Zap.class, k -> new Zap(k) {
+                @Override
+                protected void keepDirty(long pte, int pfn) {}
+            }),
             bug("shmem-restores-after-free", "swap+fork+shmem", "NoLostTags")
                     .from("synthetic, based on " + Subjects.RESTORE_FIX)
                     .in(Shmem.class, k -> new Shmem(k) {

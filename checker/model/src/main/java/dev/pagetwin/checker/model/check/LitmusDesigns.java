@@ -65,15 +65,19 @@ public final class LitmusDesigns {
             }
             if (designs.size() == 1) {
                 DesignColumn column = column(test, designs.get(0));
-                results.addAll(judge(designs.get(0), column, testCase -> false, column.lines()));
+                List<TestResult> judged = judge(designs.get(0), column, testCase -> false, column.lines());
+                if (!column.table().test().cases().isEmpty()) {
+                    judged.set(0, judged.get(0).withOutcomes(column.table().forReports()));
+                }
+                results.addAll(judged);
                 continue;
             }
             JointTable table = new JointTable();
             List<TestResult> ofColumns = addColumns(test, table);
-            results.addAll(ofColumns);
             if (!table.isEmpty()) {
                 results.add(ModelVerdicts.judge(new JointOutcomes(table, ofColumns)));
             }
+            results.addAll(ofColumns);
         }
         List<String> notes = addCoverage(results);
         StringJoiner conclusion = new StringJoiner("; ").add(new RunResult(verdicts, List.of()).counts());
@@ -131,7 +135,7 @@ public final class LitmusDesigns {
         return DesignColumn.run(test, judged.design, judged.compare, context.progress(), context.stop());
     }
 
-    /** The results of the design's failures, of the test, and of its claims. */
+    /** The results of the test, of the design's failures, and of the test's claims. */
     private List<TestResult> judge(
             Judged judged, DesignColumn column, Predicate<Litmus.Case> hasGap, List<String> detail) {
         List<TestResult> results = new ArrayList<>();
@@ -144,7 +148,7 @@ public final class LitmusDesigns {
         caveats.addAll(column.caveats());
         boolean diverged = !results.isEmpty();
         // With one signature, the test and its first failure count as one, also in a baseline.
-        results.add(diverged ? verdict.withSignature(results.get(0).signature()) : verdict);
+        results.add(0, diverged ? verdict.withSignature(results.get(0).signature()) : verdict);
         claims.stream().filter(claim -> !diverged || claim.isNewFailure()).forEach(results::add);
         return results;
     }

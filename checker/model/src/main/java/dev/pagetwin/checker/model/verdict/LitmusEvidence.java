@@ -139,7 +139,7 @@ public sealed interface LitmusEvidence extends ModelEvidence {
 
         @Override
         public TestResult addDetails(TestResult result) {
-            return result.withDetail(String.join("\n", table.lines()));
+            return result.withDetail(String.join("\n", table.lines())).withOutcomes(table.forReports());
         }
     }
 }

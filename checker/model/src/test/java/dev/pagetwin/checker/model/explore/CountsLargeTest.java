@@ -18,7 +18,7 @@ public class CountsLargeTest extends CountsTest {
 
     @ParameterizedTest
     @CsvSource({
-        "tiny-unmap, 81352, 862668, 29",
+        "tiny-unmap, 92712, 983740, 30",
     })
     void theReferenceAgreesInLargerPresetsWithoutSymmetry(String name, long states, long transitions, int depth)
             throws IOException {
@@ -30,7 +30,7 @@ public class CountsLargeTest extends CountsTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"tiny-pmd-migrate, 54780, 584920, 38", "tiny-large-protect, 134380, 1317046, 42"})
+    @CsvSource({"tiny-pmd-migrate, 103364, 1116048, 39", "tiny-large-protect, 134380, 1317346, 42"})
     void contpteAgreesInLargerPresets(String name, long states, long transitions, int depth) throws IOException {
         check(
                 explored(name, ContpteDesign.MERGED, /* symmetry= */ false, Options.defaults()),
@@ -40,7 +40,7 @@ public class CountsLargeTest extends CountsTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"tiny-adi-shmem, 99680, 1139476, 32", "tiny-adi, 221304, 2355104, 44"})
+    @CsvSource({"tiny-adi-shmem, 99680, 1143052, 32", "tiny-adi, 244112, 2602648, 44"})
     void repairedAdiAgreesInLargerPresets(String name, long states, long transitions, int depth) throws IOException {
         Design repaired = AdiDesign.REPAIRED;
         check(explored(name, repaired, repaired.savesTagsBySlot(), Options.defaults()), states, transitions, depth);
@@ -48,14 +48,14 @@ public class CountsLargeTest extends CountsTest {
 
     @ParameterizedTest
     @CsvSource({
-        "tiny-sync, 31605, 261750, 35",
-        "tiny-pair, 39456, 377650, 36",
-        "tiny-adi, 48276, 524258, 44",
-        "tiny-shmem-mremap, 49303, 552460, 22",
-        "tiny-three, 235095, 3474604, 36",
-        "tiny-mremap, 87930, 1027979, 29",
-        "tiny-shmem-beside, 90882, 926702, 28",
-        "tiny-large-migrate, 61870, 372389, 36",
+        "tiny-sync, 37449, 312166, 36",
+        "tiny-pair, 43160, 410574, 36",
+        "tiny-adi, 54028, 587226, 44",
+        "tiny-shmem-mremap, 50664, 564727, 22",
+        "tiny-three, 277104, 4065470, 36",
+        "tiny-mremap, 90234, 1053895, 29",
+        "tiny-shmem-beside, 97294, 1002098, 28",
+        "tiny-large-migrate, 61870, 372401, 36",
     })
     void theSpecificationAloneHoldsInLargerPresets(String name, long states, long transitions, int depth)
             throws IOException {

@@ -112,7 +112,7 @@ public class CountsTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"swap+migration+shmem, 6344, 36356, 25"})
+    @CsvSource({"swap+migration+shmem, 6068, 34850, 25"})
     @Tag("slow")
     void theReferenceAgreesInEveryStateWithoutSymmetry(String name, long states, long transitions, int depth)
             throws IOException {
@@ -124,7 +124,7 @@ public class CountsTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"zap+collapse, 4404, 29556, 17", "migration+thp, 3738, 38094, 17"})
+    @CsvSource({"zap+collapse, 4404, 29556, 17", "migration+thp, 5370, 56174, 18"})
     @Tag("slow")
     void contpteAgreesInEveryState(String name, long states, long transitions, int depth) throws IOException {
         check(
@@ -137,7 +137,7 @@ public class CountsTest {
     @ParameterizedTest
     @CsvSource({
         "contpte+mremap+mprotect, 1204, 7213, 19",
-        "contpte+fork, 34488, 462060, 28",
+        "contpte+fork, 23010, 310066, 28",
         "tiny-contpte-blocks, 14211, 151904, 28",
         "tiny-contpte-mprotect, 24064, 177605, 19"
     })
@@ -152,11 +152,11 @@ public class CountsTest {
 
     @ParameterizedTest
     @CsvSource({
-        "mremap+adi, 1418, 9449, 19",
-        "migration+adi, 7530, 50640, 24",
-        "mprotect+adi, 1340, 8911, 16",
-        "adi+shmem, 288, 1426, 16",
-        "adi+pin, 882, 6504, 19"
+        "mremap+adi, 1434, 9581, 19",
+        "migration+adi, 8788, 59812, 24",
+        "mprotect+adi, 1368, 9181, 17",
+        "adi+shmem, 288, 1432, 16",
+        "adi+pin, 1008, 7186, 20"
     })
     @Tag("slow")
     void repairedAdiAgreesInEveryState(String name, long states, long transitions, int depth) throws IOException {
@@ -166,9 +166,9 @@ public class CountsTest {
 
     @ParameterizedTest
     @CsvSource({
-        "tiny-swap, 31551, 259935, 34",
-        "tiny-unmap, 15648, 170277, 29",
-        "tiny-adi-shmem, 17805, 208240, 30",
+        "tiny-swap, 40947, 347699, 33",
+        "tiny-unmap, 18228, 197931, 30",
+        "tiny-adi-shmem, 17805, 208957, 30",
     })
     @Tag("slow")
     void theSpecificationAloneHolds(String name, long states, long transitions, int depth) throws IOException {
@@ -186,7 +186,7 @@ public class CountsTest {
                     Designs.reference(),
                     /* symmetry= */ true,
                     Options.defaults().withWorkers(workers));
-            check(other, 20878, 221642, 29);
+            check(other, 23750, 252294, 30);
             assertThat(other.outcome().levels()).isEqualTo(single.outcome().levels());
             assertThat(other.coverageCounts()).isEqualTo(single.coverageCounts());
             assertThat(other.taken()).isEqualTo(single.taken());

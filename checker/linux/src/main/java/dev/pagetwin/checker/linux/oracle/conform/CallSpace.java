@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.linux.oracle.conform;
 
+import dev.pagetwin.checker.common.host.Section;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Profile;
 import dev.pagetwin.spec.plan.CallPlans;
@@ -34,7 +35,9 @@ public record CallSpace(
 
     /** The spaces of {@code spaces.txt}, in its order. */
     public static List<CallSpace> standard() {
-        return Section.read("spaces.txt").stream().map(CallSpace::parse).toList();
+        return Section.read(CallSpace.class, "spaces.txt").stream()
+                .map(CallSpace::parse)
+                .toList();
     }
 
     private static CallSpace parse(Section section) {
@@ -116,7 +119,7 @@ public record CallSpace(
                 .sum();
         int ample = (processes() + 2) * Math.max(2, mapped);
         return new Bounds(processes(), pages(), 2 * ample, ample, 1, 16, CallPlans.DATA_VALUES, profile)
-                .withOffsets(start.then(calls).uses(Arg.MAP) ? pages() : 0)
+                .withOffsets(start.then(calls).uses(Arg.MAP) ? Math.min(pages(), CallPlans.MOST_OFFSETS) : 0)
                 .withOrder(order)
                 .withCont(order == CONT_ORDER ? 1 << CONT_ORDER : 0);
     }

@@ -9,6 +9,7 @@ import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.page.AbstractPage;
 import dev.pagetwin.spec.page.AbstractPage.Flag;
 import dev.pagetwin.spec.plan.Choosing;
+import dev.pagetwin.spec.plan.Limit;
 import dev.pagetwin.spec.syscall.Call;
 import dev.pagetwin.spec.syscall.CallType;
 import dev.pagetwin.spec.syscall.Memory;
@@ -72,9 +73,15 @@ public final class Conformance {
      *
      * @param memory the state of the system call specification, which tells what calls are defined
      * @param ignored the {@link Mismatch#MINOR} flags in which an earlier call has differed
+     * @param limits the limits that the model has met in the calls
      */
     private record Node(
-            List<Call> calls, Memory memory, List<AbstractPage> pages, Set<SpaceModel.State> model, Set<Flag> ignored) {
+            List<Call> calls,
+            Memory memory,
+            List<AbstractPage> pages,
+            Set<SpaceModel.State> model,
+            Set<Flag> ignored,
+            Set<Limit> limits) {
         Identity identity() {
             List<Vma> vmas = new ArrayList<>();
             for (int mm = 0; mm < Memory.PROCESSES; mm++) {
@@ -150,6 +157,7 @@ public final class Conformance {
                 Memory.initial(space.start().setup()),
                 model.pages(model.boot()),
                 Set.of(model.boot()),
+                Set.of(),
                 Set.of()));
         for (Call call : space.start().calls()) {
             level = expand(model, level, List.of(call), new HashSet<>());
@@ -222,14 +230,18 @@ public final class Conformance {
         Map<List<AbstractPage>, Set<SpaceModel.State>> results = results(model, ends, node.ignored());
         results.keySet().forEach(result -> inModel.add(node.pages(), call, result));
         Set<SpaceModel.State> agreeing = results.get(observed);
+        Set<Limit> limits = ends.limits();
+        limits.addAll(node.limits());
         if (agreeing == null) {
             Mismatch mismatch = Mismatch.closest(
-                    program, space.addresses(), node.pages(), observed, new LinkedHashSet<>(results.keySet()));
+                    program, space.addresses(), node.pages(), observed, new LinkedHashSet<>(results.keySet()), limits);
             add(mismatch);
             Set<Flag> ignored = new HashSet<>(node.ignored());
             Mismatch.MINOR.stream().filter(mismatch::concerns).forEach(ignored::add);
             Set<SpaceModel.State> close = results(model, ends, ignored).get(without(ignored, observed));
-            return close == null ? null : new Node(program.calls(), memory, without(ignored, observed), close, ignored);
+            return close == null
+                    ? null
+                    : new Node(program.calls(), memory, without(ignored, observed), close, ignored, limits);
         }
         // A call that has changed no page is no evidence of the steps within it.
         if (!without(DIRTY, observed).equals(without(DIRTY, node.pages()))) {
@@ -237,7 +249,7 @@ public final class Conformance {
                 sightings.merge(sighting, program, SHORTER);
             }
         }
-        return new Node(program.calls(), memory, observed, agreeing, node.ignored());
+        return new Node(program.calls(), memory, observed, agreeing, node.ignored(), limits);
     }
 
     private void add(Mismatch mismatch) {

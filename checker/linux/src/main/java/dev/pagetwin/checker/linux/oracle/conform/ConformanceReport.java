@@ -4,41 +4,64 @@ import dev.pagetwin.checker.common.report.Colours;
 import dev.pagetwin.checker.common.report.Table;
 import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.common.text.Wrap;
+import dev.pagetwin.checker.model.script.litmus.ModelLimit;
 import dev.pagetwin.spec.page.AbstractPage;
+import dev.pagetwin.spec.plan.Limit;
+import dev.pagetwin.spec.preset.LinuxRelease;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 
-/** The result of a {@link Conformance} search. */
-public record ConformanceReport(Conformance search, List<ModelLimit> limits) {
+/**
+ * The result of a {@link Conformance} search.
+ *
+ * @param limits the titles that each limit explains
+ */
+public record ConformanceReport(Conformance search, Map<ModelLimit, List<String>> limits) {
+    /** The report for a release, with each limit that has titles there. */
+    public static ConformanceReport of(Conformance search, LinuxRelease release) {
+        Map<ModelLimit, List<String>> limits = new LinkedHashMap<>();
+        ModelLimit.ALL.forEach(limit -> limits.put(limit, limit.titlesOn(release)));
+        limits.values().removeIf(List::isEmpty);
+        return new ConformanceReport(search, limits);
+    }
+
     /** This report for a search of only some spaces, which need not show every limit. */
     public ConformanceReport withoutUnseenLimits() {
-        List<ModelLimit> seen = new ArrayList<>();
-        for (ModelLimit limit : limits) {
-            List<String> titles = limit.titles().stream()
-                    .filter(title -> !mismatches(title).isEmpty())
-                    .toList();
-            if (!titles.isEmpty()) {
-                seen.add(new ModelLimit(limit.reason(), titles));
-            }
-        }
+        Map<ModelLimit, List<String>> seen = new LinkedHashMap<>(limits);
+        seen.replaceAll((limit, titles) ->
+                titles.stream().filter(title -> !mismatches(title).isEmpty()).toList());
+        seen.values().removeIf(List::isEmpty);
         return new ConformanceReport(search, seen);
     }
 
     private List<String> listed() {
-        return limits.stream().flatMap(limit -> limit.titles().stream()).toList();
+        return limits.values().stream().flatMap(List::stream).toList();
     }
 
     /** The titles of the differences that no limit explains. */
     public List<String> unlisted() {
-        List<String> titles = new ArrayList<>(search.mismatches.keySet());
-        titles.removeAll(listed());
-        return titles;
+        return search.mismatches.keySet().stream()
+                .filter(title -> !unexplained(title).isEmpty())
+                .toList();
+    }
+
+    /** A limit explains a mismatch only if the model has met it, since {@code run} would otherwise give no warning. */
+    private List<Mismatch> unexplained(String title) {
+        List<Mismatch> left = new ArrayList<>(mismatches(title));
+        limits.forEach((limit, titles) -> {
+            Limit name = limit.name();
+            if (titles.contains(title)) {
+                left.removeIf(mismatch -> name == null || mismatch.limitsMet().contains(name));
+            }
+        });
+        return left;
     }
 
     /** The titles among the limits that Linux did not show. */
@@ -104,8 +127,8 @@ public record ConformanceReport(Conformance search, List<ModelLimit> limits) {
                     (space, call) -> ends.add(space + " at " + call.type().text()));
             paragraphs.add(Wrap.words("cut short: ", String.join("; ", ends)));
         }
-        limits.forEach(limit -> paragraphs.add(describe(limit)));
-        unlisted().forEach(title -> paragraphs.add(describe(mismatches(title))));
+        limits.forEach((limit, titles) -> paragraphs.add(describe(limit, titles)));
+        unlisted().forEach(title -> paragraphs.add(describe(unexplained(title))));
         List<String> lines = new ArrayList<>();
         for (List<String> paragraph : paragraphs) {
             lines.addAll(paragraph);
@@ -123,9 +146,9 @@ public record ConformanceReport(Conformance search, List<ModelLimit> limits) {
         return search.mismatches.getOrDefault(title, List.of());
     }
 
-    private List<String> describe(ModelLimit limit) {
-        List<String> lines = new ArrayList<>(Wrap.words("limit: ", limit.reason()));
-        for (String title : limit.titles()) {
+    private List<String> describe(ModelLimit limit, List<String> titles) {
+        List<String> lines = new ArrayList<>(Wrap.words("limit: ", limit.difference() + " " + limit.reason()));
+        for (String title : titles) {
             int calls = mismatches(title).size();
             lines.addAll(Wrap.words(
                     "  ", title + " (" + (calls == 0 ? "stale: not seen" : Phrases.count(calls, "call")) + ")"));

@@ -2,6 +2,7 @@ package dev.pagetwin.checker.linux.oracle.conform;
 
 import dev.pagetwin.spec.page.AbstractPage;
 import dev.pagetwin.spec.page.AbstractPage.Flag;
+import dev.pagetwin.spec.plan.Limit;
 import dev.pagetwin.spec.syscall.Call;
 import dev.pagetwin.spec.syscall.Program;
 import java.util.ArrayList;
@@ -18,6 +19,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param address the first page that differs, such as {@code A0}
  * @param model that page in the closest of the model's results, or null if the model cannot finish the call
  * @param failure the title of the check that Linux has failed, or empty
+ * @param limitsMet the limits that the model has met in these calls
  */
 record Mismatch(
         Program program,
@@ -25,13 +27,14 @@ record Mismatch(
         AbstractPage before,
         AbstractPage linux,
         @Nullable AbstractPage model,
-        String failure) {
+        String failure,
+        Set<Limit> limitsMet) {
     /** The flags that count only if nothing else differs. After a difference in these, the search goes on without them. */
     static final Set<Flag> MINOR = Set.of(Flag.CONT, Flag.DIRTY_PTE, Flag.DIRTY_FOLIO);
 
     /** A call after which Linux has no state to compare, since it has failed a check. */
     static Mismatch ofFailure(Program program, String title) {
-        return new Mismatch(program, "", AbstractPage.EMPTY, AbstractPage.EMPTY, null, title);
+        return new Mismatch(program, "", AbstractPage.EMPTY, AbstractPage.EMPTY, null, title, Set.of());
     }
 
     /** Compares the pages of Linux with each result of the model. None of those may be equal to them. */
@@ -40,9 +43,10 @@ record Mismatch(
             List<String> addresses,
             List<AbstractPage> before,
             List<AbstractPage> linux,
-            Set<List<AbstractPage>> results) {
+            Set<List<AbstractPage>> results,
+            Set<Limit> limitsMet) {
         if (results.isEmpty()) {
-            return new Mismatch(program, addresses.get(0), before.get(0), linux.get(0), null, "");
+            return new Mismatch(program, addresses.get(0), before.get(0), linux.get(0), null, "", limitsMet);
         }
         Comparator<List<AbstractPage>> byMajorWords =
                 Comparator.comparingInt(result -> distance(major(linux), major(result)));
@@ -59,7 +63,8 @@ record Mismatch(
                 before.get(page),
                 linux.get(page).without(hidden),
                 closest.get(page).without(hidden),
-                "");
+                "",
+                limitsMet);
     }
 
     private static List<AbstractPage> major(List<AbstractPage> pages) {

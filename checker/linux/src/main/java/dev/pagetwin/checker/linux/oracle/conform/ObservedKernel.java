@@ -25,7 +25,7 @@ import java.util.Objects;
 import java.util.stream.IntStream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** A stock kernel under QEMU. After each call it finishes its I/O and drains its LRU batches, which the model lacks. */
+/** A stock kernel under QEMU. Its programs are {@link Arg#SETTLED}, like those that give a litmus test its outcomes. */
 public final class ObservedKernel implements PageSource, AutoCloseable {
     private static final Call AWAIT_IO = Call.parse("sleep wait=3000");
     private static final Call AWAIT_KSMD = Call.parse("sleep wait=30000");
@@ -132,10 +132,7 @@ public final class ObservedKernel implements PageSource, AutoCloseable {
     }
 
     private static Program program(CallSpace space, List<Call> calls) {
-        // MADV_COLD drains the LRU batches. It gets an empty VMA of its own, beyond a gap.
-        int spare = space.pages() * space.scale() + 1;
-        Call drain = Call.of(CallType.COLD).with(Arg.VA, spare);
-        List<Call> real = new ArrayList<>(List.of(drain.as(CallType.MMAP)));
+        List<Call> real = new ArrayList<>();
         Memory memory = Memory.initial(space.start().setup());
         for (Call call : calls) {
             if (call.type() == CallType.RECLAIM) {
@@ -143,20 +140,13 @@ public final class ObservedKernel implements PageSource, AutoCloseable {
             }
             real.add(scaled(call, space));
             memory = memoryAfter(memory, List.of(call));
-            if (processes(memory).isEmpty()) {
-                break;
-            }
-            int survivor = processes(memory).get(0);
-            if (space.asynchronous()) {
-                real.add(AWAIT_IO.with(Arg.MM, survivor));
-            }
             if (call.type() == CallType.KSM) {
                 // ksmd wakes once more after it is stopped, and the plugin reads nothing while it can run.
-                real.add(AWAIT_KSMD.with(Arg.MM, survivor));
+                real.add(AWAIT_KSMD.with(Arg.MM, call.mm()));
             }
-            real.add(drain.with(Arg.MM, survivor));
         }
-        return new Program(space.start().setup().with(Arg.PAGES, spare + 1).with(Arg.READAHEAD, "none"), real);
+        Call setup = space.start().setup().with(Arg.PAGES, space.pages() * space.scale());
+        return new Program(setup.with(Arg.SETTLED, true).with(Arg.READAHEAD, "none"), real);
     }
 
     private static Call scaled(Call call, CallSpace space) {

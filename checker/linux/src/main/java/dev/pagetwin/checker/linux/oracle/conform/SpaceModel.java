@@ -12,17 +12,22 @@ import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.op.Finishing;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.Ops;
+import dev.pagetwin.spec.op.Shmem;
 import dev.pagetwin.spec.page.AbstractPage;
 import dev.pagetwin.spec.page.AbstractPage.Flag;
 import dev.pagetwin.spec.plan.CallPlans;
 import dev.pagetwin.spec.plan.Choosing;
+import dev.pagetwin.spec.plan.Limit;
 import dev.pagetwin.spec.plan.Move;
 import dev.pagetwin.spec.plan.Plan;
+import dev.pagetwin.spec.plan.Remark;
 import dev.pagetwin.spec.state.MmId;
 import dev.pagetwin.spec.state.Pte;
 import dev.pagetwin.spec.state.Va;
+import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Call;
 import java.util.ArrayList;
+import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -42,8 +47,9 @@ final class SpaceModel {
      *
      * @param arrows for each state, the arrows that all ways to it have taken
      * @param lacking what the model lacks for the other ways
+     * @param limits the limits that any way has met
      */
-    record Ends(Map<State, Set<Sighting>> arrows, Set<String> lacking) {
+    record Ends(Map<State, Set<Sighting>> arrows, Set<String> lacking, Set<Limit> limits) {
         /** The arrows that the call has taken, whichever of these states it has ended in. */
         Set<Sighting> surelyTaken(Set<State> states) {
             return states.stream()
@@ -84,7 +90,7 @@ final class SpaceModel {
     }
 
     Ends after(Set<State> states, Call call) {
-        Ends ends = new Ends(new LinkedHashMap<>(), new TreeSet<>());
+        Ends ends = new Ends(new LinkedHashMap<>(), new TreeSet<>(), EnumSet.noneOf(Limit.class));
         Map<Point, Set<Sighting>> reached = new HashMap<>();
         Plan plan = plans.of(call);
         for (State state : states) {
@@ -106,8 +112,15 @@ final class SpaceModel {
         }
         State state = point.state();
         for (Move move : point.rest().next(state.machine(), choices)) {
+            for (Remark remark : move.remarks()) {
+                if (remark.kind() == Remark.Kind.LIMIT) {
+                    ends.limits().add(Limit.valueOf(remark.value()));
+                }
+            }
             Op op = move.op();
-            if (op != null) {
+            if (op instanceof Shmem.Add && space.start().setup().has(Arg.ORDER)) {
+                ends.lacking().add("large shmem folios");
+            } else if (op != null) {
                 State after = step(state, op);
                 follow(
                         new Point(after, move.rest()),

@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.linux.oracle.conform;
 
+import dev.pagetwin.checker.common.host.Section;
 import dev.pagetwin.checker.common.stop.Unsupported;
 import dev.pagetwin.checker.linux.guest.vm.GuestException;
 import dev.pagetwin.checker.linux.guest.vm.Layout;
@@ -28,7 +29,7 @@ public final class StockLayout {
         Btf btf = Btf.parse(runner.read("/sys/kernel/btf/vmlinux").text().getBytes(StandardCharsets.ISO_8859_1));
         String symbols = runner.read("/proc/kallsyms").text();
         Map<String, Long> values = new TreeMap<>();
-        for (String line : Section.lines("stock-layout.txt")) {
+        for (String line : Section.lines(StockLayout.class, "stock-layout.txt")) {
             String[] words = line.split(" +");
             Long value = switch (words[1]) {
                 case "offsetof" -> btf.offsetOf(words[2], words[3]);

@@ -10,6 +10,7 @@ import dev.pagetwin.checker.linux.search.Job;
 import dev.pagetwin.checker.linux.search.JobResult;
 import dev.pagetwin.checker.linux.search.Worker;
 import dev.pagetwin.checker.litmus.Answer;
+import dev.pagetwin.checker.litmus.CallMeasure;
 import dev.pagetwin.checker.litmus.Fact;
 import dev.pagetwin.checker.litmus.NamedFacts;
 import dev.pagetwin.checker.litmus.Variant;
@@ -20,6 +21,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** The job that runs a variant with each of some delays, or once as it is if there are none. */
@@ -37,7 +39,13 @@ record Schedules(Variant variant, List<Integer> delays, NamedFacts facts) implem
             Outcome outcome = execute(worker, programs.get(i));
             worker.report(List.of(), outcome, null);
             count(worker, outcome.trace());
-            addAnswer(worker, programs.get(i), outcome, executed);
+            Program answering = programs.get(i);
+            if (outcome.failure() == null && outcome.abandoned() == null && settles(answering)) {
+                answering = new Program(answering.setup().with(Arg.SETTLED, true), answering.calls());
+                outcome = worker.runWhole(answering);
+                worker.report(List.of(), outcome, null);
+            }
+            addAnswer(worker, answering, outcome, executed);
             // Each stall costs seconds, and the user hears of none until the job ends.
             if (outcome.trace().end() == Trace.End.STALLED
                     || worker.result().failures().size() >= MAX_FAILURES) {
@@ -45,6 +53,17 @@ record Schedules(Variant variant, List<Integer> delays, NamedFacts facts) implem
                 return;
             }
         }
+    }
+
+    /**
+     * Whether the outcome comes from a second, {@link Arg#SETTLED} run. The first has pending I/O and LRU batches, as a bug may
+     * need them. Races, slow I/O and measurements ask about timing, so they have only the first.
+     */
+    private boolean settles(Program program) {
+        boolean measures = facts.named().stream().anyMatch(fact -> CallMeasure.named(fact.name()) != null);
+        return variant.hasOutcome()
+                && !measures
+                && Stream.of(Arg.RACE, Arg.KILL, Arg.SLOW_IO, Arg.SETTLED).noneMatch(program::uses);
     }
 
     private Outcome execute(Worker worker, Program program) {

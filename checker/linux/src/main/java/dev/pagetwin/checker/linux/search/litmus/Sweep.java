@@ -69,6 +69,7 @@ public final class Sweep implements Column {
     }
 
     private final Runner runner;
+    private final String release;
     private final Engine engine;
     private final Listener listener;
     private final LitmusResults results = new LitmusResults();
@@ -83,6 +84,7 @@ public final class Sweep implements Column {
     /** {@code runner} has the engine's kernel, and is used to confirm differences. */
     public Sweep(Runner runner, Capabilities kernel, Engine engine, Listener listener, boolean checksLeaks) {
         this.runner = runner;
+        this.release = kernel.release().replaceFirst("^(\\d+\\.\\d+).*", "$1");
         this.engine = engine;
         this.listener = listener;
         this.progress = new RunProgress(results, listener);
@@ -219,6 +221,11 @@ public final class Sweep implements Column {
                 .filter(call -> call.has(Arg.FAIL_NTH) || call.has(Arg.RACE) || call.has(Arg.KILL))
                 .map(Call::toString)
                 .collect(Collectors.joining("; "));
+    }
+
+    @Override
+    public List<String> releases() {
+        return List.of(release);
     }
 
     @Override

@@ -4,6 +4,7 @@ import dev.pagetwin.spec.op.Age;
 import dev.pagetwin.spec.op.Batch;
 import dev.pagetwin.spec.op.Collapse;
 import dev.pagetwin.spec.op.Cow;
+import dev.pagetwin.spec.op.DirtyPte;
 import dev.pagetwin.spec.op.Exit;
 import dev.pagetwin.spec.op.Fork;
 import dev.pagetwin.spec.op.ForkCopy;
@@ -60,7 +61,7 @@ final class ActionSteps {
         action(Collapse.class, Collapse.Copy.class, Collapse.Install.class);
         action(Cow.Copy.class, Cow.Map.class);
         action(Exit.class, Zap.class, Batch.Zap.class);
-        action(Fork.class, Fork.CopyPte.class, Batch.Fork.class, ForkCopy.class);
+        action(Fork.class, Fork.CopyPte.class, Batch.Fork.class, ForkCopy.class, ZeroPage.Skip.class);
         action(Madvise.class, Zap.class, Batch.Zap.class);
         action(
                 Migrate.Isolate.class,
@@ -82,6 +83,7 @@ final class ActionSteps {
                 Pageout.Isolate.class,
                 Pageout.Unmap.class,
                 Pageout.Writepage.class,
+                Pageout.Drop.class,
                 Reclaim.Writeback.class,
                 Reclaim.EndWriteback.class,
                 Reclaim.Isolate.class,
@@ -131,6 +133,7 @@ final class ActionSteps {
         impossible("it is two calls in one step", ReplaceFolio.class);
         impossible("the signal would have to come between two PTEs", Swapoff.Interrupt.class);
         impossible("replay does not turn use_zero_pages on", Ksm.MergeZero.class);
+        impossible("it cannot be triggered separately from the fault", DirtyPte.class);
         impossible("it cannot be triggered separately from the pin", Unshare.Reuse.class, Unshare.Copy.class);
         impossible(
                 "the guest has no device that walks the page tables of a process", Smmu.Store.class, Smmu.Touch.class);

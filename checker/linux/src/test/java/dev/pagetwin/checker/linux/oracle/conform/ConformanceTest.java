@@ -14,10 +14,12 @@ import dev.pagetwin.checker.linux.verdict.VerdictTable;
 import dev.pagetwin.checker.model.report.diagram.Arrow;
 import dev.pagetwin.checker.model.report.diagram.DiagramState;
 import dev.pagetwin.checker.model.report.diagram.Sighting;
+import dev.pagetwin.checker.model.script.litmus.ModelLimit;
 import dev.pagetwin.spec.page.AbstractPage;
 import dev.pagetwin.spec.page.AbstractPage.Backing;
 import dev.pagetwin.spec.page.AbstractPage.Entry;
 import dev.pagetwin.spec.page.AbstractPage.Flag;
+import dev.pagetwin.spec.plan.Limit;
 import dev.pagetwin.spec.plan.UsualChoices;
 import dev.pagetwin.spec.preset.LinuxRelease;
 import dev.pagetwin.spec.syscall.Call;
@@ -94,15 +96,14 @@ class ConformanceTest {
     @Test
     void aDifferenceFailsUnlessALimitListsIt() {
         Conformance search = afterStore("madvise.pageout", SWAPPED.with(Flag.SAVED_TAGS, false));
-        ConformanceReport report = new ConformanceReport(search, List.of());
+        ConformanceReport report = new ConformanceReport(search, Map.of());
         assertThat(verdictOf(report)).isEqualTo(Verdict.FAIL);
         assertThat(report.lines(Colours.PLAIN))
                 .contains("difference: " + NO_SAVED_TAGS + " (1 call)", "  model      " + SWAPPED);
         assertThat(report.states())
                 .contains(
                         "Linux  swap-entry no-folio exclusive swap-count=1", "model  " + SWAPPED, "both   " + WRITABLE);
-        assertThat(verdictOf(new ConformanceReport(search, List.of(new ModelLimit("known", List.of(NO_SAVED_TAGS))))))
-                .isEqualTo(Verdict.PASS);
+        assertThat(verdictOf(new ConformanceReport(search, listed(null)))).isEqualTo(Verdict.PASS);
     }
 
     @Test
@@ -134,7 +135,7 @@ class ConformanceTest {
         };
         Conformance conformance = new Conformance(failing, UsualChoices.of(LinuxRelease.LINUX_6_12), Progress.NONE);
         conformance.search(CallSpace.standard().get(0));
-        assertThat(new ConformanceReport(conformance, List.of()).lines(Colours.PLAIN))
+        assertThat(new ConformanceReport(conformance, Map.of()).lines(Colours.PLAIN))
                 .contains("difference: Linux fails: lost tags (1 call)", "cut short: zram at mmap")
                 .noneMatch(line -> line.contains("mte=yes"));
     }
@@ -162,27 +163,28 @@ class ConformanceTest {
                 .forEach(conformance::search);
 
         assertThat(followed).extracting(Call::len).containsOnly(2, 3, 4, 5);
-        assertThat(new ConformanceReport(conformance, List.of()).lines(Colours.PLAIN))
+        assertThat(new ConformanceReport(conformance, Map.of()).lines(Colours.PLAIN))
                 .contains("cut short: test at compact")
                 .anyMatch(line -> line.matches(" *test +4 of 5 .*"));
     }
 
     @Test
     void aLimitThatIsNotSeenFails() {
-        ConformanceReport report = new ConformanceReport(
-                afterStore("madvise.pageout", SWAPPED), List.of(new ModelLimit("known", List.of(NO_SAVED_TAGS))));
+        ConformanceReport report = new ConformanceReport(afterStore("madvise.pageout", SWAPPED), listed(null));
         assertThat(verdictOf(report)).isEqualTo(Verdict.FAIL);
         assertThat(report.lines(Colours.PLAIN)).contains("  " + NO_SAVED_TAGS + " (stale: not seen)");
     }
 
     @Test
-    void eachLimitHasAReasonAndNamesKnownReleases() {
-        for (Section limit : Section.read("limits.txt")) {
-            assertThat(limit.values("why")).isNotEmpty();
-            assertThat(limit.body())
-                    .hasSizeGreaterThan(limit.values("why").size())
-                    .allMatch(line -> line.matches("(why|all|linux-6.12|linux-7.3) .+"));
-        }
+    void aListedDifferenceFailsIfTheModelHasNotMetItsLimit() {
+        Conformance search = afterStore("madvise.pageout", SWAPPED.with(Flag.SAVED_TAGS, false));
+        assertThat(new ConformanceReport(search, listed(Limit.SHORT_RECLAIM)).unlisted())
+                .containsExactly(NO_SAVED_TAGS);
+    }
+
+    private static Map<ModelLimit, List<String>> listed(Limit name) {
+        ModelLimit limit = new ModelLimit("known", "", name, Set.of(), /* onlyInSwap= */ false, List.of());
+        return Map.of(limit, List.of(NO_SAVED_TAGS));
     }
 
     @Test

@@ -52,6 +52,6 @@ class WithdrawnOperationTest {
         Conformance conformance = new Conformance(linux, new UsualChoices(model, /* isRecent= */ true), Progress.NONE);
         conformance.search(
                 new CallSpace(name, space.start(), space.calls(), 3, space.everyPolicy(), /* recorded= */ false));
-        return new ConformanceReport(conformance, ModelLimit.of(LinuxRelease.LINUX_7_3)).unlisted();
+        return ConformanceReport.of(conformance, LinuxRelease.LINUX_7_3).unlisted();
     }
 }

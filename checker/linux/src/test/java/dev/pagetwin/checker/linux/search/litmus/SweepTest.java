@@ -434,7 +434,8 @@ class SweepTest {
                         "     mte   linux  outcome",
                         "       1       1  o:!valid for n=1",
                         "       1       0  o:!valid for n=2",
-                        "       0       1  o:valid for n=2 (a gap in pagetwin's model)");
+                        "       0       1  o:valid for n=2 (a gap in pagetwin's model)",
+                        "  - Linux differs from the model in o:valid");
         assertThat(reference.brokenClaims(joint::hasGap))
                 .extracting(TestResult::verdict)
                 .containsExactly(Verdict.INCONCLUSIVE);

@@ -18,6 +18,7 @@ import dev.pagetwin.checker.litmus.UnmetClaim;
 import dev.pagetwin.checker.litmus.Variant;
 import dev.pagetwin.checker.model.script.litmus.CaseResult;
 import dev.pagetwin.checker.model.script.litmus.CaseRunner;
+import dev.pagetwin.checker.model.script.litmus.ModelLimit;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.verdict.LitmusEvidence;
@@ -33,6 +34,7 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -44,6 +46,8 @@ import java.util.stream.Stream;
 public final class DesignColumn implements Column {
     /** The page size in bytes that gives {@code cont} and {@code pmd} their values on the model. */
     public static final int PAGE_SIZE = 4096;
+
+    private static final int MOST_FACTS_NAMED = 8;
 
     private final CaseRunner runner;
     private final RunnableCases runnable;
@@ -64,12 +68,16 @@ public final class DesignColumn implements Column {
     public static DesignColumn run(Litmus test, Design design, Compare compare, Progress progress, Stop stop) {
         CaseRunner runner = new CaseRunner(design, compare);
         Map<Object, CaseResult> results = new LinkedHashMap<>();
-        String activity = test.fileName() + " on " + design.name();
+        String name = test.fileName() + " on " + design.name();
         RunnableCases runnable = RunnableCases.of(test, PAGE_SIZE, testCase -> {
             if (stop.requested()) {
                 return "interrupted";
             }
-            progress.at(activity, results.size(), test.cases().size());
+            int cases = test.cases().size();
+            progress.at(
+                    name + String.format(Locale.ROOT, ", case %,d of %,d", results.size() + 1, cases),
+                    results.size(),
+                    cases);
             // The runner reads all pages back by itself.
             CaseResult result = runner.run(test, testCase.withProgram(testCase.withoutReadBack()));
             results.put(testCase.key(), result);
@@ -88,13 +96,13 @@ public final class DesignColumn implements Column {
             CaseResult result = resultOf(testCase);
             CaseRuns kept = runsOf(testCase);
             Variant variant = Variant.exactly(testCase.program());
-            result.outcomes().forEach((ofProgram, count) -> {
+            result.outcomes().forEach((ofProgram, tally) -> {
                 Answer outcome = testCase.choice().asWritten(ofProgram);
                 if (filters && test.rulesOut(testCase, outcome)) {
-                    filteredRuns += count;
+                    filteredRuns += tally.count();
                 } else {
-                    kept.add(variant, testCase.program(), outcome, count);
-                    keptRuns += count;
+                    kept.add(outcome, new CaseRuns.Tally(variant, testCase.program(), tally.count(), tally.release()));
+                    keptRuns += tally.count();
                 }
             });
             kept.addFailures(
@@ -119,9 +127,68 @@ public final class DesignColumn implements Column {
                 .toList();
     }
 
-    /** All outcomes of a case, whatever the test assumes. Empty unless all of its runs were made and have passed. */
-    public List<Answer> allowed(Litmus.Case testCase) {
-        return results.containsKey(testCase.key()) && isComplete(testCase) ? outcomesOf(testCase) : List.of();
+    /**
+     * All outcomes of a case for a release such as {@code 6.12}, whatever the test assumes. A release that the model does not follow
+     * gets those of both. Empty unless all runs of the case were made and have passed.
+     */
+    public List<Answer> allowed(Litmus.Case testCase, String release) {
+        List<Answer> allowed = new ArrayList<>();
+        if (results.containsKey(testCase.key()) && isComplete(testCase)) {
+            resultOf(testCase).outcomes().forEach((outcome, tally) -> {
+                if (!releases().contains(release) || List.of("", release).contains(tally.release())) {
+                    allowed.add(testCase.choice().asWritten(outcome));
+                }
+            });
+        }
+        return allowed;
+    }
+
+    @Override
+    public List<String> releases() {
+        return CaseResult.RELEASES;
+    }
+
+    @Override
+    public List<String> limitsHiding(String fact, List<Litmus.Case> cases) {
+        List<String> differences = new ArrayList<>();
+        limitsMet(cases).forEach((limit, facts) -> {
+            if (facts.contains(fact)) {
+                differences.add(limit.difference());
+            }
+        });
+        return differences;
+    }
+
+    /** For each limit that shows in an outcome of some cases, the names of the facts that it has made unknown. */
+    private Map<ModelLimit, Set<String>> limitsMet(List<Litmus.Case> cases) {
+        Map<ModelLimit, Set<String>> limits = new LinkedHashMap<>();
+        for (Litmus.Case testCase : cases) {
+            resultOf(testCase)
+                    .limits()
+                    .forEach((limit, facts) -> limits.computeIfAbsent(limit, absent -> new LinkedHashSet<>())
+                            .addAll(facts));
+        }
+        return limits;
+    }
+
+    /** The limits that have made facts unknown. */
+    public Set<ModelLimit> limitsMet() {
+        return limitsMet(runnable.test().cases()).keySet();
+    }
+
+    private List<String> warnings() {
+        Litmus test = runnable.test();
+        List<String> warnings = new ArrayList<>();
+        limitsMet(test.cases()).forEach((limit, facts) -> {
+            List<Litmus.Case> cases = test.cases().stream()
+                    .filter(testCase -> resultOf(testCase).limits().containsKey(limit))
+                    .toList();
+            warnings.add(
+                    "a limit of the model" + (cases.size() < test.cases().size() ? " for " + test.describe(cases) : "")
+                            + ": " + limit.difference() + " Unknown from there on: "
+                            + Phrases.first(MOST_FACTS_NAMED, List.copyOf(facts)));
+        });
+        return warnings;
     }
 
     @Override
@@ -139,14 +206,19 @@ public final class DesignColumn implements Column {
         if (resultOf(testCase).outcomes().size() == 1) {
             return "";
         }
-        return resultOf(testCase).witnesses().entrySet().stream()
-                .filter(witness -> testCase.choice().asWritten(witness.getKey()).equals(outcome))
-                .map(witness -> witness.getValue().ops())
-                .min(Comparator.comparingInt(List::size))
-                .map(ops -> ops.stream()
-                        .map(op -> Ops.kindOf(op).name())
-                        .collect(Collectors.joining(", ", "the steps ", "")))
+        return resultOf(testCase).outcomes().entrySet().stream()
+                .filter(tally -> testCase.choice().asWritten(tally.getKey()).equals(outcome))
+                .map(Map.Entry::getValue)
+                .min(Comparator.comparingInt(tally -> tally.witness().ops().size()))
+                .map(DesignColumn::describe)
                 .orElse("");
+    }
+
+    private static String describe(CaseResult.Runs tally) {
+        String release = tally.release().isEmpty() ? "" : "as Linux " + tally.release() + ", ";
+        return tally.witness().ops().stream()
+                .map(op -> Ops.kindOf(op).name())
+                .collect(Collectors.joining(", ", release + "the steps ", ""));
     }
 
     @Override
@@ -237,6 +309,7 @@ public final class DesignColumn implements Column {
         }
         List<String> lackedFacts = unknownFacts().stream()
                 .filter(name -> lacks(runnable.test(), name))
+                .filter(name -> limitsHiding(name, runnable.test().cases()).isEmpty())
                 .toList();
         return new LitmusEvidence.ModelLimits(runsLeftOut, lackedFacts, caveats());
     }
@@ -258,7 +331,9 @@ public final class DesignColumn implements Column {
     /** What the last line of a run says about the limits of this answer. */
     public List<String> caveats() {
         List<String> caveats = new ArrayList<>(runnable.caveats());
-        if (!unknownFacts().isEmpty()) {
+        if (!limitsMet().isEmpty()) {
+            caveats.add("a limit of the model makes some facts unknown");
+        } else if (!unknownFacts().isEmpty()) {
             caveats.add("some facts are unknown");
         }
         if (injectedRuns() == 0
@@ -281,10 +356,8 @@ public final class DesignColumn implements Column {
         if (table.test().cases().isEmpty()) {
             return List.of();
         }
-        Set<String> statements = new LinkedHashSet<>(ClaimCheck.witnessesIn(table));
-        if (!stop.requested()) {
-            statements.addAll(EndState.describe(table.test(), runner));
-        }
+        Set<String> statements = new LinkedHashSet<>(warnings());
+        statements.addAll(ClaimCheck.witnessesIn(table));
         if (injectedRuns() > 0) {
             statements.add("fail-nth injected " + Phrases.count(injectedRuns(), "failure"));
         }
@@ -298,8 +371,11 @@ public final class DesignColumn implements Column {
             statements.addAll(common);
         }
         statements.addAll(runnable.statements());
-        return statements.stream()
-                .flatMap(statement -> Wrap.words("  - ", statement).stream())
-                .toList();
+        List<String> lines = new ArrayList<>();
+        statements.forEach(statement -> lines.addAll(Wrap.words("  - ", statement)));
+        if (!stop.requested()) {
+            lines.addAll(EndState.lines(table.test(), runner));
+        }
+        return lines;
     }
 }

@@ -1,8 +1,10 @@
 package dev.pagetwin.checker.model.check.litmus;
 
+import dev.pagetwin.checker.common.report.Colours;
+import dev.pagetwin.checker.common.report.Table;
+import dev.pagetwin.checker.common.text.Wrap;
 import dev.pagetwin.checker.litmus.Answer;
 import dev.pagetwin.checker.litmus.AnyCalls;
-import dev.pagetwin.checker.litmus.Fact;
 import dev.pagetwin.checker.litmus.Litmus;
 import dev.pagetwin.checker.litmus.Variant;
 import dev.pagetwin.checker.model.script.litmus.CaseResult;
@@ -15,16 +17,17 @@ import dev.pagetwin.spec.syscall.Program;
 import dev.pagetwin.spec.syscall.Step;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
-import java.util.StringJoiner;
 
 /** Shows the pages at the end of a test that has no {@code observe}, so that a PASS says which state it was about. */
 final class EndState {
+    private static final int INDENT = 4;
+
     private EndState() {}
 
-    /** A statement for each stretch of mapped pages, after one run of the first case. */
-    static List<String> describe(Litmus test, CaseRunner runner) {
+    /** A table of the mapped pages after one run of the first case, as lines of a result. */
+    static List<String> lines(Litmus test, CaseRunner runner) {
         Litmus.Case first = test.cases().get(0);
         Program program = first.withoutReadBack();
         if (program.calls().stream().anyMatch(call -> call.type() == CallType.OBSERVE)) {
@@ -32,20 +35,28 @@ final class EndState {
         }
         List<Call> observers = observers(program);
         CaseResult result = runner.run(test, first.withProgram(program.then(observers)));
-        List<Answer> outcomes = result.outcomes().keySet().stream()
-                .filter(outcome -> !test.rulesOut(first, first.choice().asWritten(outcome)))
+        List<Map.Entry<Answer, CaseResult.Runs>> outcomes = result.outcomes().entrySet().stream()
+                .filter(outcome -> !test.rulesOut(first, first.choice().asWritten(outcome.getKey())))
                 .toList();
         if (outcomes.isEmpty()) {
             return List.of();
         }
-        String end = "at the end" + (outcomes.size() > 1 ? " of one run" : "")
+        Answer shown = outcomes.get(0).getKey();
+        String release = outcomes.get(0).getValue().release();
+        String heading = "at the end" + (outcomes.size() > 1 ? " of one run" : "")
+                + (release.isEmpty() ? "" : " as Linux " + release)
                 + (test.cases().size() > 1 ? " (" + test.describe(List.of(first)) + ")" : "");
-        List<String> statements = new ArrayList<>();
-        for (int i = 0; i < observers.size(); i++) {
-            statements.add(end + ", " + observers.get(i).with(Arg.VIEW, 0) + " -> "
-                    + trueFacts(outcomes.get(0), program.calls().size() + i));
+        if (observers.isEmpty()) {
+            return Wrap.words("  - ", heading + ", nothing is mapped");
         }
-        return statements.isEmpty() ? List.of(end + ", nothing is mapped") : statements;
+        Table table = new Table("pages", "PTE", "page", "swap slot");
+        for (int i = 0; i < observers.size(); i++) {
+            addRows(table, observers.get(i), shown, program.calls().size() + i);
+        }
+        List<String> lines = new ArrayList<>(Wrap.words("  - ", heading + ":"));
+        table.lines(Colours.PLAIN, Wrap.WIDTH - INDENT).forEach(line -> lines.add(" ".repeat(INDENT) + line));
+        result.limits().keySet().forEach(limit -> lines.addAll(Wrap.words("    ? is unknown: ", limit.difference())));
+        return lines;
     }
 
     private static List<Call> observers(Program program) {
@@ -56,14 +67,17 @@ final class EndState {
         return AnyCalls.onAllPages(memory, Call.of(CallType.OBSERVE).with(Arg.VIEW, "each"));
     }
 
-    private static String trueFacts(Answer outcome, int call) {
-        StringJoiner text = new StringJoiner(" ").setEmptyValue("!present");
-        for (String name : outcome.calls().get(call).keySet()) {
-            Fact fact = new Fact(call, name);
-            if (!fact.isUsualIn(outcome) && !Set.of(Answer.NO, Answer.UNKNOWN).containsAll(fact.valuesIn(outcome))) {
-                text.add(fact.textIn(outcome));
+    /** Adds a row for each stretch of equal pages. */
+    private static void addRows(Table table, Call observer, Answer outcome, int call) {
+        int first = 0;
+        for (int page = 1; page <= observer.len(); page++) {
+            List<String> cells = new PageCells(outcome, call, first).cells();
+            if (page == observer.len() || !cells.equals(new PageCells(outcome, call, page).cells())) {
+                String last = page - first > 1 ? ".." + (observer.va() + page - 1) : "";
+                String pages = observer.word(Arg.MM) + " " + (observer.va() + first) + last;
+                table.row(pages, cells.get(0), cells.get(1), cells.get(2));
+                first = page;
             }
         }
-        return text.toString();
     }
 }

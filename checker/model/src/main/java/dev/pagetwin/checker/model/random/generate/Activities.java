@@ -13,6 +13,7 @@ import dev.pagetwin.spec.id.Prot;
 import dev.pagetwin.spec.op.Finishing;
 import dev.pagetwin.spec.op.Fork;
 import dev.pagetwin.spec.op.FreeSwap;
+import dev.pagetwin.spec.op.GupWrite;
 import dev.pagetwin.spec.op.Large;
 import dev.pagetwin.spec.op.Load;
 import dev.pagetwin.spec.op.Madvise;
@@ -56,6 +57,8 @@ final class Activities extends KernelGoals {
         /** The fault frees the slot before it sets the PTE. */
         READ_FREEING_SLOT,
         WRITE,
+        /** The kernel writes to a page that is writable already. That marks the folio dirty, and not the PTE. */
+        GUP_WRITE,
         FORK,
         MOVE,
         DISCARD,
@@ -149,6 +152,7 @@ final class Activities extends KernelGoals {
                         now -> withFrames(now, 0, page -> new SwapIn.Read(mm, page, /* bypass= */ true)));
             case READ_FREEING_SLOT -> faults(mm, va, /* write= */ false, now -> first(now, new SwapInFree.Slot(mm)));
             case WRITE -> write(mm, va);
+            case GUP_WRITE -> step(new GupWrite(mm, va, 1));
             case FORK ->
                 call(
                         mm,

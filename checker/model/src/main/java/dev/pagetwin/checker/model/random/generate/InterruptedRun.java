@@ -45,7 +45,7 @@ record InterruptedRun(Preset preset, List<Op> setUp, Activity victim, boolean in
     private static final List<Kind> SET_UPS = List.of(Kind.READ, Kind.FORK, Kind.SWAP_OUT);
 
     /** The second of two interruptions reuses or changes what the first has freed or mapped. */
-    private static final Set<Kind> SECOND = Set.of(Kind.WRITE, Kind.SWAP_OUT, Kind.DISCARD);
+    private static final Set<Kind> SECOND = Set.of(Kind.WRITE, Kind.GUP_WRITE, Kind.SWAP_OUT, Kind.DISCARD);
 
     /** The steps of one interleaving, after the set-up. The first {@code window} of them are the victim's alone. */
     private record Case(List<Op> steps, int window) {}

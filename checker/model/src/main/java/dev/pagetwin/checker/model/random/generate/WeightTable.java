@@ -6,11 +6,13 @@ import dev.pagetwin.spec.op.Age;
 import dev.pagetwin.spec.op.Batch;
 import dev.pagetwin.spec.op.Collapse;
 import dev.pagetwin.spec.op.Cow;
+import dev.pagetwin.spec.op.DirtyPte;
 import dev.pagetwin.spec.op.Dma;
 import dev.pagetwin.spec.op.Exit;
 import dev.pagetwin.spec.op.FlushSlot;
 import dev.pagetwin.spec.op.Fork;
 import dev.pagetwin.spec.op.FreeSwap;
+import dev.pagetwin.spec.op.GupWrite;
 import dev.pagetwin.spec.op.Ksm;
 import dev.pagetwin.spec.op.Large;
 import dev.pagetwin.spec.op.LargeSwapIn;
@@ -72,11 +74,13 @@ final class WeightTable {
             entry(Collapse.class, 24),
             entry(Collapse.Abort.class, 2),
             entry(Cow.Reuse.class, 6),
+            entry(DirtyPte.class, 2),
             entry(Dma.class, 3),
             entry(Exit.class, 1),
             entry(FlushSlot.class, 3),
             entry(Fork.class, 3),
             entry(FreeSwap.class, 2),
+            entry(GupWrite.class, 2),
             entry(Ksm.Merge.class, 24),
             entry(Ksm.MergeZero.class, 2),
             entry(Large.Fault.class, 12),
@@ -101,6 +105,7 @@ final class WeightTable {
             entry(Mremap.class, 3),
             entry(Munlock.class, 2),
             entry(Munmap.class, 2),
+            entry(Pageout.Drop.class, 2),
             entry(Pageout.Isolate.class, 3),
             entry(Pageout.Putback.class, 1),
             entry(Pageout.Unmap.class, 5),

@@ -2,7 +2,6 @@ package dev.pagetwin.checker.model.script.litmus;
 
 import dev.pagetwin.checker.litmus.Answer;
 import dev.pagetwin.spec.Machine;
-import dev.pagetwin.spec.id.SlotState;
 import dev.pagetwin.spec.op.LargeSwapIn;
 import dev.pagetwin.spec.op.Migrate;
 import dev.pagetwin.spec.op.Op;
@@ -37,6 +36,8 @@ final class CallFacts {
 
     private final Call call;
     private final List<Integer> granules;
+    private final Set<String> asked;
+    private final MetLimits limits;
     private final DataValues data;
     private final Answer.Facts facts = new Answer.Facts();
     private final Map<String, Integer> counters = new HashMap<>();
@@ -44,8 +45,11 @@ final class CallFacts {
     private String result = "0";
     private int granulesRead;
 
-    CallFacts(Call call, List<Integer> shownGranules, DataValues data) {
+    /** @param asked the names of the facts that the outcome has. Only those can make a limit show */
+    CallFacts(Call call, Set<String> asked, List<Integer> shownGranules, DataValues data, MetLimits limits) {
         this.call = call;
+        this.asked = asked;
+        this.limits = limits;
         this.granules = call.type().takes(Arg.GRANULE) ? List.of(call.get(Arg.GRANULE)) : shownGranules;
         this.data = data;
     }
@@ -53,14 +57,31 @@ final class CallFacts {
     void add(Remark remark) {
         switch (remark.kind()) {
             case RESULT -> result = remark.value();
-            case SIGNAL -> facts.add(Answer.SIGNAL, remark.value());
-            case TAG -> facts.add("tag", remark.value());
+            case SIGNAL -> addFact(Answer.SIGNAL, remark.value(), /* isInSwap= */ false);
+            case TAG -> addFact("tag", remark.value(), /* isInSwap= */ false);
             case DATA -> {
                 int va = call.va() + granulesRead / granules.size();
-                facts.add("data", data.fact(remark.value(), va, granules.get(granulesRead++ % granules.size())));
+                int granule = granules.get(granulesRead++ % granules.size());
+                addFact("data", data.fact(remark.value(), va, granule), /* isInSwap= */ false);
             }
             case FAULT -> counters.merge(FAULTS, 1, Integer::sum);
             case INJECTED, LACKS -> uncertain.add(FAULTS);
+            case LIMIT -> {}
+        }
+    }
+
+    private void addFact(String name, String value, boolean isInSwap) {
+        facts.add(name, asked.contains(name) ? limits.valueOf(name, value, isInSwap) : value);
+    }
+
+    /** Notes that the call has returned. A limit that a later call meets does not touch its counters. */
+    void end() {
+        for (String name : COUNTERS) {
+            if (asked.contains(name)
+                    && limits.valueOf(name, measure(name), /* isInSwap= */ false)
+                            .equals(Answer.UNKNOWN)) {
+                uncertain.add(name);
+            }
         }
     }
 
@@ -75,10 +96,6 @@ final class CallFacts {
             countFolio(PAGES_MIGRATED, before, move.page());
         } else if (op instanceof SwapIn.Read read) {
             countRead(after, read.page());
-            // Linux may read other slots ahead.
-            if (!read.bypass() && before.slots().count(slot -> slot.state() == SlotState.IN_USE) > 1) {
-                uncertain.add(PAGES_READ);
-            }
         } else if (op instanceof LargeSwapIn.Read read) {
             countRead(after, read.page());
         } else if (op instanceof Readahead read) {
@@ -105,8 +122,9 @@ final class CallFacts {
                 .filter(name -> !name.equals(Answer.RESULT))
                 .toList();
         for (int i = 0; i < call.len(); i++) {
-            Map<String, String> page = pages.of(Va.of(call.va() + i));
-            names.forEach(name -> facts.add(name, page.getOrDefault(name, Answer.UNKNOWN)));
+            Va va = Va.of(call.va() + i);
+            Map<String, String> page = pages.of(va);
+            names.forEach(name -> addFact(name, page.getOrDefault(name, Answer.UNKNOWN), pages.isInSwap(va)));
         }
     }
 

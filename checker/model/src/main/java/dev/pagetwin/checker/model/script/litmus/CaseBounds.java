@@ -76,7 +76,7 @@ final class CaseBounds {
         if (2 * perNode > Pfn.MAX || offsets > CallPlans.MOST_OFFSETS) {
             throw new ModelLacks("room for " + Math.max(offsets, mapped * processes) + " pages");
         }
-        int slots = program.setup().is(Arg.SWAP, "one-slot") ? 1 : perNode;
+        int slots = program.setup().is(Arg.SWAP, "one-slot") ? 1 : slotsFor(perNode, order);
         return new Bounds(
                 processes,
                 Math.min(Va.MAX, vas + temporaryPages(program, order)),
@@ -91,6 +91,11 @@ final class CaseBounds {
                 1,
                 0,
                 List.of());
+    }
+
+    /** Large and small folios each have their own half of the slots. */
+    private static int slotsFor(int pages, int order) {
+        return order == 0 ? pages : 2 * pages;
     }
 
     /** The free addresses by way of which an mremap reaches an overlapping range, with any alignment in a folio. */

@@ -15,7 +15,8 @@ import java.util.Set;
 /** What the model lacks of a case as a whole. The table of calls says what it lacks of a single call. */
 final class CaseLimits {
     /** The settings that the model follows with every value. Its races are those of any number of CPUs. */
-    private static final Set<Arg> SETTINGS = EnumSet.of(Arg.PAGES, Arg.ORDER, Arg.SMALLER, Arg.SWAP, Arg.CPUS);
+    private static final Set<Arg> SETTINGS =
+            EnumSet.of(Arg.PAGES, Arg.ORDER, Arg.SMALLER, Arg.SWAP, Arg.CPUS, Arg.READAHEAD, Arg.SETTLED);
 
     private static final Set<String> SWAP_DEVICES = Set.of("zram", "brd", "loop", "file", "one-slot");
 
@@ -25,8 +26,7 @@ final class CaseLimits {
         Program program = testCase.program();
         Call setup = program.setup();
         for (Arg arg : setup.type().args()) {
-            boolean followed = SETTINGS.contains(arg) || arg == Arg.READAHEAD && setup.is(arg, "none");
-            require(followed || !setup.has(arg), setup, arg, "");
+            require(SETTINGS.contains(arg) || !setup.has(arg), setup, arg, "");
         }
         require(SWAP_DEVICES.contains(setup.word(Arg.SWAP)), setup, Arg.SWAP, "");
         require(setup.get(Arg.ORDER) <= Bounds.MAX_ORDER, setup, Arg.ORDER, "");

@@ -7,8 +7,11 @@ import dev.pagetwin.checker.model.twin.LiveRun;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.Result;
 import dev.pagetwin.spec.op.Mmap;
+import dev.pagetwin.spec.op.Mprotect;
 import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.op.Readahead;
 import dev.pagetwin.spec.op.Shmem;
+import dev.pagetwin.spec.plan.Limit;
 import dev.pagetwin.spec.plan.Move;
 import dev.pagetwin.spec.plan.Remark;
 import dev.pagetwin.spec.state.MmId;
@@ -17,6 +20,8 @@ import dev.pagetwin.spec.syscall.Call;
 import dev.pagetwin.spec.syscall.CallType;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** One run of a case. The first call of a race is one thread, and its other calls are a second. */
@@ -48,8 +53,11 @@ final class CaseRun {
     private final ReleaseChoice choosing;
     private final GuestSettings settings;
     private final List<CallFacts> facts = new ArrayList<>();
-    private final DirtyBits dirtyBits = new DirtyBits();
+    private final HardwareDirtyBits dirtyBits = new HardwareDirtyBits();
+    private final VmaOrigins vmaOrigins = new VmaOrigins();
+    private final MetLimits limits = new MetLimits();
     private boolean hasInjected;
+    private boolean hadChoiceOfReadahead;
 
     CaseRun(Litmus.Case testCase, LiveRun run, Decisions decisions, SetupEffects effects, DataValues data) {
         this.testCase = testCase;
@@ -57,11 +65,22 @@ final class CaseRun {
         this.run = run;
         this.decisions = decisions;
         this.effects = effects;
-        this.choosing = new ReleaseChoice(decisions);
+        this.choosing = new ReleaseChoice(decisions, testCase.program().setup(), limits);
         this.settings = new GuestSettings(testCase.program());
-        for (Call call : calls) {
-            facts.add(new CallFacts(call, settings.plans().shownGranules(), data));
+        for (int call = 0; call < calls.size(); call++) {
+            Set<String> shown = testCase.facts().shownBy(call, calls.get(call));
+            facts.add(new CallFacts(calls.get(call), shown, settings.plans().shownGranules(), data, limits));
         }
+    }
+
+    /** The release whose policy the run has followed, such as {@code 6.12}; empty if both have this run. */
+    String release() {
+        return choosing.chosen();
+    }
+
+    /** See {@link MetLimits#hidden}. */
+    Map<ModelLimit, Set<String>> limits() {
+        return limits.hidden();
     }
 
     /** Makes the calls. Returns the outcome, which means nothing if the run is over. */
@@ -71,7 +90,23 @@ final class CaseRun {
             int end = Math.min(calls.size(), first + 1 + calls.get(first).get(Arg.RACE));
             interleave(new Task(first, first + 1), new Task(first + 1, end));
             first = end;
+            mergeWithEarlierRun(first);
         }
+        return outcome();
+    }
+
+    /** Most choices of readahead leave no trace once the pages are back. Without this, those of each swap-in would multiply. */
+    private void mergeWithEarlierRun(int nextCall) {
+        if (hadChoiceOfReadahead && !run.isOver()) {
+            List<Object> state =
+                    List.of(nextCall, run.machine(), outcome(), release(), hasInjected, Set.copyOf(limits.met()));
+            if (decisions.revisits(state)) {
+                decisions.stopBranching();
+            }
+        }
+    }
+
+    private Answer outcome() {
 
         Answer shown = new Answer(facts.stream().map(CallFacts::shown).toList());
         return testCase.facts()
@@ -91,6 +126,7 @@ final class CaseRun {
             if (moves.isEmpty()) {
                 throw new ModelLacks("a way to go on with " + calls.get((running.isDone() ? other : running).call));
             }
+            hadChoiceOfReadahead |= moves.size() > 1 && moves.stream().anyMatch(move -> move.op() instanceof Readahead);
             int chosen = decisions.choose(moves.size(), own > 0 && hasStarted ? own : moves.size());
             if (chosen >= own) {
                 running = other;
@@ -100,7 +136,7 @@ final class CaseRun {
         }
     }
 
-    /** A call holds {@code mmap_lock} from unmapping a range to mapping it again. And nothing depends on when it returns. */
+    /** A call holds {@code mmap_lock} from unmapping a range to mapping it again, and from one VMA to the next. And nothing depends on when it returns. */
     private static boolean isPreemptible(Move move) {
         Op op = move.op();
         if (op == null) {
@@ -108,7 +144,7 @@ final class CaseRun {
                     .anyMatch(remark -> remark.kind() == Remark.Kind.SIGNAL
                             && !remark.value().equals("none"));
         }
-        return !(op instanceof Mmap || op instanceof Shmem.Mmap);
+        return !(op instanceof Mmap || op instanceof Shmem.Mmap || op instanceof Mprotect);
     }
 
     private List<Move> moves(Task task) {
@@ -135,6 +171,9 @@ final class CaseRun {
                 hasInjected = true;
                 effects.addInjectedRun();
             }
+            if (remark.kind() == Remark.Kind.LIMIT) {
+                limits.add(Limit.valueOf(remark.value()));
+            }
             shown.add(remark);
         }
         CallInProgress current = callOf(task);
@@ -142,19 +181,28 @@ final class CaseRun {
         if (op != null) {
             Machine before = run.machine();
             settings.check(op, before);
-            dirtyBits.beforeStep(calls.get(task.call), op, before, shown.hasCounted(CallFacts.FAULTS));
             current.make(move, run);
+            choosing.afterStep(run.machine());
+            dirtyBits.afterStep(op, before, run.machine());
             if (run.twin().result().equals(Result.OK)) {
                 shown.count(op, before, run.machine());
+                vmaOrigins.afterStep(op, before);
             }
             task.current = current;
             return;
         }
         current.make(move, run);
         Call call = calls.get(task.call);
+        if (run.machine().bounds().order() > 0 && vmaOrigins.divideAFolio(run.machine())) {
+            limits.add(Limit.UNMERGED_VMAS);
+        }
+        if (call.type() == CallType.FREE) {
+            limits.afterMadvFree();
+        }
         if (call.type() == CallType.OBSERVE && !run.isOver()) {
             shown.observe(new PageFacts(run, MmId.of(call.mm()), dirtyBits));
         }
+        shown.end();
         settings.update(call);
         effects.add(shown, run.machine());
         task.call++;

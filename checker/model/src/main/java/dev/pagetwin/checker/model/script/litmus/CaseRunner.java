@@ -14,12 +14,14 @@ import dev.pagetwin.checker.model.twin.ending.RunEnding;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.op.Op;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 
 /**
- * Runs a case of a litmus test on a design: once for each interleaving, each injected failure, and each release of Linux that
- * acts differently. A design cannot be copied, so each run starts at boot. Those with the fewest preemptions come first.
+ * Runs a case of a litmus test on a design: once for each interleaving, each injected failure, each choice of readahead, and each
+ * release of Linux that acts differently. A design cannot be copied, so each run starts at boot. Those with the fewest preemptions come first.
  */
 public final class CaseRunner {
     /** No further run of a case starts after this many steps, each weighted by the size of the machine. */
@@ -76,18 +78,18 @@ public final class CaseRunner {
             return new SizedRun(
                     result.failures().get(0).bounds(), result.failures().get(0).ops());
         }
-        for (Map.Entry<Answer, SizedRun> witness : result.witnesses().entrySet()) {
-            if (!test.rulesOut(testCase, testCase.choice().asWritten(witness.getKey()))) {
-                return witness.getValue();
+        for (Map.Entry<Answer, CaseResult.Runs> runs : result.outcomes().entrySet()) {
+            if (!test.rulesOut(testCase, testCase.choice().asWritten(runs.getKey()))) {
+                return runs.getValue().witness();
             }
         }
         throw new Unsupported(test.name() + ": no run of its first case meets the assumptions");
     }
 
     private CaseResult explore(Litmus test, Litmus.Case testCase, Bounds bounds) throws ModelLacks, NotApplicable {
-        Map<Answer, Integer> outcomes = new LinkedHashMap<>();
+        Map<Answer, CaseResult.Runs> outcomes = new LinkedHashMap<>();
         Map<String, CaseResult.FailedRun> failures = new LinkedHashMap<>();
-        Map<Answer, SizedRun> witnesses = new LinkedHashMap<>();
+        Map<ModelLimit, Set<String>> limits = new LinkedHashMap<>();
         int failedRuns = 0;
         Decisions decisions = new Decisions();
         SetupEffects effects = new SetupEffects(testCase.program(), test.namesSwap());
@@ -95,10 +97,11 @@ public final class CaseRunner {
         long work = 0;
         while (work < mostWork && decisions.startNextRun()) {
             LiveRun run = boot(bounds);
+            CaseRun calls = new CaseRun(testCase, run, decisions, effects, data);
             Answer outcome;
             List<Op> stepsOfCalls;
             try {
-                outcome = new CaseRun(testCase, run, decisions, effects, data).makeCalls();
+                outcome = calls.makeCalls();
                 stepsOfCalls = List.copyOf(run.ops());
                 end(run);
             } catch (ModelLacks lack) {
@@ -113,11 +116,11 @@ public final class CaseRunner {
                 failedRuns++;
                 failures.putIfAbsent(divergence.brief(), new CaseResult.FailedRun(bounds, run.ops(), divergence));
             } else {
-                outcomes.merge(outcome, 1, Integer::sum);
-                witnesses.merge(
-                        outcome,
-                        new SizedRun(bounds, stepsOfCalls),
-                        (first, next) -> next.ops().size() < first.ops().size() ? next : first);
+                SizedRun steps = new SizedRun(bounds, stepsOfCalls);
+                outcomes.merge(outcome, new CaseResult.Runs(1, steps, calls.release()), CaseResult.Runs::plus);
+                calls.limits()
+                        .forEach((limit, facts) -> limits.computeIfAbsent(limit, absent -> new LinkedHashSet<>())
+                                .addAll(facts));
             }
             work += (1L + run.ops().size()) * (BASE_WORK + ModelSize.entries(bounds));
         }
@@ -125,7 +128,7 @@ public final class CaseRunner {
         return new CaseResult(
                 null,
                 outcomes,
-                witnesses,
+                limits,
                 List.copyOf(failures.values()),
                 failedRuns,
                 effects.injectedRuns(),

@@ -1,8 +1,10 @@
 package dev.pagetwin.checker.model.script.litmus;
 
 import dev.pagetwin.checker.litmus.Answer;
+import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.op.Collapse;
+import dev.pagetwin.spec.op.Fault;
 import dev.pagetwin.spec.op.Large;
 import dev.pagetwin.spec.op.LargeSwapIn;
 import dev.pagetwin.spec.op.Op;
@@ -10,11 +12,18 @@ import dev.pagetwin.spec.op.Pageout;
 import dev.pagetwin.spec.op.Pmd;
 import dev.pagetwin.spec.op.Reclaim;
 import dev.pagetwin.spec.op.Shmem;
+import dev.pagetwin.spec.op.ZeroPage;
 import dev.pagetwin.spec.plan.CallPlans;
 import dev.pagetwin.spec.plan.FolioSizes;
+import dev.pagetwin.spec.state.Call.SwappingIn;
+import dev.pagetwin.spec.state.Va;
 import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Call;
+import dev.pagetwin.spec.syscall.CallType;
 import dev.pagetwin.spec.syscall.Program;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
 import java.util.stream.IntStream;
 
 /** The settings that calls change, and that the model's state lacks. A run goes on until such a setting would matter. */
@@ -24,6 +33,12 @@ final class GuestSettings {
     private int swapDevice;
     private boolean largeShmem;
     private boolean noHugePages;
+    private boolean wantsHugePages;
+
+    /** The addresses at which {@code MADV_HUGEPAGE} or {@code MADV_MERGEABLE} has begun or ended, and so may have split a VMA. */
+    private final Set<Integer> adviceEnds = new HashSet<>();
+
+    private boolean hasMovedAdvice;
 
     GuestSettings(Program program) {
         setup = program.setup();
@@ -46,6 +61,11 @@ final class GuestSettings {
             }
             case SWAPOFF -> swapDevice = call.get(Arg.SWAP);
             case NOHUGEPAGE -> noHugePages = true;
+            case HUGEPAGE, KSM -> {
+                adviceEnds.addAll(List.of(call.va(), call.range().end()));
+                wantsHugePages |= call.type() == CallType.HUGEPAGE;
+            }
+            case MREMAP -> hasMovedAdvice |= !adviceEnds.isEmpty();
             default -> {}
         }
     }
@@ -58,6 +78,13 @@ final class GuestSettings {
         if (swapDevice != setup.get(Arg.SWAP) && (op instanceof Reclaim.AddToSwap || op instanceof Pageout.Writepage)) {
             throw new ModelLacks("a change of the swap device; write swapoff swap=" + setup.word(Arg.SWAP));
         }
+        boolean fillsHole = op instanceof Fault || op instanceof ZeroPage.Fault || op instanceof Large.Fault;
+        if (fillsHole
+                && wantsHugePages
+                && m.bounds().vas() >= 1 << Bounds.MAX_ORDER
+                && !plans.sizes().pmd()) {
+            throw new ModelLacks("THPs by madvise.hugepage; write setup order=pmd");
+        }
         if (op instanceof Large.Fault
                 || op instanceof Pmd.Fault
                 || op instanceof LargeSwapIn.Read
@@ -65,9 +92,28 @@ final class GuestSettings {
             if (noHugePages) {
                 throw new ModelLacks("faults and collapses after madvise.nohugepage");
             }
+            if (hasMovedAdvice || spansAdviceEnd(op, m)) {
+                throw new ModelLacks("large folios across the end of a range of madvise.hugepage or ksm");
+            }
             if (m.bounds().slots() == 1) {
                 throw new ModelLacks("large folios with setup swap=one-slot");
             }
         }
+    }
+
+    private boolean spansAdviceEnd(Op op, Machine m) {
+        int pages = 1 << m.bounds().order();
+        Va va;
+        if (op instanceof Large.Fault fault) {
+            va = fault.va();
+            pages = 1 << fault.order();
+        } else if (op instanceof LargeSwapIn.Read read) {
+            va = m.call(read.mm(), SwappingIn.class).va();
+            pages = 1 << read.order();
+        } else {
+            va = op instanceof Pmd.Fault fault ? fault.va() : ((Collapse) op).va();
+        }
+        int first = va.index() / pages * pages;
+        return IntStream.range(first + 1, first + pages).anyMatch(adviceEnds::contains);
     }
 }

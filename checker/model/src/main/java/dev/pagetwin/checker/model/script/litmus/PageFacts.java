@@ -3,7 +3,7 @@ package dev.pagetwin.checker.model.script.litmus;
 import dev.pagetwin.checker.litmus.Answer;
 import dev.pagetwin.checker.model.twin.LiveRun;
 import dev.pagetwin.spec.Machine;
-import dev.pagetwin.spec.op.Collapse;
+import dev.pagetwin.spec.op.Willneed;
 import dev.pagetwin.spec.plan.Allocation;
 import dev.pagetwin.spec.state.Folio;
 import dev.pagetwin.spec.state.MmId;
@@ -46,17 +46,15 @@ final class PageFacts {
 
     private final Machine m;
     private final MmId mm;
-    private final DirtyBits dirtyBits;
+    private final HardwareDirtyBits dirtyBits;
     private final Map<String, Long> words;
-    private final boolean hasCollapsed;
     private final boolean hasMlocked;
 
-    PageFacts(LiveRun run, MmId mm, DirtyBits dirtyBits) {
+    PageFacts(LiveRun run, MmId mm, HardwareDirtyBits dirtyBits) {
         this.dirtyBits = dirtyBits;
         this.m = run.machine();
         this.mm = mm;
         this.words = run.twin().implementation().words(m);
-        this.hasCollapsed = run.ops().stream().anyMatch(Collapse.Install.class::isInstance);
         this.hasMlocked = m.mms().any(space -> space.vmas().any(Vma::locked));
     }
 
@@ -85,8 +83,12 @@ final class PageFacts {
         facts.put(
                 Answer.SAVED_TAGS, flag(slot != null && m.slot(slot).expected().tagged()));
         facts.put(Answer.SWAP_COUNT, Integer.toString(slot == null ? 0 : m.users(slot)));
-        dirtyBits.removeUnknown(facts, m, pte);
         return facts;
+    }
+
+    /** Whether the page has a swap slot and no present PTE. */
+    boolean isInSwap(Va va) {
+        return m.mm(mm).mapped(va) == null && Willneed.slotAt(m, mm, va) != null;
     }
 
     private void addPte(Map<String, String> facts, Va va, @Nullable Pte pte) {
@@ -102,10 +104,8 @@ final class PageFacts {
         facts.put("zero", flag(pte instanceof Pte.Zero));
         if (!present) {
             facts.put("young", Answer.NO);
-        } else if (hasCollapsed) {
-            // The model maps a collapsed folio with PTEs, and Linux with a PMD.
-            facts.remove("block");
-            facts.remove("cont");
+        } else if (dirtyBits.lacksSoftwareBit(m, mm, va)) {
+            facts.put("sw-dirty", Answer.NO);
         }
     }
 

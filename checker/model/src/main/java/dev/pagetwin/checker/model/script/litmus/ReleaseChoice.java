@@ -1,25 +1,53 @@
 package dev.pagetwin.checker.model.script.litmus;
 
+import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.plan.Choosing;
+import dev.pagetwin.spec.plan.Limit;
 import dev.pagetwin.spec.preset.LinuxRelease;
+import dev.pagetwin.spec.syscall.Arg;
+import dev.pagetwin.spec.syscall.Call;
 import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** The default policy of Linux 6.12 or 7.3. A run decides for one of them when they first differ, so most cases need one run. */
 final class ReleaseChoice implements Choosing {
-    private static final List<LinuxRelease> RELEASES = List.of(LinuxRelease.LINUX_6_12, LinuxRelease.LINUX_7_3);
+    static final List<LinuxRelease> RELEASES = List.of(LinuxRelease.LINUX_6_12, LinuxRelease.LINUX_7_3);
 
     private final Decisions decisions;
+    private final Call setup;
+    private final MetLimits limits;
     private @Nullable LinuxRelease chosen;
     private boolean injectsFailure;
+    private boolean hasAllocatedPages;
 
-    ReleaseChoice(Decisions decisions) {
+    ReleaseChoice(Decisions decisions, Call setup, MetLimits limits) {
         this.decisions = decisions;
+        this.setup = setup;
+        this.limits = limits;
+    }
+
+    /** A release as a user names it, such as {@code 6.12}. */
+    static String number(LinuxRelease release) {
+        return release.text().substring("linux-".length());
+    }
+
+    /** The {@link #number} of the run's release; empty if both have acted alike so far. */
+    String chosen() {
+        return chosen == null ? "" : number(chosen);
     }
 
     void allowFailure(boolean allowed) {
         injectsFailure = allowed;
+    }
+
+    void afterStep(Machine m) {
+        hasAllocatedPages |= !m.folios().isEmpty();
+    }
+
+    @Override
+    public boolean hasAllocatedPages() {
+        return hasAllocatedPages;
     }
 
     private LinuxRelease release() {
@@ -47,6 +75,19 @@ final class ReleaseChoice implements Choosing {
     @Override
     public boolean isRecent() {
         return release() == LinuxRelease.LINUX_7_3;
+    }
+
+    @Override
+    public ReadaheadMode readahead() {
+        if (setup.is(Arg.READAHEAD, "none")) {
+            return ReadaheadMode.NONE;
+        }
+        return setup.is(Arg.READAHEAD, "vma") ? ReadaheadMode.BY_ADDRESS : ReadaheadMode.BY_SLOT;
+    }
+
+    @Override
+    public boolean hasMet(Limit limit) {
+        return limits.met().contains(limit);
     }
 
     @Override

@@ -169,10 +169,10 @@ class CexPageTest {
     @Test
     void onlyOurOwnTextIsUnescapedInTemplates() {
         Set<String> raw = new TreeSet<>();
-        Stream.of("head", "cex", "part", "run").forEach(name -> {
+        Stream.of("head", "cex", "part", "run", "sections").forEach(name -> {
             Matcher triple = Pattern.compile("\\{\\{(\\{|&)\\s*([^}]*)}")
                     .matcher(Resource.text(
-                            Set.of("head", "run").contains(name) ? Templates.class : CexPage.class,
+                            Set.of("head", "run", "sections").contains(name) ? Templates.class : CexPage.class,
                             name + ".mustache"));
             while (triple.find()) {
                 raw.add(triple.group(2));

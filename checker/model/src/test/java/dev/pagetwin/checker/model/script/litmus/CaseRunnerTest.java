@@ -46,9 +46,50 @@ class CaseRunnerTest {
             BLOCK; mprotect mte=yes; a: observe len=16 | mte-tagged | yes
             BLOCK; mprotect va=1 mte=yes; a: observe len=16 | mte-tagged | no
             SWAPPED; madvise.populate-write; a: observe | sw-dirty | yes
-            SWAPPED; load; store; a: observe | sw-dirty | unknown
+            SWAPPED; load; store; a: observe | sw-dirty | no
+            SWAPPED; load; store; mremap to=1; a: observe va=1 | sw-dirty | no
+            SWAPPED; load; store; mprotect prot=ro; mprotect; a: observe | sw-dirty | yes
             BLOCK; madvise.free len=16; store; a: observe | sw-dirty | no
-            mmap; vm.write; a: observe | dirty | unknown
+            TAGGED; vm.write; a: observe | dirty | yes
+            TAGGED; madvise.free; vm.write data=2; a: observe | read-only | yes
+            TAGGED; madvise.free; vm.write data=2; madvise.pageout; a: load | data | 2
+            TAGGED; madvise.free; madvise.populate-write; a: observe | dirty | yes
+            TAGGED; madvise.free; pin; a: observe | read-only | no
+            TAGGED; pin; migrate node=1; a: observe | dirty | yes
+            TAGGED; fork child=B; exit mm=B; a: observe | dirty | no
+            TAGGED; fork child=B; store mm=B; a: observe | dirty | no
+            TAGGED; fork child=B; madvise.free; a: observe mm=B | swapbacked | no
+            TAGGED; fork child=B; madvise.free; exit; madvise.pageout mm=B; a: load mm=B | data | 1
+            TAGGED; fork child=B; vm.read; a: observe | sw-dirty | yes no
+            setup order=2; mmap len=4; store len=4 data=1; madvise.free len=4; store va=1 data=2; madvise.dontneed va=1; madvise.pageout len=4; a: load | data | 0
+            setup order=2; mmap len=4; store len=4; madvise.free len=4; store va=1; fork child=B; a: observe mm=B len=4 | sw-dirty | no,yes,no,no
+            BLOCK; madvise.pageout len=16; store; a: observe len=16 | sw-dirty | yes
+            mmap map=shared; store; a: observe | dirty | yes
+            mmap map=shared; store; madvise.dontneed; load; a: observe | sw-dirty | no yes
+            mmap map=shared; load; madvise.pageout; a: observe | swap-count | 0
+            mmap; load; fork child=B; a: observe mm=B | present | no
+            mmap; store; madvise.dontneed; load; fork child=B; a: observe mm=B | present | no yes
+            mmap len=2; store va=1; load; fork child=B; a: observe mm=B | present | yes
+            setup order=2; mmap len=4; store va=1 data=1; a: soft-offline | result | 0
+            setup order=9; mmap len=512; store data=1; mprotect prot=ro; a: observe | dirty | yes
+            setup order=9; mmap len=512; store data=1; madvise.free len=512; store data=2; madvise.pageout len=512; a: observe | block | no
+            setup order=9; mmap len=512; store data=1; madvise.free len=512; madvise.pageout len=512; a: load | data | 0
+            mmap; load; a: soft-offline | result | EIO ENOTRECOVERABLE
+            mmap len=3; store; store va=2; pin; migrate len=3 node=1; a: observe va=2 | node | 0
+            mmap len=3; store len=3; pin; migrate len=3 node=1; a: observe va=2 | node | 1
+            mmap len=2; store len=2 data=1; ksm len=2; mremap to=2; a: observe va=2 | mapcount | 1
+            mmap prot=ro; mlock; mprotect; a: observe | present | no yes
+            setup order=2 swap=loop; mmap len=4; store len=4 data=1; madvise.pageout len=4; munmap va=3; load; a: observe | order | 2
+            setup order=2; mmap len=4; store len=4 data=1; split; madvise.pageout len=4; load; a: observe | order | 0 2
+            setup order=cont; mmap len=cont; madvise.hugepage len=cont; store data=1; a: observe | order | 4
+            setup swap=loop; SWAPPED; reclaim; a: observe | resident | no
+            TAGGED; reclaim; a: observe | swapped | no yes
+            TAGGED; reclaim len=64 wait=100000; a: observe | swapped | yes
+            mmap len=2 map=shared; store len=2 data=1; madvise.pageout len=2; load; a: observe va=1 | swapcache | no yes
+            mmap len=2 map=shared; store len=2 data=1; madvise.pageout len=2; a: load | vmstat.pswpin | 1 2
+            setup readahead=none; mmap len=2 map=shared; store len=2 data=1; madvise.pageout len=2; load; a: observe va=1 | swapcache | no
+            setup swap=loop; mmap len=9; store data=1; store va=8 data=1; reclaim len=64 wait=100000; load; a: observe va=8 | swapcache | no
+            setup swap=loop readahead=cluster; mmap len=9; store data=1; store va=8 data=1; reclaim len=64 wait=100000; load; a: observe va=8 | swapcache | no yes
             TAGGED; fork child=B; madvise.pageout; a: observe | swapped | no
             TAGGED; process-madvise; a: observe | swapped | yes
             TAGGED; fork child=B; migrate node=1 move=exclusive; a: observe | node | 0
@@ -78,7 +119,7 @@ class CaseRunnerTest {
             BLOCK; mprotect va=15 prot=ro; madvise.free len=16; a: observe | order | 0
             BLOCK; fork child=B; munmap mm=B len=15; munmap va=15; madvise.cold; a: observe | order | 0 4
             BLOCK; madvise.free len=16; store data=2; madvise.pageout len=16; a: observe | cont | no yes
-            BLOCK; mlock va=15; reclaim len=16; a: observe | swapped | yes
+            BLOCK; mlock va=7; reclaim len=64 wait=100000; a: observe va=6 len=3 | swapped | yes,no,no
             BLOCK; fork child=B; exit mm=B; madvise.pageout len=16; a: store len=16 | faults | 1 16
             TAGGED; madvise.dontneed race=1 delay=*; a: ldg | tag | 0 7
             TAGGED; munmap race=1 delay=*; a: ldg | signal | SIGSEGV none
@@ -105,6 +146,9 @@ class CaseRunnerTest {
             setup zswap=yes; mmap | setup zswap=yes
             mmap; store fail-nth=2 | store fail-nth=2
             setup order=4; mmap len=16 map=shared; store | large shmem folios
+            setup order=2; mmap len=4; madvise.hugepage len=2; store | across the end of a range of madvise.hugepage
+            mmap len=512; madvise.hugepage len=512; store | THPs by madvise.hugepage
+            mmap; store; mmap va=8; store va=8; mremap va=8 to=1; mremap len=2 to=4 | two VMAs that Linux may not have merged
             swapoff swap=loop; SWAPPED | a change of the swap device
             setup order=2; mmap len=4; madvise.nohugepage; store | madvise.nohugepage
             """)
@@ -117,7 +161,9 @@ class CaseRunnerTest {
         CaseResult result = run("mmap len=3; store len=3 data=1; mremap len=3 to=4 fail-nth=*; read va=4 len=3");
 
         assertThat(result.injectedRuns()).isEqualTo(3);
-        assertThat(result.outcomes().values()).containsExactly(4);
+        assertThat(result.outcomes().values())
+                .extracting(CaseResult.Runs::count)
+                .containsExactly(4);
     }
 
     @Test
@@ -141,7 +187,9 @@ class CaseRunnerTest {
         String race = "mmap len=4; store len=4; store len=2 race=1 delay=*; store va=2 len=2";
         CaseResult complete = run(race);
 
-        assertThat(complete.outcomes().values()).containsExactly(6);
+        assertThat(complete.outcomes().values())
+                .extracting(CaseResult.Runs::count)
+                .containsExactly(6);
         assertThat(complete.incomplete()).isNull();
         assertThat(run(new CaseRunner(Designs.reference(), Compare.STATE, 1), race)
                         .incomplete())

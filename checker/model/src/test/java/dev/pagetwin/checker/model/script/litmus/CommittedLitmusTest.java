@@ -63,7 +63,10 @@ class CommittedLitmusTest {
             if (result.skipReason() != null) {
                 assertThat(result.skipReason())
                         .as(test.name())
-                        .contains(LACKING.getOrDefault(test.fileName(), "nothing"));
+                        .containsPattern(
+                                test.name().contains("/shmem/")
+                                        ? "large shmem folios|khugepaged"
+                                        : LACKING.getOrDefault(test.fileName(), "nothing"));
                 continue;
             }
             assertThat(result.failures()).as(test.name()).isEmpty();

@@ -1,22 +1,22 @@
-package dev.pagetwin.checker.linux.oracle.conform;
+package dev.pagetwin.checker.common.host;
 
-import dev.pagetwin.checker.common.host.Resource;
 import java.util.ArrayList;
 import java.util.List;
 
-/** A part of one of this package's tables: a heading at the margin, and indented lines that each start with a key. */
-record Section(String heading, List<String> body) {
-    /** The lines of a table, without comments and blank lines. */
-    static List<String> lines(String resource) {
-        return Resource.text(Section.class, resource)
+/** A part of a packaged table: a heading at the margin, and indented lines that each start with a key. */
+public record Section(String heading, List<String> body) {
+    /** The lines of a table that lies beside a class, without comments and blank lines. */
+    public static List<String> lines(Class<?> beside, String resource) {
+        return Resource.text(beside, resource)
                 .lines()
                 .filter(line -> !line.isBlank() && !line.startsWith("#"))
                 .toList();
     }
 
-    static List<Section> read(String resource) {
+    /** The sections of a table that lies beside a class, in their order. */
+    public static List<Section> read(Class<?> beside, String resource) {
         List<Section> sections = new ArrayList<>();
-        for (String line : lines(resource)) {
+        for (String line : lines(beside, resource)) {
             if (line.startsWith(" ")) {
                 sections.get(sections.size() - 1).body.add(line.strip());
             } else {
@@ -27,7 +27,7 @@ record Section(String heading, List<String> body) {
     }
 
     /** The text after the key, from each line that starts with it. */
-    List<String> values(String key) {
+    public List<String> values(String key) {
         return body.stream()
                 .filter(line -> line.startsWith(key + " "))
                 .map(line -> line.substring(key.length()).strip())

@@ -1,0 +1,33 @@
+package dev.pagetwin.checker.common.result;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * The table of a litmus test, as JSON and HTML reports have it. A fact is named as in a claim, such as {@code after:order}.
+ *
+ * @param columns the heading of each design or kernel
+ * @param always the facts that all outcomes share
+ */
+public record OutcomeRows(List<String> columns, Map<String, String> always, List<Row> rows) {
+    /**
+     * One outcome, or the runs that have failed for one reason.
+     *
+     * @param runs their number in each column; null if the column has run none of the row's cases
+     * @param facts those that set the outcome apart from the others
+     * @param text the row as the terminal shows it
+     */
+    public record Row(List<@Nullable Long> runs, Map<String, String> facts, String text) {
+        /** The numbers of runs as text, with a dash for null. */
+        public List<String> counts() {
+            List<String> counts = new ArrayList<>();
+            for (Long count : runs) {
+                counts.add(count == null ? "-" : String.format(Locale.ROOT, "%,d", count));
+            }
+            return counts;
+        }
+    }
+}

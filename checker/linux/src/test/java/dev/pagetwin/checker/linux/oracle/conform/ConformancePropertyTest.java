@@ -1,0 +1,164 @@
+package dev.pagetwin.checker.linux.oracle.conform;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.pagetwin.checker.common.result.Progress;
+import dev.pagetwin.checker.common.stop.Stop;
+import dev.pagetwin.checker.litmus.Answer;
+import dev.pagetwin.checker.litmus.Fact;
+import dev.pagetwin.checker.litmus.Litmus;
+import dev.pagetwin.checker.model.check.litmus.DesignColumn;
+import dev.pagetwin.checker.model.design.Designs;
+import dev.pagetwin.checker.model.script.litmus.CaseResult;
+import dev.pagetwin.checker.model.script.litmus.ModelLimit;
+import dev.pagetwin.checker.model.twin.Compare;
+import dev.pagetwin.spec.plan.Limit;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import net.jqwik.api.AfterFailureMode;
+import net.jqwik.api.Arbitrary;
+import net.jqwik.api.Assume;
+import net.jqwik.api.EdgeCasesMode;
+import net.jqwik.api.ForAll;
+import net.jqwik.api.Property;
+import net.jqwik.api.PropertyDefaults;
+import net.jqwik.api.Provide;
+import net.jqwik.api.ShrinkingMode;
+import net.jqwik.api.Tag;
+import net.jqwik.api.lifecycle.AddLifecycleHook;
+import net.jqwik.api.lifecycle.AfterContainer;
+import net.jqwik.api.lifecycle.AroundPropertyHook;
+import net.jqwik.api.lifecycle.PropertyExecutionResult;
+import net.jqwik.api.lifecycle.PropertyExecutor;
+import net.jqwik.api.lifecycle.PropertyLifecycleContext;
+import net.jqwik.api.statistics.Statistics;
+
+/** Random sequential litmus tests on the model and on stock Linux. Each release may show only what the model allows for it. */
+@PropertyDefaults(
+        shrinking = ShrinkingMode.FULL,
+        edgeCases = EdgeCasesMode.NONE,
+        afterFailure = AfterFailureMode.RANDOM_SEED)
+class ConformancePropertyTest {
+    /** The facts that a program sees without {@code observe}. */
+    private static final Set<String> VISIBLE = Set.of(Answer.RESULT, Answer.SIGNAL, "data", "tag");
+
+    private static final Set<Limit> BUGS_OF_LINUX = Set.of(Limit.SPLIT_OF_PARTLY_TAGGED, Limit.FREE_OF_SHARED_PAGE);
+
+    private static final Map<String, StockColumn> KERNELS = new HashMap<>();
+
+    @AfterContainer
+    static void shutDown() {
+        KERNELS.values().forEach(StockColumn::close);
+        KERNELS.clear();
+    }
+
+    @Provide
+    Arbitrary<RandomLitmus> tests() {
+        return RandomLitmus.all();
+    }
+
+    /** No test of this seed reaches a bug of Linux: a kernel that fails a check fails the property. */
+    @Property(seed = "1", tries = 60)
+    @Tag("qemu")
+    void linuxShowsOnlyWhatTheModelAllows(@ForAll("tests") RandomLitmus random) {
+        Litmus test = random.parsed();
+        DesignColumn model = runnable(test);
+        Assume.that(!meetsBugOfLinux(model));
+        for (String release : CaseResult.RELEASES) {
+            List<Answer> ofLinux = kernel(release).outcomes(test);
+            assertThat(ofLinux)
+                    .as("the outcomes of Linux %s, which must pass every check", release)
+                    .hasSize(1);
+            assertThat(differences(ofLinux.get(0), model, test, release))
+                    .as("the facts in which Linux %s differs from the model", release)
+                    .isEmpty();
+        }
+    }
+
+    /**
+     * A new seed each night. A test on which a kernel fails a check is only counted, since it may reach a security bug. A
+     * difference in a visible fact is shrunk, and the others are held to their rates.
+     */
+    @Property(tries = 330)
+    @Tag("nightly")
+    void fewTestsDifferOrGetAWarning(@ForAll("tests") RandomLitmus random) {
+        Litmus test = random.parsed();
+        DesignColumn model = runnable(test);
+        boolean hasWarning = !model.limitsMet().isEmpty();
+        for (String release : CaseResult.RELEASES) {
+            List<Answer> ofLinux =
+                    meetsBugOfLinux(model) ? List.of() : kernel(release).outcomes(test);
+            Set<Fact> differences = ofLinux.isEmpty() ? Set.of() : differences(ofLinux.get(0), model, test, release);
+            assertThat(differences).as("on Linux %s", release).noneMatch(fact -> VISIBLE.contains(fact.name()));
+            Statistics.label("compared").collect(!ofLinux.isEmpty());
+            Statistics.label("forbidden without a warning").collect(!differences.isEmpty() && !hasWarning);
+        }
+        Statistics.label("warning").collect(hasWarning);
+        Statistics.label("one outcome for each release, without readahead")
+                .collect(hasOneOutcome(random.withoutReadahead()));
+
+        requireShare("compared", /* value= */ false, 5);
+        requireShare("forbidden without a warning", /* value= */ true, 1);
+        requireShare("warning", /* value= */ true, 5);
+        requireShare("one outcome for each release, without readahead", /* value= */ false, 20);
+    }
+
+    /** A model that lacks the readahead of its kernel stands for any difference. */
+    @Property(seed = "1", tries = 1000)
+    @Tag("qemu")
+    @AddLifecycleHook(ShrinksToAFewCalls.class)
+    void aDifferenceIsShrunk(@ForAll("tests") RandomLitmus random) {
+        Litmus blind = random.withoutReadahead().parsed();
+        DesignColumn model = runnable(blind);
+        Assume.that(!meetsBugOfLinux(model));
+        for (Answer outcome : kernel("6.12").outcomes(random.parsed())) {
+            assertThat(differences(outcome, model, blind, "6.12")).isEmpty();
+        }
+    }
+
+    private static void requireShare(String label, boolean value, double mostPerCent) {
+        Statistics.label(label).coverage(shares -> shares.check(value).percentage(share -> share <= mostPerCent));
+    }
+
+    /** The reference's runs of a test. Discards a test that the model skips. */
+    private static DesignColumn runnable(Litmus test) {
+        DesignColumn model = DesignColumn.run(test, Designs.reference(), Compare.STATE, Progress.NONE, Stop.NEVER);
+        assertThat(model.failures()).isEmpty();
+        Assume.that(!model.allowed(test.cases().get(0), "").isEmpty());
+        return model;
+    }
+
+    private static boolean meetsBugOfLinux(DesignColumn model) {
+        return model.limitsMet().stream().map(ModelLimit::name).anyMatch(BUGS_OF_LINUX::contains);
+    }
+
+    private static StockColumn kernel(String release) {
+        return KERNELS.computeIfAbsent(release, StockColumn::new);
+    }
+
+    private static Set<Fact> differences(Answer ofLinux, DesignColumn model, Litmus test, String release) {
+        return ofLinux.differencesFromClosest(model.allowed(test.cases().get(0), release));
+    }
+
+    private static boolean hasOneOutcome(RandomLitmus random) {
+        Litmus test = random.parsed();
+        DesignColumn model = DesignColumn.run(test, Designs.reference(), Compare.STATE, Progress.NONE, Stop.NEVER);
+        return CaseResult.RELEASES.stream()
+                .allMatch(release -> model.allowed(test.cases().get(0), release).size() == 1);
+    }
+
+    /** The property must fail, and jqwik must shrink the failure. */
+    static class ShrinksToAFewCalls implements AroundPropertyHook {
+        @Override
+        public PropertyExecutionResult aroundProperty(PropertyLifecycleContext context, PropertyExecutor property) {
+            PropertyExecutionResult result = property.execute();
+            assertThat(result.shrunkSample()).as("shrunk sample of %s", result).isPresent();
+            RandomLitmus shrunk = (RandomLitmus)
+                    result.shrunkSample().orElseThrow().parameters().get(0);
+            assertThat(shrunk.calls()).as("%s", shrunk).hasSizeLessThanOrEqualTo(6);
+            return result.mapToSuccessful();
+        }
+    }
+}

@@ -1,0 +1,57 @@
+package dev.pagetwin.checker.linux.oracle.conform;
+
+import dev.pagetwin.checker.common.stop.Stop;
+import dev.pagetwin.checker.linux.guest.calls.Capabilities;
+import dev.pagetwin.checker.linux.guest.vm.SnapshotTest;
+import dev.pagetwin.checker.linux.guest.vm.VmPool;
+import dev.pagetwin.checker.linux.oracle.FeatureProbe;
+import dev.pagetwin.checker.linux.oracle.Runner;
+import dev.pagetwin.checker.linux.search.Engine;
+import dev.pagetwin.checker.linux.search.JobResult;
+import dev.pagetwin.checker.linux.search.Kernels;
+import dev.pagetwin.checker.linux.search.Patch;
+import dev.pagetwin.checker.linux.search.litmus.Sweep;
+import dev.pagetwin.checker.litmus.Answer;
+import dev.pagetwin.checker.litmus.Litmus;
+import java.util.List;
+
+/** A stock kernel that answers litmus tests as {@code pagetwin run} does, but without the leak check. */
+final class StockColumn implements Sweep.Listener, AutoCloseable {
+    private final VmPool guests;
+    private final Capabilities features;
+    private final Engine engine;
+
+    StockColumn(String release) {
+        guests = new VmPool(SnapshotTest.stock(release));
+        try (Runner runner = new Runner(guests)) {
+            features = FeatureProbe.features(runner);
+        }
+        engine = new Engine.Threads(new Kernels(features, Patch.NONE, guests, null), 1, Stop.NEVER);
+    }
+
+    /** The outcome of a test with one case; none if the kernel fails a check. */
+    List<Answer> outcomes(Litmus test) {
+        try (Runner runner = new Runner(guests)) {
+            Sweep sweep = new Sweep(runner, features, engine, this, /* checksLeaks= */ false);
+            sweep.run(test.cases(), /* exhaustive= */ false);
+            return sweep.runsOf(test.cases().get(0)).outcomes();
+        }
+    }
+
+    @Override
+    public void take(JobResult result) {}
+
+    @Override
+    public void at(String activity, long done, long total) {}
+
+    @Override
+    public boolean requested() {
+        return false;
+    }
+
+    @Override
+    public void close() {
+        engine.close();
+        guests.close();
+    }
+}

@@ -1,0 +1,106 @@
+package dev.pagetwin.checker.model.check.litmus;
+
+import dev.pagetwin.checker.litmus.Answer;
+import java.util.ArrayList;
+import java.util.List;
+
+/** Puts the facts of one page of an {@code observe} into words. A question mark stands for what is unknown. */
+record PageCells(Answer outcome, int call, int page) {
+    private static final String UNKNOWN = "?";
+
+    /** The PTE, the page and the swap slot. */
+    List<String> cells() {
+        return List.of(pte(), frame(), slot());
+    }
+
+    private String pte() {
+        if (isUnknown("present")) {
+            return UNKNOWN;
+        }
+        if (!has("present")) {
+            return has("swapped") ? "swap entry" : "none";
+        }
+        List<String> words = new ArrayList<>(List.of(permission()));
+        if (has("sw-dirty") || has("write") && value("read-only").equals(Answer.NO)) {
+            words.add("dirty");
+        } else if (isUnknown("sw-dirty")) {
+            words.add("dirty" + UNKNOWN);
+        }
+        addFlag(words, "cont", "contpte");
+        addFlag(words, "block", "PMD");
+        return String.join(", ", words);
+    }
+
+    private String permission() {
+        if (isUnknown("write")) {
+            return "present";
+        }
+        if (!has("valid")) {
+            return "PROT_NONE";
+        }
+        return has("write") ? "writable" : "read-only";
+    }
+
+    private String frame() {
+        if (!has("resident")) {
+            return isUnknown("resident") ? UNKNOWN : Answer.NOTHING;
+        }
+        if (has("zero")) {
+            return "zero page";
+        }
+        List<String> words = new ArrayList<>(List.of(kind()));
+        addNumber(words, Answer.ORDER, "0");
+        addFlag(words, "dirty", "PG_dirty");
+        addFlag(words, "mte-tagged", "tagged");
+        if (!value("mapcount").equals("0")) {
+            addNumber(words, "mapcount", "1");
+        }
+        addNumber(words, "node", "0");
+        return String.join(", ", words);
+    }
+
+    private String kind() {
+        if (value("swapbacked").equals(Answer.NO)) {
+            return "lazyfree";
+        }
+        if (has("swapcache")) {
+            return "swap cache";
+        }
+        if (isUnknown("anon")) {
+            return "resident";
+        }
+        return has("anon") ? "anon" : "shmem";
+    }
+
+    private String slot() {
+        List<String> words = new ArrayList<>();
+        addNumber(words, Answer.SWAP_COUNT, "0");
+        addFlag(words, Answer.SAVED_TAGS, "saved tags");
+        return words.isEmpty() ? Answer.NOTHING : String.join(", ", words);
+    }
+
+    private void addFlag(List<String> words, String fact, String word) {
+        if (has(fact) || isUnknown(fact)) {
+            words.add(has(fact) ? word : word + UNKNOWN);
+        }
+    }
+
+    private void addNumber(List<String> words, String fact, String usual) {
+        if (!value(fact).equals(usual)) {
+            words.add(fact + "=" + (isUnknown(fact) ? UNKNOWN : value(fact)));
+        }
+    }
+
+    private boolean has(String fact) {
+        return value(fact).equals(Answer.YES);
+    }
+
+    private boolean isUnknown(String fact) {
+        return value(fact).equals(Answer.UNKNOWN);
+    }
+
+    private String value(String fact) {
+        List<String> values = outcome.values(call, fact);
+        return values.get(page % values.size());
+    }
+}

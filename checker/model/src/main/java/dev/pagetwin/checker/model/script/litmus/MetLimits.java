@@ -1,0 +1,60 @@
+package dev.pagetwin.checker.model.script.litmus;
+
+import dev.pagetwin.checker.litmus.Answer;
+import dev.pagetwin.checker.litmus.CallMeasure;
+import dev.pagetwin.spec.plan.Limit;
+import java.util.EnumSet;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.Map;
+import java.util.Set;
+
+/** The limits that one run has met, and the facts that they have made unknown. */
+final class MetLimits {
+    private static final Set<String> CONTENT = Set.of("data", "tag");
+
+    private final Set<Limit> met = EnumSet.noneOf(Limit.class);
+    private final Set<Limit> metBeforeMadvFree = EnumSet.noneOf(Limit.class);
+    private final Map<ModelLimit, Set<String>> hidden = new LinkedHashMap<>();
+
+    void add(Limit limit) {
+        met.add(limit);
+    }
+
+    /** MADV_FREE keeps or discards whole folios. So if their sizes are unknown, what a process reads afterwards is unknown too. */
+    void afterMadvFree() {
+        for (Limit name : met) {
+            if (ModelLimit.of(name).facts().containsAll(Set.of("head", "tail"))) {
+                metBeforeMadvFree.add(name);
+            }
+        }
+    }
+
+    Set<Limit> met() {
+        return met;
+    }
+
+    /** For each limit that shows in the run's outcome, the names of the facts that it has made unknown. */
+    Map<ModelLimit, Set<String>> hidden() {
+        return hidden;
+    }
+
+    /**
+     * The value of a fact, or {@link Answer#UNKNOWN} if a limit touches it. Any limit may change a cost or a counter.
+     *
+     * @param isInSwap whether the fact is that of a page with a swap slot and no present PTE
+     */
+    String valueOf(String fact, String value, boolean isInSwap) {
+        String known = value;
+        for (Limit name : met) {
+            ModelLimit limit = ModelLimit.of(name);
+            boolean touches = limit.facts().contains(fact) && (isInSwap || !limit.onlyInSwap());
+            boolean mayBeDiscarded = metBeforeMadvFree.contains(name) && CONTENT.contains(fact);
+            if ((touches || mayBeDiscarded || CallMeasure.named(fact) != null) && !value.equals(Answer.UNKNOWN)) {
+                hidden.computeIfAbsent(limit, absent -> new LinkedHashSet<>()).add(fact);
+                known = Answer.UNKNOWN;
+            }
+        }
+        return known;
+    }
+}

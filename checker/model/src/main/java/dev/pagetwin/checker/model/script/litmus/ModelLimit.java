@@ -1,0 +1,71 @@
+package dev.pagetwin.checker.model.script.litmus;
+
+import dev.pagetwin.checker.common.host.Section;
+import dev.pagetwin.checker.litmus.Answer;
+import dev.pagetwin.spec.plan.Limit;
+import dev.pagetwin.spec.preset.LinuxRelease;
+import dev.pagetwin.spec.syscall.Arg;
+import dev.pagetwin.spec.syscall.Call;
+import dev.pagetwin.spec.syscall.CallType;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Set;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * A known way in which the model differs from Linux. {@code limits.txt} has them, for {@code run} and for {@code conform}.
+ *
+ * @param difference what Linux does, in one sentence
+ * @param reason why the model does not
+ * @param name what a plan meets; null if a litmus test that would meet the limit is skipped
+ * @param facts the facts that are unknown from then on
+ * @param onlyInSwap whether those are unknown only for pages that have a swap slot and no present PTE
+ * @param titles each a release or {@code all}, and the title of a mismatch that {@code conform} sees there
+ */
+public record ModelLimit(
+        String difference,
+        String reason,
+        @Nullable Limit name,
+        Set<String> facts,
+        boolean onlyInSwap,
+        List<String> titles) {
+    /** The limits in the order of their file. */
+    public static final List<ModelLimit> ALL = Section.read(ModelLimit.class, "limits.txt").stream()
+            .map(ModelLimit::parse)
+            .toList();
+
+    private static ModelLimit parse(Section section) {
+        List<String> names = section.values("name");
+        Set<String> facts =
+                new HashSet<>(List.of(String.join(" ", section.values("facts")).split(" ")));
+        if (facts.remove("observe")) {
+            facts.addAll(Answer.names(Call.of(CallType.OBSERVE).with(Arg.VIEW, "each")));
+            facts.remove(Answer.RESULT);
+        }
+        return new ModelLimit(
+                section.heading(),
+                String.join(" ", section.values("why")),
+                names.isEmpty() ? null : Limit.valueOf(names.get(0).toUpperCase(Locale.ROOT)),
+                Set.copyOf(facts),
+                section.values("pages").contains("in swap"),
+                section.values("title"));
+    }
+
+    static ModelLimit of(Limit name) {
+        return ALL.stream().filter(limit -> limit.name == name).findFirst().orElseThrow();
+    }
+
+    /** The titles of the mismatches that this limit explains on a release. */
+    public List<String> titlesOn(LinuxRelease release) {
+        List<String> found = new ArrayList<>();
+        for (String line : titles) {
+            String[] releaseAndTitle = line.split(" ", 2);
+            if (List.of("all", release.text()).contains(releaseAndTitle[0])) {
+                found.add(releaseAndTitle[1]);
+            }
+        }
+        return found;
+    }
+}

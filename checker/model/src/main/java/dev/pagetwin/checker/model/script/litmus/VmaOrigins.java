@@ -1,0 +1,136 @@
+package dev.pagetwin.checker.model.script.litmus;
+
+import dev.pagetwin.spec.Machine;
+import dev.pagetwin.spec.op.Fork;
+import dev.pagetwin.spec.op.Mmap;
+import dev.pagetwin.spec.op.Mremap;
+import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.state.MmId;
+import dev.pagetwin.spec.state.Pfn;
+import dev.pagetwin.spec.state.Va;
+import dev.pagetwin.spec.state.Vma;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Objects;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * Where Linux may keep two anonymous VMAs apart that the model takes for one, since their attributes are equal. They merge only if
+ * they share an {@code anon_vma} and their {@code vm_pgoff} is consecutive ({@code can_vma_merge_after}). A VMA that has had no
+ * fault merges more often than this class assumes.
+ */
+final class VmaOrigins {
+    private record Address(MmId mm, int va) {}
+
+    /**
+     * @param shift how many pages mremap has moved the page
+     * @param isInherited whether fork has made the {@code anon_vma}, which a new VMA then cannot share
+     */
+    private record Origin(int anonVma, int shift, boolean isInherited) {}
+
+    /** The entry of an unmapped page stays until the page is mapped again. */
+    private final Map<Address, Origin> origins = new HashMap<>();
+
+    private int anonVmas;
+
+    /** Follows a step that has succeeded. */
+    void afterStep(Op op, Machine before) throws ModelLacks {
+        if (op instanceof Mmap mmap) {
+            map(mmap, before);
+        } else if (op instanceof Mremap mremap) {
+            move(mremap, before);
+        } else if (op instanceof Fork fork) {
+            inherit(fork, before);
+        }
+    }
+
+    /** Whether a large folio is mapped across such a boundary. */
+    boolean divideAFolio(Machine m) {
+        for (MmId mm : m.mms().keys()) {
+            for (Va va : m.mm(mm).ptes().keys()) {
+                Pfn page = m.mm(mm).page(va);
+                Pfn previous = va.index() == 0 ? null : m.mm(mm).page(va.plus(-1));
+                if (page != null
+                        && previous != null
+                        && m.head(page).equals(m.head(previous))
+                        && isBoundary(m, mm, va.index())) {
+                    return true;
+                }
+            }
+        }
+        return false;
+    }
+
+    /** Whether a VMA may begin at the page only in Linux. */
+    private boolean isBoundary(Machine m, MmId mm, int va) {
+        Vma vma = anonymous(m, mm, va);
+        return vma != null
+                && Objects.equals(vma, anonymous(m, mm, va - 1))
+                && !Objects.equals(origin(mm, va), origin(mm, va - 1));
+    }
+
+    private void map(Mmap mmap, Machine before) {
+        int first = mmap.va().index();
+        Origin origin = sharedWith(mmap, before, first - 1);
+        if (origin == null) {
+            origin = sharedWith(mmap, before, first + mmap.len());
+        }
+        if (origin == null) {
+            origin = new Origin(++anonVmas, 0, /* isInherited= */ false);
+        }
+        for (int va = first; va < first + mmap.len(); va++) {
+            origins.put(new Address(mmap.mm(), va), origin);
+        }
+    }
+
+    /** The origin of a neighbour, if the new VMA gets it too. Only their protections may differ ({@code find_mergeable_anon_vma}). */
+    private @Nullable Origin sharedWith(Mmap mmap, Machine m, int neighbour) {
+        Vma vma = anonymous(m, mmap.mm(), neighbour);
+        Origin origin = origin(mmap.mm(), neighbour);
+        boolean isCompatible = vma != null && vma.equals(new Vma(vma.prot(), mmap.mte()));
+        return isCompatible && origin != null && origin.shift == 0 && !origin.isInherited ? origin : null;
+    }
+
+    private void move(Mremap mremap, Machine before) throws ModelLacks {
+        int from = mremap.va().index();
+        for (int va = from + 1; va < from + Math.min(mremap.len(), mremap.size()); va++) {
+            if (isBoundary(before, mremap.mm(), va)) {
+                throw new ModelLacks("an mremap of two VMAs that Linux may not have merged");
+            }
+        }
+        Origin origin = origin(mremap.mm(), from);
+        if (origin == null) {
+            return;
+        }
+        Va to = mremap.to();
+        int distance = to == null ? 0 : to.index() - from;
+        Origin moved = new Origin(origin.anonVma, origin.shift + distance, origin.isInherited);
+        for (int i = 0; i < mremap.size(); i++) {
+            origins.put(new Address(mremap.mm(), from + distance + i), moved);
+        }
+    }
+
+    /** Each VMA of the parent gets an {@code anon_vma} of its own in the child. */
+    private void inherit(Fork fork, Machine before) {
+        for (Va page : before.mm(fork.mm()).vmas().keys()) {
+            int va = page.index();
+            Vma vma = anonymous(before, fork.mm(), va);
+            if (vma == null) {
+                continue;
+            }
+            if (!Objects.equals(vma, anonymous(before, fork.mm(), va - 1)) || isBoundary(before, fork.mm(), va)) {
+                anonVmas++;
+            }
+            origins.put(new Address(fork.child(), va), new Origin(anonVmas, 0, /* isInherited= */ true));
+        }
+    }
+
+    private @Nullable Origin origin(MmId mm, int va) {
+        return origins.get(new Address(mm, va));
+    }
+
+    private static @Nullable Vma anonymous(Machine m, MmId mm, int va) {
+        Vma vma = va < 0 || va >= m.bounds().vas() ? null : m.mm(mm).vmas().get(Va.of(va));
+        return vma == null || vma.shared() ? null : vma;
+    }
+}
