@@ -4,7 +4,7 @@
 # Actual: it counts only the copy, although the other 15 pages are still mapped in the locked VMA.
 # Output: Mlocked before and after the write: 64 and 64 kB with small pages, 64 and 4 kB with a large folio
 set -euo pipefail
-"$(dirname "$0")/in-linux-6.12-arm64" <<'END'
+"$(dirname "$0")/in-linux-arm64" <<'END'
 #include <signal.h>
 #include <stdio.h>
 #include <sys/mman.h>

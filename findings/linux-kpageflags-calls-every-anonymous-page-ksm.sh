@@ -4,7 +4,7 @@
 # Actual: it is set for a freshly written anonymous page. A tool that counts merged pages by it counts all anonymous ones.
 # Output: anon 1, ksm 1; KSM shares 0 pages
 set -euo pipefail
-"$(dirname "$0")/in-linux-6.12-arm64" <<'END'
+"$(dirname "$0")/in-linux-arm64" <<'END'
 #include <fcntl.h>
 #include <linux/kernel-page-flags.h>
 #include <stdio.h>

@@ -4,7 +4,7 @@
 # Actual: once a file on ramfs has been written and deleted, such pages count as Shared_Hugetlb. Pages of 2 MB do not.
 # Output: of 8 private pages, shared: 8 of 64 KB, 0 of 2 MB
 set -euo pipefail
-"$(dirname "$0")/in-linux-6.12-arm64" <<'END'
+"$(dirname "$0")/in-linux-arm64" <<'END'
 #include <stdio.h>
 #include <sys/mman.h>
 #include <sys/mount.h>
