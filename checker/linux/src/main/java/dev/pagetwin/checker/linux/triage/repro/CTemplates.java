@@ -57,11 +57,21 @@ final class CTemplates {
      * A block of helpers.txt.
      *
      * @param names a pattern for the identifiers that make a program need this code
+     * @param condition a placeholder that must be 1 if {@code whenSet}, and otherwise 0; or empty
      */
-    private record Helper(String names, String code) {
+    private record Helper(String names, String condition, boolean whenSet, String code) {
         static Helper parse(String block) {
             String[] parts = block.split("\n", 2);
-            return new Helper(parts[0].replace(' ', '|'), parts[1]);
+            String[] heading = parts[0].split(" (if|unless) ");
+            return new Helper(
+                    heading[0].replace(' ', '|'),
+                    heading.length > 1 ? heading[1] : "",
+                    parts[0].contains(" if "),
+                    parts[1]);
+        }
+
+        boolean applies(Map<String, Object> values) {
+            return condition.isEmpty() || String.valueOf(values.get(condition)).equals("1") == whenSet;
         }
     }
 
@@ -86,7 +96,8 @@ final class CTemplates {
     static List<String> helpers(String code, Map<String, Object> values) {
         List<String> needed = new ArrayList<>();
         for (int i = HELPERS.size() - 1; i >= 0; i--) {
-            if (uses(code + needed, HELPERS.get(i).names())) {
+            if (HELPERS.get(i).applies(values)
+                    && uses(code + needed, HELPERS.get(i).names())) {
                 needed.add(0, fill(HELPERS.get(i).code(), values) + "\n");
             }
         }

@@ -26,10 +26,14 @@ final class MainFunction {
     private static final Set<CallType> INSTRUCTIONS =
             Set.of(CallType.READ, CallType.LOAD, CallType.LDG, CallType.CHECKED_LOAD, CallType.STORE, CallType.STG);
 
+    /** How far beyond twice the executor's count a reproducer injects failures. */
+    private static final int SPARE_ALLOCATIONS = 8;
+
     private final KernelCex cex;
     private final Program program;
     private final List<String> lines = new ArrayList<>();
     private String indent = "";
+    private boolean isCheckInjected;
     private Call thp = Call.of(CallType.THP);
 
     MainFunction(KernelCex cex) {
@@ -71,7 +75,13 @@ final class MainFunction {
                 switchProcess(calls, i);
             }
             if (wrong != null && i == calls.size() - 1) {
+                isCheckInjected = call.has(Arg.FAIL_NTH);
+                if (isCheckInjected) {
+                    add("fail_nth(nth);");
+                }
                 check(call, wrong);
+            } else if (call.has(Arg.FAIL_NTH)) {
+                addInjected(call);
             } else {
                 addCall(call, i < seen.size() && seen.get(i).result() >= 0 && !faulted(seen.get(i)));
             }
@@ -83,6 +93,44 @@ final class MainFunction {
             lines.addAll(List.of("}", "return pause();"));
         }
         return lines;
+    }
+
+    /**
+     * Returns the statements past which only a child for each injected failure gets. Empty if no call has one. The executor's own
+     * VMAs change how many allocations a call makes, so the number that it has found only sets the range.
+     *
+     * @throws NoShortForm if several calls have one
+     */
+    List<String> injectionLoop() throws NoShortForm {
+        List<Call> injected =
+                program.calls().stream().filter(call -> call.has(Arg.FAIL_NTH)).toList();
+        if (injected.isEmpty()) {
+            return List.of();
+        }
+        if (injected.size() > 1) {
+            throw new NoShortForm("it needs injected failures in several calls");
+        }
+        boolean hasParentCheck = cex.finding().failure().mismatch() == null;
+        return List.of(
+                "if (!with_each_failure(" + (2 * injected.get(0).get(Arg.FAIL_NTH) + SPARE_ALLOCATIONS) + "))",
+                hasParentCheck ? "\treturn 0;" : "\treturn report(1);");
+    }
+
+    /** As the executor does, this repeats a call that has failed, if its effect is visible and the program is checked. */
+    private void addInjected(Call call) throws NoShortForm {
+        boolean isRepeated = !INSTRUCTIONS.contains(call.type())
+                && !call.type().invisible()
+                && (!program.setup().has(Arg.UNCHECKED) || call.type() == CallType.FORK);
+        add("fail_nth(nth);");
+        if (isRepeated) {
+            add("int error = ERROR_OF(" + expression(call) + ");");
+            add("fail_nth(0);");
+            add("if (error)");
+            add("\tCHECK(" + expression(call) + ");");
+        } else {
+            addCall(call, /* succeeds= */ false);
+            add("fail_nth(0);");
+        }
     }
 
     /** Opens the block of the process that makes a call, unless the previous call's block serves. */
@@ -247,9 +295,16 @@ final class MainFunction {
      */
     private void conclude(String code, String label, String expected, String passes) {
         add("long value = " + code + ";");
+        if (isCheckInjected) {
+            add("fail_nth(0);");
+        }
         lines.add("");
+        if (program.uses(Arg.FAIL_NTH)) {
+            add("if (" + passes + ")");
+            add("\treturn 0;");
+        }
         add("printf(\"# " + label + ": found %ld, expected " + expected + "\\n\", value);");
-        add("return report(" + passes + ");");
+        add("return report(" + (program.uses(Arg.FAIL_NTH) ? "0" : passes) + ");");
     }
 
     private void add(String line) {
@@ -285,7 +340,13 @@ final class MainFunction {
         values.put(
                 "pool-size", (2 * Arg.MM.words().size() + 1) * program.setup().get(Arg.PAGES));
         values.put("copied", Content.COPIED);
+        values.put("noise", Content.NOISE);
+        values.put("noisy", program.calls().stream().anyMatch(MainFunction::storesNoise) ? 1 : 0);
         return values;
+    }
+
+    private static boolean storesNoise(Call call) {
+        return call.type().takes(Arg.DATA) && (call.get(Arg.DATA) >= Content.NOISE || call.is(Arg.VARY, "by-granule"));
     }
 
     /** With {@code setup tagged=yes}, the calls that the ABI lets take a tagged pointer get one. */

@@ -44,7 +44,8 @@ record ShortReproducer(String source, List<String> arguments) {
         MainFunction main = new MainFunction(cex);
         List<String> statements =
                 main.statements(observations(runner, cex.finding().program()));
-        List<String> parent = ParentCheck.statements(cex);
+        List<String> parent = new ArrayList<>(ParentCheck.statements(cex));
+        parent.addAll(main.injectionLoop());
         String code = "main\n" + String.join("\n", parent) + "\n" + String.join("\n", statements);
         String helpers = String.join("\n", CTemplates.helpers(code, main.values(setup)));
         List<String> arguments = new ArrayList<>();

@@ -43,6 +43,10 @@ class ReproducerKernelTest {
             setup; mmap; store data=1; fork child=B; store mm=B data=2; fork mm=B child=C; exit mm=B; store data=3; exit; \
             load mm=C | LOST_DATA 0 0 0 2 | | 0
             setup; mmap map=shared; fork child=B; store mm=B data=2; load | WRONG_DATA 0 0 2 0 | | 1
+            setup; mmap map=shared; store granules=256 data=201; vm.write granule=1 data=6; file.write granule=2 data=202; \
+            madvise.pageout; vm.read granule=2 | LOST_DATA 0 2 0 202 | | 0
+            setup; mmap; store granules=256 data=201; load granule=9 | WRONG_DATA 0 9 201 202 | | 1
+            setup; mmap; fork child=B fail-nth=2 | WARNING in f | --configure | 4
             setup; mmap; mprotect prot=ro; store | WRONG_FAULT 0 0 1 0 | | 1
             setup; mmap mte=yes; ptrace.poke tag=2; checked-load tag=1; checked-load tag=2 | WRONG_FAULT 0 0 3 0 | | 0
             setup; mmap mte=yes; stg granule=3 tag=2; migrate node=1 move=exclusive; migrate via=mbind; migrate node=1 via=migrate_pages; \

@@ -109,10 +109,32 @@ class ShortReproducerTest {
         assertThat(program.argumentsWith("/dev/a")).containsExactly("/dev/a");
     }
 
+    @Test
+    void eachAllocationOfAnInjectedCallFailsInAChildOfItsOwn() throws NoShortForm {
+        assertThat(of(cex("setup; mmap mte=yes map=shared; madvise.pageout fail-nth=3; ldg", LOST_TAG))
+                        .source())
+                .containsSubsequence(
+                        "CONFIG_FAULT_INJECTION",
+                        "if (!with_each_failure(14))\n\t\treturn report(1);",
+                        "memfd_create",
+                        "fail_nth(nth);\n\t(void)ERROR_OF(madvise(",
+                        "fail_nth(0);",
+                        "if (value == 1)\n\t\treturn 0;",
+                        "return report(0);");
+    }
+
+    @Test
+    void aVisibleCallIsRepeatedAfterItsInjectedFailure() throws NoShortForm {
+        assertThat(of(cex("setup; mmap; mprotect mte=yes fail-nth=1; ldg", LOST_TAG))
+                        .source())
+                .containsSubsequence(
+                        "int error = ERROR_OF(mprotect(", "fail_nth(0);", "if (error)\n\t\tCHECK(mprotect(");
+    }
+
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
             setup; mmap mte=yes; stg tag=1 race=1; madvise.pageout; ldg | a race
-            setup; mmap mte=yes; madvise.pageout fail-nth=1; ldg | an injected failure
+            setup; mmap mte=yes; madvise.pageout fail-nth=1; load fail-nth=1; ldg | injected failures in several calls
             setup limit=64 zswap=yes; mmap mte=yes; ldg | a memory cgroup
             setup; mmap mte=yes; numa.scan; ldg | numa.scan, which acts on the whole machine
             """)
