@@ -30,6 +30,7 @@ enum {
 	NR_pread = 67,
 	NR_pwrite = 68,
 	NR_sendfile = 71,
+	NR_ppoll = 73,
 	NR_vmsplice = 75,
 	NR_fstat = 80,
 	NR_splice = 76,
@@ -377,6 +378,13 @@ struct completion {
 	int result;
 };
 
+#define POLLIN 1
+
+struct pollfd {
+	int fd;
+	short events, revents;
+};
+
 struct uffd_message {
 	u8 event;
 	/* A page fault's flags, such as UFFD_WP or UFFD_MINOR, or a fork's new descriptor.
@@ -452,6 +460,7 @@ struct ucontext {
 #define PAGEMAP_PRESENT_BIT 63
 #define PAGEMAP_UFFD_WP_BIT 57
 #define KPF_COMPOUND_TAIL_BIT 16
+#define KPF_HWPOISON_BIT 19
 #define KPF_ZERO_PAGE_BIT 24
 #define PAGEMAP_PFN ((1UL << 55) - 1)
 #define MAX_FILE_SIZE (~0UL >> 1)

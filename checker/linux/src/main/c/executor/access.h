@@ -315,6 +315,43 @@ static __attribute__((noinline)) int try_access(struct thread *volatile self, in
 	return self->fault;
 }
 
+#define PAGEMAP "/proc/self/pagemap"
+
+static u64 read_entry(int fd, u64 index)
+{
+	u64 entry = 0;
+
+	/* A file that could not be opened was reported then. */
+	if (fd >= 0)
+		check(sys(pread, fd, &entry, sizeof(entry), index * sizeof(entry)), "read of",
+		      "page flags");
+	return entry;
+}
+
+/* The entry of /proc/kpageflags for the frame that an address maps. */
+static u64 frame_flags(u64 address)
+{
+	int pagemap = checked_open(PAGEMAP, O_RDONLY);
+	u64 entry = read_entry(pagemap, address / page_size);
+
+	sys(close, pagemap);
+	return entry >> PAGEMAP_PRESENT_BIT & 1 ? read_entry(page_flags_fd, entry & PAGEMAP_PFN)
+	                                        : 0;
+}
+
+/* An injected memory failure leaves the bytes intact, and a real one does not. */
+static __attribute__((noinline)) void corrupt_if_poisoned(struct thread *self, int page)
+{
+	const struct call *call = &self->call;
+	u64 address = address_of(call->va + page) + granule_offset(call->granule);
+	int loads = call->type == CALL_READ || call->type == CALL_LOAD ||
+	            call->type == CALL_CHECKED_LOAD;
+
+	/* The failure that is injected into a call must not hit our own open(). */
+	if (loads && !call->fail_nth && frame_flags(address) >> KPF_HWPOISON_BIT & 1)
+		self->message.access.data[call->granule] = TORN;
+}
+
 static long do_access(struct thread *self)
 {
 	int checked = self->call.type == CALL_CHECKED_LOAD;
@@ -324,6 +361,8 @@ static long do_access(struct thread *self)
 		            PR_TAGGED_ADDR_ENABLE | PR_MTE_TCF_SYNC);
 	for (int page = 0; page < self->call.len; page++) {
 		self->message.access.fault = try_access(self, page);
+		if (shared->has_poisoned && self->fault == FAULT_NONE)
+			corrupt_if_poisoned(self, page);
 		send(self, MESSAGE_ACCESS, sizeof(struct access));
 	}
 	if (checked)

@@ -561,13 +561,9 @@ static long do_memory_hog(struct thread *self)
 /* The zero page belongs to all later programs too. */
 static long do_hwpoison(struct thread *self, u64 address)
 {
-	int pagemap = checked_open(PAGEMAP, O_RDONLY);
-	int fault = try_access(self, 0);
-	u64 frame = read_entry(pagemap, address / page_size) & PAGEMAP_PFN;
-
-	sys(close, pagemap);
-	if (fault != FAULT_NONE || read_entry(page_flags_fd, frame) >> KPF_ZERO_PAGE_BIT & 1)
+	if (try_access(self, 0) != FAULT_NONE || frame_flags(address) >> KPF_ZERO_PAGE_BIT & 1)
 		return -EFAULT;
+	shared->has_poisoned = 1;
 	return sys(madvise, address, page_size, MADV_HWPOISON);
 }
 
@@ -826,38 +822,65 @@ static long resolve_fault(int uffd, int handler, const struct uffd_message *faul
 	return do_userfaultfd(uffd, &call, address, shared->unit);
 }
 
-static void run_handler(void *argument)
+/* What a handler knows between two events. */
+struct handling {
+	/* The process's own userfaultfd, and those that its descendants have inherited. */
+	struct pollfd uffds[16];
+	int count;
+	/* How often a fault has come without a call ending, and the calls that had ended then. */
+	int repeats, completed;
+};
+
+/* Only the process that has read a fork event gets the child's descriptor, so it serves the child
+ * too. Closing the descriptor unregisters the child's VMAs. */
+static void watch_userfaultfd(struct handling *handling, int uffd)
+{
+	if (handling->count < (int)ARRAY_SIZE(handling->uffds))
+		handling->uffds[handling->count++] =
+			(struct pollfd){ .fd = uffd, .events = POLLIN };
+	else
+		sys(close, uffd);
+}
+
+static void handle_event(struct handling *handling, int uffd)
 {
 	enum {
 		MAX_REPEATS = 16
 	};
-	int uffd = (long)argument;
 	struct range page = { 0, shared->unit };
 	struct uffd_message message;
-	int repeats = 0, completed = 0;
+	long size = allow(EAGAIN, allow(EINTR, sys(read, uffd, &message, sizeof(message))));
 
+	require(size, "read of a userfaultfd");
+	if (size && message.event == UFFD_EVENT_FORK)
+		watch_userfaultfd(handling, (int)message.detail);
+	if (!size || message.event != UFFD_EVENT_PAGEFAULT)
+		return;
+	/* A fault that keeps coming back would look like a stall of the kernel. */
+	handling->repeats = handling->completed == shared->completed ? handling->repeats + 1 : 0;
+	handling->completed = shared->completed;
+	page.address = message.address & -page.size;
+	/* In a race the VMA may have been replaced, and then nothing else wakes the thread. */
+	if (resolve_fault(uffd,
+	                  handling->repeats < MAX_REPEATS ? shared->setup.handler
+	                                                  : ARG_HANDLER_UNREGISTER,
+	                  &message, page.address) < 0 ||
+	    shared->race_length)
+		check(sys(ioctl, uffd, UFFDIO_WAKE, &page), "UFFDIO_WAKE", "");
+}
+
+static void run_handler(void *argument)
+{
+	struct handling handling = {};
+
+	watch_userfaultfd(&handling, (long)argument);
 	for (;;) {
-		long size = allow(EINTR, sys(read, uffd, &message, sizeof(message)));
-
-		require(size, "read of a userfaultfd");
-		if (!size)
-			continue;
-		if (message.event == UFFD_EVENT_FORK)
-			sys(close, (int)message.detail);
-		if (message.event != UFFD_EVENT_PAGEFAULT)
-			continue;
-		/* A fault that keeps coming back would look like a stall of the kernel. */
-		repeats = completed == shared->completed ? repeats + 1 : 0;
-		completed = shared->completed;
-		page.address = message.address & -page.size;
-		/* In a race the VMA may have been replaced, and then nothing else wakes the thread.
-		 */
-		if (resolve_fault(uffd,
-		                  repeats < MAX_REPEATS ? shared->setup.handler
-		                                        : ARG_HANDLER_UNREGISTER,
-		                  &message, page.address) < 0 ||
-		    shared->race_length)
-			check(sys(ioctl, uffd, UFFDIO_WAKE, &page), "UFFDIO_WAKE", "");
+		require(allow(EINTR, sys(ppoll, handling.uffds, handling.count)),
+		        "ppoll of a userfaultfd");
+		for (int i = 0; i < handling.count; i++) {
+			if (handling.uffds[i].revents)
+				handle_event(&handling, handling.uffds[i].fd);
+		}
 	}
 }
 
@@ -867,7 +890,8 @@ static long open_userfaultfd(struct process *process)
 		                        [ARG_TRACKING_ASYNC] = UFFD_FEATURE_WP_ASYNC };
 	int faults = shared->setup.handler ? UFFD_FEATURE_EVENTS : UFFD_FEATURE_SIGBUS;
 	u64 api[] = { UFFD_API, faults | tracking[shared->setup.tracking], 0 };
-	long uffd = sys(userfaultfd, 0);
+	/* poll() accepts only a userfaultfd that does not block. */
+	long uffd = sys(userfaultfd, O_NONBLOCK);
 	long result = status(uffd) ?: sys(ioctl, uffd, UFFDIO_API, api);
 
 	process->own.uffd = uffd;

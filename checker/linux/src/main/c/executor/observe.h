@@ -5,8 +5,6 @@
 #include "state.h"
 #include "system.h"
 
-#define PAGEMAP "/proc/self/pagemap"
-
 static long send_contents(struct thread *self, int fd)
 {
 	long size;
@@ -32,17 +30,6 @@ static void send_section(struct thread *self, const char *name, const char *path
 {
 	send_text(self, "\f%s\n", name);
 	send_file(self, path);
-}
-
-static u64 read_entry(int fd, u64 index)
-{
-	u64 entry = 0;
-
-	/* A file that could not be opened was reported then. */
-	if (fd >= 0)
-		check(sys(pread, fd, &entry, sizeof(entry), index * sizeof(entry)), "read of",
-		      "page flags");
-	return entry;
 }
 
 /* A folio is aligned to its size, so it covers an aligned block whose middle is a tail page. */

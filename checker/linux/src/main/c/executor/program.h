@@ -396,6 +396,7 @@ static void run_program(struct thread *self)
 	shared->setup = *fetch(self, 0);
 	shared->next = 0;
 	shared->ended = 0;
+	shared->has_poisoned = 0;
 	shared->race_length = 0;
 	shared->race_done = 0;
 	result = apply_setup(&shared->setup);

@@ -111,6 +111,7 @@ static struct shared {
 	int device_was_mapped;
 	int second_cgroup_was_made;
 	int pressure_ended;
+	int has_poisoned;
 	int next;
 	int ended;
 	int completed;

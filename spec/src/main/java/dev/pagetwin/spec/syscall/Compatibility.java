@@ -12,7 +12,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 /**
  * A patch must not break user space: a call that works on the base must not raise a signal, return an error or read
  * other data or tags. That also holds for calls that no {@link Rule} defines. Nor may a call accept a tagged address
- * that the base refuses. This class has every exception.
+ * that the base refuses. This class and {@link MemoryFailure} have every exception.
  */
 public final class Compatibility {
     /** The calls that the kernel may decline because of any reference, lock or shortage. */
@@ -36,13 +36,20 @@ public final class Compatibility {
     }
 
     /**
-     * Compares two runs of a program up to their first difference. After an allowed one the two are in different states.
+     * Compares two runs of a program up to their first difference. After an allowed one the two are in different states, and
+     * only a read of a poisoned frame still counts.
      *
      * @param base an observation for each call that completed, with 0 in the granules and fields that it does not read
      * @return the regression, with its call counted from 0 and the base's value as the allowed one; or null
      */
     public static @Nullable Violation regression(Program program, List<Observation> base, List<Observation> patched) {
         int calls = Math.min(comparableCalls(program), Math.min(base.size(), patched.size()));
+        Violation first = inFirstDifference(program, base, patched, calls);
+        return first != null ? first : MemoryFailure.silentRead(program, base, patched, calls);
+    }
+
+    private static @Nullable Violation inFirstDifference(
+            Program program, List<Observation> base, List<Observation> patched, int calls) {
         for (int i = 0; i < calls; i++) {
             Call call = program.calls().get(i);
             Mismatch difference =
@@ -59,7 +66,7 @@ public final class Compatibility {
                 boolean allowed = difference.kind() == Kind.WRONG_RESULT
                         ? allowsResult(soFar, call, difference)
                         : allowsAccess(soFar, patched, base.get(i).pages().get(difference.page()), difference);
-                return allowed || lostToPoison(soFar, call, difference)
+                return allowed || MemoryFailure.isReportedLoss(soFar, call, difference)
                         ? null
                         : new Violation(difference, message(call, difference)).inCall(i);
             }
@@ -103,24 +110,6 @@ public final class Compatibility {
         return BEST_EFFORT.contains(call.type()) || call.is(Arg.WALK, "lseek") || call.is(Arg.WALK, "numa_maps");
     }
 
-    /**
-     * A page survives a memory failure only if it has a clean copy in swap or in its file, and whether to keep one is the
-     * kernel's choice. Its loss must be reported, so other data is still a regression. Source: {@code memory_failure}.
-     */
-    private static boolean lostToPoison(Program program, Call call, Mismatch now) {
-        boolean fault = now.kind() == Kind.WRONG_FAULT;
-        boolean reported = fault
-                ? Set.of(Fault.SIGBUS, Fault.ERROR).contains(Fault.values()[(int) now.found()])
-                : now.kind() == Kind.WRONG_RESULT
-                        && Set.of("EHWPOISON", "EFAULT", "EIO").contains(Errno.text(now.found()));
-        Range pages = new Range(call.mm(), call.va() + call.get(Arg.OFF), call.len());
-        return reported && poisoned(program, fault ? pages.page(now.page()) : pages);
-    }
-
-    private static boolean poisoned(Program program, Range pages) {
-        return reaches(program, pages, call -> call.type() == CallType.HWPOISON);
-    }
-
     /** userfaultfd shows whether a page of zeros exists, and whether a folio can be split. */
     private static boolean allowsResult(Program program, Call call, Mismatch result) {
         if (result.allowed().get(0) < 0 || result.found() >= 0) {
@@ -128,13 +117,18 @@ public final class Compatibility {
         }
         List<String> errors = switch (call.type()) {
             case UFFD_COPY, UFFD_ZERO, UFFD_POISON -> List.of("EEXIST", "EAGAIN");
+            // A child's own userfaultfd gets a page only after a fault has made the handler unregister the inherited
+            // one.
+            case UFFD_REGISTER -> program.setup().has(Arg.HANDLER) && call.mm() != 0 ? List.of("EBUSY") : List.of();
             case UFFD_MOVE -> List.of("EEXIST", "EAGAIN", "EBUSY");
             case UFFD_CONTINUE -> List.of("EEXIST", "EAGAIN", "EFAULT");
             case HWPOISON -> List.of("EFAULT", "EBUSY", "EHWPOISON");
             case POPULATE_READ, POPULATE_WRITE, VMSPLICE, PIN, INSPECT ->
                 mayUserfault(program, call.range()) ? List.of("EFAULT") : List.of();
             case MLOCK ->
-                mayUserfault(program, call.range()) || poisoned(program, call.range()) ? List.of("ENOMEM") : List.of();
+                mayUserfault(program, call.range()) || MemoryFailure.isPoisoned(program, call.range())
+                        ? List.of("ENOMEM")
+                        : List.of();
             default -> List.of();
         };
         return errors.contains(Errno.text(result.found()));
@@ -203,7 +197,7 @@ public final class Compatibility {
     }
 
     /** Whether such a call was made on these pages in any process, or on pages that may have moved or grown there. */
-    private static boolean reaches(Program program, Range pages, Predicate<Call> wanted) {
+    static boolean reaches(Program program, Range pages, Predicate<Call> wanted) {
         BitSet reached = new BitSet();
         for (Call call : program.calls()) {
             if (wanted.test(call)) {

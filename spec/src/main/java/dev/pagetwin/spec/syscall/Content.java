@@ -13,7 +13,7 @@ public final class Content {
     public static final int GRANULES = 256;
     public static final int TAGS = 16;
 
-    /** Stands for a granule whose bytes are those of no value. No program writes such a granule. */
+    /** Stands for a granule whose bytes are those of no value, or lie in a poisoned frame. No program writes such a granule. */
     public static final int TORN = 255;
 
     /** The byte that fills the source of {@code UFFDIO_COPY}. */

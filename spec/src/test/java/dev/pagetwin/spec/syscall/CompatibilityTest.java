@@ -46,11 +46,20 @@ class CompatibilityTest {
             true  | pages=1       | inspect walk=mincore: ok > ENOMEM
             false | pages=1       | uffd.register; uffd.copy: 1 > EEXIST
             true  | pages=1       | uffd.register; uffd.copy: 1 > EINVAL
+            false | unchecked=yes handler=unregister | uffd.register; fork child=B; uffd.register mm=B: ok > EBUSY
+            true  | unchecked=yes | uffd.register; fork child=B; uffd.register mm=B: ok > EBUSY
+            true  | unchecked=yes handler=unregister | uffd.register: ok > EBUSY
             false | unchecked=yes | uffd.move: 1 > EBUSY
             false | unchecked=yes | uffd.continue: 1 > EFAULT
             false | unchecked=yes | hwpoison: ok > EBUSY
             false | unchecked=yes | store data=1; hwpoison; load: 1 > SIGBUS
             true  | unchecked=yes | store data=1; hwpoison; load: 1 > 0
+            false | unchecked=yes | store data=1; hwpoison; load: SIGBUS > 1
+            true  | unchecked=yes | store data=1; hwpoison; load: SIGBUS > 255
+            true  | unchecked=yes | store data=1; hwpoison: ok > EBUSY; load: SIGBUS > 255
+            false | unchecked=yes | store data=1; hwpoison: EBUSY > EBUSY; load: 255 > 255
+            false | unchecked=yes | store data=1; hwpoison: EBUSY > ok; load: 255 > SIGBUS
+            false | unchecked=yes | uffd.register; load: SIGBUS > 255
             true  | unchecked=yes | hwpoison; load: 0 > SIGSEGV
             true  | unchecked=yes pages=2 | hwpoison va=1; load: 0 > SIGBUS
             false | unchecked=yes | hwpoison; madvise.populate-read: ok > EHWPOISON

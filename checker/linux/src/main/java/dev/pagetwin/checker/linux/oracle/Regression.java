@@ -122,7 +122,8 @@ public final class Regression {
                 switch (Fault.values()[(int) value.found()]) {
                     case SIGBUS -> "spurious SIGBUS";
                     case SIGSEGV, TAG_CHECK -> "spurious SIGSEGV";
-                    case ERROR, NONE -> "failed access";
+                    case ERROR -> "failed access";
+                    case NONE -> "read of a poisoned page";
                 };
         };
     }

@@ -208,6 +208,24 @@ class CallEffectsTest {
         }));
     }
 
+    /** Without the registration, the child would read zeroes. After its parent's exit, it does. */
+    @ParameterizedTest
+    @MethodSource("versions")
+    void aChildKeepsItsUserfaultfd(String version) {
+        Trace trace = pass(
+                version,
+                Program.parse("setup unchecked=yes handler=fill pages=3; mmap len=3; uffd.register len=3; "
+                        + "fork child=B; fork mm=B child=C; load mm=B; load mm=C va=1; exit; load mm=B va=2"));
+        assertThat(Stream.of(5, 6, 8)
+                        .map(call -> trace.completion(call)
+                                .seen()
+                                .pages()
+                                .get(0)
+                                .content()
+                                .get(Content.Field.DATA, 0)))
+                .containsExactly(Content.COPIED, Content.COPIED, 0);
+    }
+
     @ParameterizedTest
     @MethodSource("versions")
     void keepsThePromisesOfTheAbi(String version) {
