@@ -16,6 +16,7 @@ import dev.pagetwin.spec.syscall.Program;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import org.junit.jupiter.api.AfterAll;
@@ -49,7 +50,12 @@ class FailureOutputsTest {
 
     /** Checks a series with one program, and returns every output by its name. */
     private Map<String, String> outputs(String series, String program, String format) throws IOException {
-        Finding recorded = new Finding(Program.parse(program), Failure.of(Failure.Kind.WRONG_DATA, 1, "none"));
+        return outputs(series, List.of(), program, format);
+    }
+
+    private Map<String, String> outputs(String series, List<Program> earlier, String program, String format)
+            throws IOException {
+        Finding recorded = new Finding(earlier, Program.parse(program), Failure.of(Failure.Kind.WRONG_DATA, 1, "none"));
         Output.write(directory.resolve("old/a.cex"), new KernelCex("0.0", FakeVm.PAGE_SIZE, "none", recorded).print());
         Output.write(directory.resolve("series.mbox"), series);
         Path out = Files.createDirectories(directory.resolve("new"));
@@ -94,6 +100,24 @@ class FailureOutputsTest {
                         .as(name)
                         .contains(effect.replace('-', ' '))
                         .doesNotContain("madvise.cold", "delay", "shrinking:", "Found by", "at call"));
+    }
+
+    @Test
+    void aFailureAcrossTwoProgramsSaysWhichDidWhat() throws IOException {
+        Map<String, String> outputs = outputs(
+                patch("mm: corrupt", "munmap", seed("warning f on fork after munmap")),
+                List.of(Program.parse("setup; mmap; munmap")),
+                "setup; fork child=B",
+                "--threads=1");
+        assertThat(outputs.get("terminal").replaceAll("\\s+", " "))
+                .containsSubsequence(
+                        "Program 1 shows no failure",
+                        "munmap",
+                        "Program 2 follows in the same boot, and fails:",
+                        "fork")
+                .containsPattern("Changed code that ran before the last program: mm/\\S+")
+                .contains("Changed code that ran in the last program: none recorded");
+        assertThat(outputs.get("failure.txt")).contains("Only the last one fails");
     }
 
     @Test

@@ -28,21 +28,28 @@ public record PatchReport(Series series, RunContext context) {
     private static final int WIDTH = 78;
 
     /**
-     * Writes the report and the C reproducer next to the test's counterexample, if it has one.
+     * The changed code that the programs of a failure run.
      *
-     * @param ran the coverage of the failing program
+     * @param earlier that of the programs before the one that fails
+     * @param suspect the one of the two in which to look for the line to blame
      */
+    public record CodeThatRan(CoverageReport earlier, CoverageReport last, CoverageReport suspect) {}
+
+    /** Writes the report and the C reproducer next to the test's counterexample, if it has one. */
     public TestResult explain(
             TestResult test,
             KernelCex cex,
             StateTable pages,
             Reproducers.@Nullable Reproducer chosen,
-            CoverageReport ran,
+            CodeThatRan ran,
             Culprit culprit) {
-        String functions = ran.functionsThatRan();
         List<String> lines = new ArrayList<>(wrap("First failing patch: " + culprit.text()));
-        lines.addAll(
-                wrap("Changed code that ran in this program: " + (functions.isEmpty() ? "none recorded" : functions)));
+        if (cex.finding().earlier().isEmpty()) {
+            lines.addAll(codeLines("in this program", ran.last()));
+        } else {
+            lines.addAll(codeLines("before the last program", ran.earlier()));
+            lines.addAll(codeLines("in the last program", ran.last()));
+        }
         Path file = test.counterexample();
         if (file != null && chosen != null) {
             Path report = file.resolveSibling(test.name() + ".txt");
@@ -61,8 +68,13 @@ public record PatchReport(Series series, RunContext context) {
         return atLine(
                 withLines(test, lines),
                 cex.finding().failure().title(),
-                ran,
+                ran.suspect(),
                 hunk -> hunk.patchesThatRan(series).contains(culprit.index() + 1));
+    }
+
+    private static List<String> codeLines(String where, CoverageReport ran) {
+        String functions = ran.functionsThatRan();
+        return wrap("Changed code that ran " + where + ": " + (functions.isEmpty() ? "none recorded" : functions));
     }
 
     /** Writes the report of a failure that needs no program: a crash at boot, or a lost feature. */

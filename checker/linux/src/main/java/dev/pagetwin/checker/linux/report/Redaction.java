@@ -48,7 +48,7 @@ public final class Redaction {
                 .withDetail(
                         withheld
                                 ? ADVICE
-                                : String.join("\n", KernelCex.listing(finding)) + "\n"
+                                : String.join("\n", KernelCex.listingWithHeadings(finding)) + "\n"
                                         + finding.failure().explanation());
     }
 

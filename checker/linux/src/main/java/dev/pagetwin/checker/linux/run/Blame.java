@@ -27,6 +27,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.function.BiFunction;
+import java.util.function.Function;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** Ties the new failures of one session to the series: each gets its first failing patch, a changed line, and a report to mail. */
@@ -115,12 +116,20 @@ final class Blame {
                 session.vm(kernels.patched()),
                 base.vm(),
                 session.context().stop());
-        CoverageReport ran = changedCodeOf(finding, base);
+        CoverageReport inLast = changedCodeOf(finding::coverageOn, base);
+        CoverageReport inEarlier = changedCodeOf(finding::earlierCoverageOn, base);
+        // A failure that no changed code precedes in its own program was prepared by an earlier one.
+        boolean blamesEarlier =
+                !finding.earlier().isEmpty() && inLast.functionsThatRan().isEmpty();
+        PatchReport.CodeThatRan ran =
+                new PatchReport.CodeThatRan(inEarlier, inLast, blamesEarlier ? inEarlier : inLast);
         TestResult withPage = new FailurePages(run).withPage(test, finding, cex);
         StateTable pages = new FailurePages(run).table(finding);
         // The reproducer is tested on this session's guests, which are gone when the patch is known.
         Reproducers.Reproducer reproducer = file == null ? null : reproducers.of(cex, run.runner());
-        Hint hint = new Hint(ran.patchesThatRan(session.series()), "in this program");
+        Hint hint = new Hint(
+                ran.suspect().patchesThatRan(session.series()),
+                blamesEarlier ? "in an earlier program" : "in this program");
         return ask(
                 withPage,
                 Symptom.ofFailure(finding),
@@ -137,17 +146,17 @@ final class Blame {
         return test;
     }
 
-    /** The changed lines that a failing program runs. Only the base can run a deleted one. */
-    private CoverageReport changedCodeOf(Finding finding, BaseKernel base) {
-        CoverageReport added = pair.coverage().lines(instructionsOf(finding, pair.patched()));
+    /** The changed lines that some programs run. Only the base can run a deleted one. */
+    private CoverageReport changedCodeOf(Function<Runner, BitSet> programs, BaseKernel base) {
+        CoverageReport added = pair.coverage().lines(instructionsOf(programs, pair.patched()));
         return base.deletedLines().isEmpty()
                 ? added
-                : base.deletedLines().addTo(added, instructionsOf(finding, base.runner()));
+                : base.deletedLines().addTo(added, instructionsOf(programs, base.runner()));
     }
 
-    private static BitSet instructionsOf(Finding finding, Runner runner) {
+    private static BitSet instructionsOf(Function<Runner, BitSet> programs, Runner runner) {
         try {
-            return finding.coverageOn(runner);
+            return programs.apply(runner);
         } catch (GuestException | Runner.Crash e) {
             return new BitSet();
         }

@@ -56,7 +56,8 @@ record FailurePages(KernelRun run) {
             return test;
         }
         // The difference names a call by its number, so the calls must stand above it.
-        String calls = test.detail().isEmpty() ? String.join("\n", KernelCex.listing(finding)) : test.detail();
+        String calls =
+                test.detail().isEmpty() ? String.join("\n", KernelCex.listingWithHeadings(finding)) : test.detail();
         return test.withDetail(calls.stripTrailing() + "\n" + String.join("\n", difference));
     }
 

@@ -119,6 +119,17 @@ public record Finding(List<Program> earlier, Program program, Failure failure) {
         return executed;
     }
 
+    /** The instructions that the earlier programs run. */
+    public BitSet earlierCoverageOn(Runner runner) {
+        BitSet executed = new BitSet();
+        for (int i = 0; i < earlier.size(); i++) {
+            runner.run(earlier.subList(0, i), earlier.get(i), /* profile= */ false)
+                    .trace()
+                    .addCoverageTo(executed);
+        }
+        return executed;
+    }
+
     /** This failure as an outcome of these programs has it, or null. */
     public @Nullable Finding in(Outcome outcome) {
         if (outcome.program().equals(program) && Regression.shownBy(outcome, failure)) {

@@ -67,6 +67,27 @@ public record KernelCex(String kernel, int pageSize, String replay, Finding find
                 .toList();
     }
 
+    /** As {@link #listing(Finding)}, with a heading for each program if there are several. No file has those. */
+    public static List<String> listingWithHeadings(Finding finding) {
+        List<String> lines = new ArrayList<>();
+        for (int i = 0; i < finding.programs().size(); i++) {
+            lines.addAll(heading(finding, i));
+            lines.addAll(listing(finding.programs().get(i)));
+        }
+        return lines;
+    }
+
+    /** The line that says what part a program has in a failure. There is none if the failure has only that program. */
+    public static List<String> heading(Finding finding, int index) {
+        if (finding.earlier().isEmpty()) {
+            return List.of();
+        }
+        String part = index < finding.earlier().size()
+                ? " shows no failure, but the last program needs it:"
+                : " follows in the same boot, and fails:";
+        return List.of("Program " + (index + 1) + part);
+    }
+
     /** The setup, and a numbered line for each call. */
     public static List<String> listing(Program program) {
         List<String> lines = new ArrayList<>(List.of("     " + program.setup()));

@@ -44,11 +44,13 @@ public final class KernelCexText {
         Failure failure = cex.finding().failure();
         List<String> lines = new ArrayList<>(wrap("", title(cex)));
         lines.add("");
-        for (Program earlier : cex.finding().earlier()) {
-            lines.add("After this program:");
-            earlier.toString().lines().forEach(line -> lines.addAll(wrap("      ", line)));
+        List<Program> earlier = cex.finding().earlier();
+        for (int i = 0; i < earlier.size(); i++) {
+            lines.addAll(KernelCex.heading(cex.finding(), i));
+            earlier.get(i).toString().lines().forEach(line -> lines.addAll(wrap("      ", line)));
             lines.add("");
         }
+        lines.addAll(KernelCex.heading(cex.finding(), earlier.size()));
         lines.addAll(wrap("      ", program.setup().toString()));
         int number = 1;
         for (Step step : program.steps()) {
@@ -59,7 +61,8 @@ public final class KernelCexText {
             number += step.calls().size();
         }
         lines.add("");
-        lines.addAll(wrap(failure.kind() == Failure.Kind.CHANGE ? "" : "FAIL: ", failure.text()));
+        String heading = earlier.isEmpty() ? "FAIL: " : "FAIL in program " + (earlier.size() + 1) + ": ";
+        lines.addAll(wrap(failure.kind() == Failure.Kind.CHANGE ? "" : heading, failure.text()));
         failure.rationale().forEach(line -> lines.addAll(wrap("      ", line)));
         failure.fullDetail().lines().forEach(line -> lines.addAll(wrap("      ", line)));
         lines.addAll(legendLines(program));
@@ -76,6 +79,13 @@ public final class KernelCexText {
     public static List<String> forMail(KernelCex cex, List<String> pages) {
         List<String> lines = new ArrayList<>(wrap("", title(cex)));
         cex.finding().failure().rationale().forEach(line -> lines.addAll(wrap("  ", line)));
+        if (!cex.finding().earlier().isEmpty()) {
+            lines.add("");
+            lines.addAll(
+                    wrap(
+                            "",
+                            "Its programs run in one boot. Only the last one fails, and the number of a call refers to that one."));
+        }
         lines.addAll(List.of("", "The .cex file follows. pagetwin replay also takes this whole mail instead.", ""));
         cex.portable().print().lines().forEach(lines::add);
         lines.add("");
