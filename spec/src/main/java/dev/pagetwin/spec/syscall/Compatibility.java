@@ -117,8 +117,8 @@ public final class Compatibility {
         }
         List<String> errors = switch (call.type()) {
             case UFFD_COPY, UFFD_ZERO, UFFD_POISON -> List.of("EEXIST", "EAGAIN");
-            // A child's own userfaultfd gets a page only after a fault has made the handler unregister the inherited
-            // one.
+            // A child's VMA stays registered with the inherited userfaultfd until a fault makes the handler
+            // unregister it. Which pages fault is the kernel's choice.
             case UFFD_REGISTER -> program.setup().has(Arg.HANDLER) && call.mm() != 0 ? List.of("EBUSY") : List.of();
             case UFFD_MOVE -> List.of("EEXIST", "EAGAIN", "EBUSY");
             case UFFD_CONTINUE -> List.of("EEXIST", "EAGAIN", "EFAULT");
