@@ -10,6 +10,7 @@ import dev.pagetwin.checker.linux.guest.vm.Trace;
 import dev.pagetwin.checker.linux.oracle.finding.Finding;
 import dev.pagetwin.checker.linux.search.Corpus;
 import dev.pagetwin.checker.linux.search.Counter;
+import dev.pagetwin.checker.linux.search.Leads;
 import dev.pagetwin.checker.linux.search.Scheduler.Row;
 import dev.pagetwin.checker.linux.search.Statistics;
 import dev.pagetwin.checker.linux.search.Strategy;
@@ -26,6 +27,7 @@ import dev.pagetwin.spec.syscall.Call;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashSet;
+import java.util.IntSummaryStatistics;
 import java.util.List;
 import java.util.Locale;
 import java.util.Set;
@@ -63,6 +65,7 @@ public record SearchReport(
 
         describeStrategies(summary);
         describeTransitions(summary, transitions, states);
+        describeChains(summary);
         describeValues(summary, transitions);
         describeCounts(summary);
 
@@ -188,6 +191,20 @@ public record SearchReport(
                     Topic.SEARCHED,
                     "changed branches that ran: " + branches + "; both ways: " + (outcomes.size() - branches));
         }
+    }
+
+    private void describeChains(KernelSummary summary) {
+        Leads leads = corpus.leads();
+        if (leads.chains() > 0) {
+            summary.line(
+                    Topic.FOLLOWED,
+                    Phrases.count(leads.followed(), "state") + " in which the kernels differ, by "
+                            + chains(leads.chains(), leads.longestChain()));
+        }
+    }
+
+    private static String chains(long count, int calls) {
+        return Phrases.count(count, "chain") + " of up to " + Phrases.count(calls, "more call") + " and a read-back";
     }
 
     private void describeFailures(KernelSummary summary, List<Transition> transitions) {
@@ -320,14 +337,38 @@ public record SearchReport(
         return (calls.isEmpty() ? "" : "after " + calls + " ") + "in state " + state.start();
     }
 
-    /** The program that shows a behaviour change, and the other observables that differ. */
-    public static List<String> details(Change change) {
+    /** The program that shows a behaviour change, the other observables that differ, and how far the search has followed it. */
+    public static List<String> details(Change change, List<Transition> transitions) {
         List<String> lines = new ArrayList<>(
                 change.program().toString().lines().map(line -> "    " + line).toList());
         if (!change.others().isEmpty()) {
             lines.addAll(Wrap.words("  also: ", String.join(", ", change.others())));
         }
+        lines.add("  " + followed(change, transitions));
         return lines;
+    }
+
+    private static String followed(Change change, List<Transition> transitions) {
+        Set<State> changed =
+                change.transitions().stream().map(Transition::after).collect(Collectors.toSet());
+        IntSummaryStatistics lengths = transitions.stream()
+                .filter(transition -> transition.result() == Result.PASSED || transition.result() == Result.COMPARED)
+                .mapToInt(transition -> callsSince(changed, transition.after()))
+                .filter(calls -> calls > 0)
+                .summaryStatistics();
+        return lengths.getCount() == 0
+                ? "not followed by further calls"
+                : "followed without harm by " + chains(lengths.getCount(), lengths.getMax());
+    }
+
+    /** The calls of a state since the first of some others, or 0 if it has passed through none. */
+    private static int callsSince(Set<State> earlier, State state) {
+        for (int depth = 0; depth < state.depth(); depth++) {
+            if (earlier.contains(state.at(depth))) {
+                return state.depth() - depth;
+            }
+        }
+        return 0;
     }
 
     private static void leftOut(KernelSummary summary, long count, String category) {

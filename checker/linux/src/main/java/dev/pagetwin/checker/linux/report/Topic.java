@@ -11,6 +11,8 @@ public enum Topic {
     WARNING,
     /** Behaviour changes come here. */
     CHANGED,
+    /** How far the search has gone on from the states that differ from the base. */
+    FOLLOWED,
     /** Flushes that have vanished, and exemptions from the TLB rules that only the patch needs. */
     REVIEW,
     UNTESTED,

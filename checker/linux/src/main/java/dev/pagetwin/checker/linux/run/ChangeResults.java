@@ -31,6 +31,7 @@ record ChangeResults(KernelRun run, Policy policy) {
 
     /** Adds the results to the run's summary, and returns the changes that no earlier search has reported. */
     List<ReportedChange> add(List<Change> changes, Corpus corpus) {
+        List<Transition> transitions = corpus.transitions();
         List<TestResult> tests = new ArrayList<>();
         List<ReportedChange> reported = new ArrayList<>();
         for (Change change : changes) {
@@ -40,15 +41,15 @@ record ChangeResults(KernelRun run, Policy policy) {
                 Supplier<String> culprit = change.inRace() ? () -> "" : policy.culprit.apply(change);
                 BehaviourChange evidence =
                         new BehaviourChange(name, SearchReport.headline(change), change.signature(), policy.strict);
-                TestResult test =
-                        VerdictTable.judge(evidence).withDetail(String.join("\n", SearchReport.details(change)));
+                TestResult test = VerdictTable.judge(evidence)
+                        .withDetail(String.join("\n", SearchReport.details(change, transitions)));
                 Path file = run.failures().path(cex, name + Counterexamples.ENDING);
                 test = new FailurePages(run).withPage(test, cex, run.failures().cex(cex, file));
                 tests.add(run.failures().write(cex, file) ? test.withCounterexample(file) : test);
                 reported.add(new ReportedChange(change, culprit, file));
             }
         }
-        long compared = corpus.transitions().stream()
+        long compared = transitions.stream()
                 .filter(transition -> transition.result() == Transition.Result.COMPARED)
                 .count();
         if (compared > 0 && corpus.privateDifferences() == 0 || !tests.isEmpty()) {

@@ -68,6 +68,7 @@ public final class Corpus {
     private final BitSet ranPlainly = new BitSet();
 
     private final Set<State> racedStates = new HashSet<>();
+    private final Leads leads = new Leads();
     private long stepsAtNewPath;
     private boolean enteredChangedFunction;
     private boolean hit;
@@ -108,6 +109,11 @@ public final class Corpus {
         total.changedRaces().addAll(result.changedRaces());
         total.replayed().addAll(result.replayed());
         result.schedules().forEach(schedule -> racedStates.add(schedule.from()));
+        leads.learn(result);
+        for (JobResult.PageDifference difference : result.pageDifferences()) {
+            leads.add(difference);
+            changesBehaviour |= difference.ranPatch();
+        }
         result.transitions().forEach(tested -> add(tested.transition(), tested.code()));
     }
 
@@ -190,6 +196,7 @@ public final class Corpus {
         for (Behaviour.Difference difference : transition.differences()) {
             if (differingObservables.add(difference.observable().name())) {
                 found.add(Novelty.NEW_PATH);
+                leads.addFirstOfObservable(transition.after());
             }
         }
         if (newCode) {
@@ -197,6 +204,11 @@ public final class Corpus {
             found.add(nearPatch ? Novelty.NEW_PATH : Novelty.NEW_DETAIL);
         }
         return found;
+    }
+
+    /** The states in which the kernels differ. */
+    public Leads leads() {
+        return leads;
     }
 
     /** The transitions that were new in some way, in the order of their discovery. The list only grows. */

@@ -29,6 +29,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  */
 public record JobResult(
         List<Made> transitions,
+        List<PageDifference> pageDifferences,
         List<RandomCall> randomCalls,
         List<Schedule> schedules,
         List<ChangedRace> changedRaces,
@@ -43,6 +44,7 @@ public record JobResult(
 
     public static JobResult empty() {
         return new JobResult(
+                new ArrayList<>(),
                 new ArrayList<>(),
                 new ArrayList<>(),
                 new ArrayList<>(),
@@ -73,6 +75,18 @@ public record JobResult(
      * @param key identifies the state after the call; empty unless the pages were compared
      */
     public record Made(Transition transition, Code code, String key) {}
+
+    /**
+     * A state whose pages differ from those of the base, and whose read-back has passed.
+     *
+     * @param differing see {@code PageTraits.differencesFrom}
+     * @param ofBase the facts that any page has on the base
+     * @param key identifies the VMAs, and the pages of both kernels
+     * @param steps what it costs to reach the state
+     * @param ranPatch whether the last call ran changed code
+     */
+    public record PageDifference(
+            State after, List<String> differing, List<String> ofBase, String key, int steps, boolean ranPatch) {}
 
     /** A call of a random program, as the last move of a state, with the kernel code that it ran. */
     public record RandomCall(State after, Code code) {}

@@ -1,10 +1,12 @@
 package dev.pagetwin.checker.linux.search;
 
+import dev.pagetwin.checker.common.host.Digest;
 import dev.pagetwin.checker.linux.guest.calls.CallRow;
 import dev.pagetwin.checker.linux.guest.observe.Behaviour;
 import dev.pagetwin.checker.linux.guest.observe.Costs;
 import dev.pagetwin.checker.linux.guest.observe.Observable;
 import dev.pagetwin.checker.linux.guest.observe.PageState;
+import dev.pagetwin.checker.linux.guest.observe.PageTraits;
 import dev.pagetwin.checker.linux.guest.vm.Code;
 import dev.pagetwin.checker.linux.guest.vm.Trace;
 import dev.pagetwin.checker.linux.oracle.Failure;
@@ -31,6 +33,8 @@ public final class Visit {
         DIRECTED,
         /** The pages are swapped out and read back after any call, since an earlier one may have done the harm. */
         READ_BACK,
+        /** As {@link #READ_BACK}, and the base makes the call too, to show whether the pages still differ. */
+        FOLLOW,
         /** If the call ran the patch, the kernels are compared as for {@link #COMPARE}. */
         COMPARE_DIRECTED,
         /** Both kernels make the call and the read-back, and all their observables are compared. */
@@ -138,7 +142,7 @@ public final class Visit {
         boolean baseHasPath = transition.ranPatch()
                 && !transition.idle()
                 && !worker.kernels().patch().old().isEmpty();
-        return readBack(call, baseHasPath ? base : null, checks.compares());
+        return readBack(call, baseHasPath || checks == Checks.FOLLOW ? base : null, checks.compares());
     }
 
     /** The number of the call in its program, counted from 1. */
@@ -189,7 +193,7 @@ public final class Visit {
     /**
      * Reads the pages back after a call, and adds its transition.
      *
-     * @param base if not null, it makes the call too, to show its path through the old code
+     * @param base if not null, it makes the call too, to show its path through the old code and its pages
      * @param needsKey whether to compute the {@link JobResult.Made#key} of the state after the call
      */
     private Outcome readBack(MadeCall call, @Nullable Subject base, boolean needsKey) {
@@ -201,15 +205,19 @@ public final class Visit {
             ours = worker.tested().resume(path, program.then(call.after.readBack()));
         }
         List<PageState> pages = List.of();
+        Outcome theirs = null;
         Reach reach = bare.reach();
         boolean asksBase = Regression.possible(ours, bare.idle() ? 1 : callNumber());
         if (observes) {
             Behaviour now = Behaviour.of(program, ours.trace(), callNumber(), Map.of());
             pages = now.pages();
             if (base != null) {
-                Outcome theirs = base.run(path, program);
+                theirs = base.run(path, program);
                 Behaviour was = Behaviour.of(program, theirs.trace(), callNumber(), Map.of());
-                reach = onBase(reach, theirs.trace(), !now.differencesFrom(was).isEmpty());
+                if (bare.ranPatch()) {
+                    reach = onBase(
+                            reach, theirs.trace(), !now.differencesFrom(was).isEmpty());
+                }
                 asksBase |= theirs.failure() != null;
             }
         }
@@ -217,6 +225,9 @@ public final class Visit {
         Transition transition =
                 new Transition(state, bare.move(), bare.program(), reach, bare.steps(), result, pages, List.of(), null);
         add(transition, call.code, needsKey ? call.after.key(pages) : "");
+        if (theirs != null && result == Result.PASSED && theirs.paused()) {
+            addPageDifference(transition, call.after, ours, theirs);
+        }
         return ours;
     }
 
@@ -277,9 +288,35 @@ public final class Visit {
                     now.behaviour().pages(),
                     differences,
                     costs(bare, now, was, differences));
+            addPageDifference(transition, after, now.outcome(), was.outcome());
         }
         add(transition, code, after.key(now.behaviour().pages()));
         return now.outcome();
+    }
+
+    /** Adds the state after a call to the job's result if its pages differ from those of the base. */
+    private void addPageDifference(Transition transition, AddressSpace after, Outcome ours, Outcome theirs) {
+        PageTraits now = pageTraits(ours);
+        PageTraits was = pageTraits(theirs);
+        List<String> differing = List.copyOf(now.differencesFrom(was));
+        if (differing.isEmpty() || !Transition.comparable(List.of(transition.move()))) {
+            return;
+        }
+        worker.result()
+                .pageDifferences()
+                .add(new JobResult.PageDifference(
+                        transition.after(),
+                        differing,
+                        List.copyOf(was.ofAnyPage()),
+                        Digest.of(after.key(transition.pages()), was.visible().toString()),
+                        transition.steps(),
+                        transition.ranPatch()));
+    }
+
+    /** A patch may hide a structure from the plugin, and that is no difference of the pages. */
+    private PageTraits pageTraits(Outcome outcome) {
+        PageTraits facts = PageTraits.of(outcome.program(), outcome.trace(), callNumber());
+        return worker.kernels().readAlike() ? facts : facts.visibleOnly();
     }
 
     /** The call's costs on both kernels, or null if that cannot be compared. */

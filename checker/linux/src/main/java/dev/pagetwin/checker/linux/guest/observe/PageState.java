@@ -11,7 +11,9 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.StringJoiner;
+import java.util.TreeSet;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -66,6 +68,7 @@ public record PageState(int mm, int page, long pte, long pagemap, long flags, lo
             "locked=0 dirty=4 writeback=8 anon=12 swapcache=13 swapbacked=14 head=15"
                     + " tail=16 huge=17 unevictable=18 hwpoison=19 ksm=21 thp=22 zero=24 mlocked=33 mte-tagged=41";
 
+    private static final Set<String> IO_FLAGS = Set.of("locked", "writeback");
     private static final Bits LASTING = Bits.parse(LASTING_FLAGS);
     private static final Bits FLAGS = Bits.parse(LASTING_FLAGS + " referenced=2 uptodate=3 lru=5 active=6 reclaim=9");
 
@@ -213,6 +216,19 @@ public record PageState(int mm, int page, long pte, long pagemap, long flags, lo
     /** Returns this state without its place in the LRU lists, which would multiply the states of a search. */
     public PageState abstracted() {
         return new PageState(mm, page, pte, pagemap, flags & LASTING.mask, mapcount, resident, node);
+    }
+
+    /** What holds for this page, such as {@code PTE write yes}, without its place in the LRU lists and the state of its I/O. */
+    Set<String> lastingFacts() {
+        Set<String> facts = new TreeSet<>(List.of("mapcount " + mapcount, "resident " + resident, "node " + node));
+        PTE.facts(pte).forEach((name, value) -> facts.add("PTE " + name + " " + value));
+        PAGEMAP.facts(pagemap).forEach((name, value) -> facts.add("pagemap " + name + " " + value));
+        LASTING.facts(flags).forEach((name, value) -> {
+            if (!IO_FLAGS.contains(name)) {
+                facts.add("folio " + name + " " + value);
+            }
+        });
+        return facts;
     }
 
     /** The bits of the page's descriptor as facts. Under {@code PROT_NONE}, Linux keeps them where a valid PTE has them. */

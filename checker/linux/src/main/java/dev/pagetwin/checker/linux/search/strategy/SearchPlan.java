@@ -29,7 +29,8 @@ public record SearchPlan(
             Set.of(Strategy.RACES, Strategy.FAULT_INJECTION, Strategy.SLOW_PATHS);
 
     /**
-     * The sources of {@code check}. Their weights add up to 100, without the slow paths, which seldom have a job.
+     * The sources of {@code check}. Their weights add up to 100, without two that are mostly idle: the slow paths, and the chains,
+     * which get most of the steps once the kernels differ.
      *
      * @param redundant the names of the counterexamples to leave out
      * @param changedFiles the files of the patch, relative to the tree
@@ -46,7 +47,6 @@ public record SearchPlan(
                 .add(2, new DistantStates(visits, starts))
                 .add(1, new FollowingCalls(visits))
                 .add(2, new BaseComparisons(visits))
-                .add(2, new ChangeEffects(visits))
                 .add(1, new PlainFolios(visits))
                 .add(1, TransitionLeakChecks.limited(visits));
         Source seedsOnly = new RoundRobin()
@@ -65,8 +65,10 @@ public record SearchPlan(
                 .addFallback(4, new ManyStates(races))
                 .add(2, races.leakChecks())
                 .add(1, flushRaces);
+        Source chains = chosen.contains(Strategy.DIRECTED) ? new DifferenceChains(visits) : new RoundRobin();
         List<Share> shares = List.of(
                 new Share(Strategy.DIRECTED, 48, chosen.contains(Strategy.DIRECTED) ? directed : seedsOnly),
+                new Share(Strategy.DIRECTED, 120, chains),
                 new Share(Strategy.REPLAY, 12, replay),
                 new Share(Strategy.FAULT_INJECTION, 10, faultInjection()),
                 new Share(Strategy.RACES, 10, manySchedules),

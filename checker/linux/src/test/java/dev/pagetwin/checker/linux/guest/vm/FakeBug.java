@@ -88,6 +88,10 @@ public record FakeBug(
         LEAKED_TAGS,
         /** From then on {@code observe} reports whole PTEs, frames and slots, numbered from the amount. This is no bug. */
         FRAMES,
+        /** From then on each page has the bit of kpageflags that the amount numbers. This alone is no bug. */
+        PAGE_FLAG,
+        /** From then on no page has a {@link #PAGE_FLAG}. */
+        NO_PAGE_FLAG,
         /** From then on no slot has saved tags. */
         UNSAVED_TAGS,
         /** The file keeps a block. */

@@ -54,6 +54,8 @@ final class FakePages {
         FakeBug.Effect effect = bug.effect();
         switch (effect) {
             case FRAMES -> firstNumber = bug.amount();
+            case PAGE_FLAG -> flags |= 1L << bug.amount();
+            case NO_PAGE_FLAG -> flags = 0;
             case UNSAVED_TAGS -> savesTags = false;
             case SMALL_FOLIOS, LARGE_FOLIOS, CONTPTE -> {
                 descriptor = VALID_PAGE | (effect == FakeBug.Effect.CONTPTE ? CONTIGUOUS : 0);

@@ -185,7 +185,7 @@ class ComparisonTest {
     void aDifferenceThatTheSearchHadNoTimeToCompareIsComparedAtItsEnd() {
         FakeSearch search = FakeSearch.of("small-folios on fork", "large-folios on fork", CallType.FORK)
                 .make(Checks.DIRECTED, "folio=contpte; fork");
-        assertThat(search.corpus.changesBehaviour()).isFalse();
+        assertThat(search.corpus.transitions()).noneMatch(Transition::hasDifferences);
         assertThat(search.comparison().changes()).hasSize(1);
     }
 

@@ -1,0 +1,195 @@
+package dev.pagetwin.checker.linux.search;
+
+import dev.pagetwin.checker.linux.search.JobResult.PageDifference;
+import dev.pagetwin.checker.linux.search.Visit.Checks;
+import dev.pagetwin.checker.linux.search.Visit.Plan;
+import dev.pagetwin.checker.linux.search.state.Move;
+import dev.pagetwin.checker.linux.search.state.State;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.PriorityQueue;
+import java.util.Queue;
+import java.util.Set;
+import java.util.function.Function;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * The states in which the two kernels differ, in the order in which the search goes on from them. There are far more than a budget
+ * can follow. So a difference that has grown comes first, and then one that has met a new fact about its pages.
+ */
+public final class Leads {
+    /** How many calls a chain may add to the state in which the kernels first differed. */
+    private static final int MAX_CALLS = 8;
+
+    /** The terms of a lead's penalty, beside which each call of its chain counts 1. */
+    private static final int PER_RANK = 2, PER_TURN = 4;
+
+    /** So many unusual values of the start state count like a call. Each may hide the harm. */
+    private static final int VALUES_PER_CALL = 4;
+
+    /** Programs of fewer steps count as equally cheap. */
+    private static final int CHEAP_STEPS = 8;
+
+    /** What a lead was the first to show. The most promising comes first. */
+    private enum Rank {
+        /** These facts differ, and no others. */
+        NEW_DIFFERENCE,
+        /** A known difference, with a further fact about the pages. */
+        NEW_FACT,
+        /** A known difference, with another value of the start state. */
+        NEW_VALUE,
+        /** Only the whole pair of states is new. */
+        NEW_PAIR
+    }
+
+    /**
+     * A state to go on from.
+     *
+     * @param differing the facts in which its pages differ. Empty if only a result, a VMA or a counter does.
+     * @param calls how many calls its chain has made since the kernels first differed
+     * @param isFirst whether no earlier lead had this difference
+     */
+    public record Lead(State state, List<String> differing, int calls, boolean isFirst) {}
+
+    /** A lead in the queue. The least penalty comes first, and of equal ones the older. */
+    private record Waiting(Lead lead, int penalty, int number) {}
+
+    private final Queue<Waiting> waiting =
+            new PriorityQueue<>(Comparator.comparingInt(Waiting::penalty).thenComparingInt(Waiting::number));
+
+    /** The leads whose turn has not ended. Its results may be better leads, so the next turn waits for them. */
+    private final Map<State, Waiting> running = new HashMap<>();
+
+    private final Map<State, Lead> byState = new HashMap<>();
+    private final Set<List<Object>> seen = new HashSet<>();
+    private final List<Lead> causes = new ArrayList<>();
+    private final Map<List<String>, Set<Move>> acting = new HashMap<>();
+    private final Set<State> followed = new HashSet<>();
+    private long chains;
+    private int longestChain;
+
+    /** Adds a state whose pages differ, unless an earlier one had the same pages on both kernels. */
+    void add(PageDifference difference) {
+        State state = difference.after();
+        Lead earlier = state.depth() == 0 ? null : byState.get(state.before());
+        if (earlier != null && !earlier.differing.equals(difference.differing())) {
+            acting.computeIfAbsent(earlier.differing, absent -> new LinkedHashSet<>())
+                    .add(state.last());
+        }
+        int calls = earlier == null ? 0 : earlier.calls + 1;
+        Rank rank = rank(difference);
+        if (rank == null || calls >= MAX_CALLS) {
+            return;
+        }
+        Lead lead = new Lead(state, difference.differing(), calls, rank == Rank.NEW_DIFFERENCE);
+        int cost = Integer.SIZE - Integer.numberOfLeadingZeros(difference.steps() / CHEAP_STEPS);
+        int unusual = state.start().unusual().size() / VALUES_PER_CALL;
+        add(lead, PER_RANK * rank.ordinal() + calls + cost + unusual);
+        if (calls == 0 && rank.compareTo(Rank.NEW_FACT) <= 0) {
+            causes.add(lead);
+        }
+    }
+
+    /** Adds the first state in which some observable differs. A VMA's flags may reach the pages only with a later call. */
+    void addFirstOfObservable(State state) {
+        add(new Lead(state, List.of(), 0, /* isFirst= */ true), 0);
+    }
+
+    private void add(Lead lead, int penalty) {
+        if (byState.putIfAbsent(lead.state, lead) == null) {
+            waiting.add(new Waiting(lead, penalty, byState.size()));
+        }
+    }
+
+    /** Remembers all that is new about a difference. Returns null if nothing is. */
+    private @Nullable Rank rank(PageDifference difference) {
+        List<String> differing = difference.differing();
+        Map<Rank, List<?>> traits = Map.of(
+                Rank.NEW_DIFFERENCE, List.of(differing),
+                Rank.NEW_FACT, difference.ofBase(),
+                Rank.NEW_VALUE, difference.after().start().values(),
+                Rank.NEW_PAIR, List.of(difference.key()));
+        Rank best = null;
+        for (Rank rank : Rank.values()) {
+            for (Object trait : traits.getOrDefault(rank, List.of())) {
+                if (seen.add(List.of(differing, String.valueOf(trait))) && best == null) {
+                    best = rank;
+                }
+            }
+        }
+        return best;
+    }
+
+    /** The leads whose last call has made the pages differ, in a way that was new. The list only grows. */
+    public List<Lead> causes() {
+        return causes;
+    }
+
+    /** The calls that have turned a difference into another one. They depend on the state that differs. */
+    public Set<Move> actingOn(List<String> differing) {
+        return acting.getOrDefault(differing, Set.of());
+    }
+
+    /**
+     * Gives the most promising lead a turn. It then waits for its next one, unless it had no call left or its pages agree.
+     *
+     * @param calls chooses the calls of a turn
+     * @return null if no lead has a call left
+     */
+    public @Nullable Plan nextTurn(Function<Lead, List<Move>> calls) {
+        for (Waiting next = waiting.poll(); next != null; next = waiting.poll()) {
+            Lead lead = next.lead;
+            List<Move> moves = calls.apply(lead);
+            if (moves.isEmpty()) {
+                continue;
+            }
+            if (!lead.differing.isEmpty()) {
+                running.put(lead.state, new Waiting(lead, next.penalty + PER_TURN, next.number));
+            }
+            return new Plan(lead.state, moves, Checks.FOLLOW);
+        }
+        return null;
+    }
+
+    /** Ends the turns of a job, and counts the calls that have gone on from a lead. */
+    void learn(JobResult result) {
+        for (JobResult.Made tested : result.transitions()) {
+            Transition transition = tested.transition();
+            Waiting ended = running.remove(transition.from());
+            if (ended != null) {
+                waiting.add(ended);
+            }
+            Lead lead = byState.get(transition.from());
+            if (lead != null && transition.judged() && !transition.idle()) {
+                followed.add(lead.state);
+                chains++;
+                longestChain = Math.max(longestChain, lead.calls + 1);
+            }
+        }
+    }
+
+    /** The number of leads that no call has gone on from. */
+    public long unfollowed() {
+        return byState.size() - followed.size();
+    }
+
+    /** The number of leads that some call has gone on from. */
+    public long followed() {
+        return followed.size();
+    }
+
+    /** The number of calls that have gone on from a lead, each with its read-back. */
+    public long chains() {
+        return chains;
+    }
+
+    /** The most calls that a chain has made after the kernels first differed, without the read-back. */
+    public int longestChain() {
+        return longestChain;
+    }
+}
