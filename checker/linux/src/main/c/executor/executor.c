@@ -40,6 +40,23 @@ static void list_files(struct thread *self, const char *directory)
 	}
 }
 
+/* The host sends the bytes in the place of a program's calls. */
+static void append_to_file(struct thread *self, const char *path, long size)
+{
+	int fd;
+
+	if (path[length_of(path) - 1] == '/') {
+		check(make_directory(path), "mkdir of", path);
+		return;
+	}
+	fd = check(sys(openat, AT_FDCWD, path, O_WRONLY | O_CREAT | O_APPEND, 0755), "open of",
+	           path);
+	for (int i = 0; size > 0; i++, size -= sizeof(struct call))
+		checked_sys(write, fd, fetch(self, i),
+		            size < (long)sizeof(struct call) ? size : (long)sizeof(struct call));
+	sys(close, fd);
+}
+
 void start(u64 *stack)
 {
 	struct thread *self = initialize(stack);
@@ -61,6 +78,9 @@ void start(u64 *stack)
 				list_files(self, shared->request.path);
 			else
 				send_file(self, shared->request.path);
+			break;
+		case REQUEST_WRITE:
+			append_to_file(self, shared->request.path, shared->request.argument);
 			break;
 		case REQUEST_EXECUTE:
 			start_command(self, &command, (long)shared->request.argument * MICROSECOND);

@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.linux.run;
 
+import dev.pagetwin.checker.common.host.Directories;
 import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.common.result.Verdict;
 import dev.pagetwin.checker.linux.guest.calls.Capabilities;
@@ -113,8 +114,7 @@ final class Blame {
                 kernels.target().setup(), null, Overlay.NONE, session.context().progress());
         Reproducers reproducers = new Reproducers(
                 builder,
-                session.vm(kernels.patched()),
-                base.vm(),
+                Directories.parent(base.vm().initramfs()),
                 session.context().stop());
         CoverageReport inLast = changedCodeOf(finding::coverageOn, base);
         CoverageReport inEarlier = changedCodeOf(finding::earlierCoverageOn, base);
@@ -126,7 +126,7 @@ final class Blame {
         TestResult withPage = new FailurePages(run).withPage(test, finding, cex);
         StateTable pages = new FailurePages(run).table(finding);
         // The reproducer is tested on this session's guests, which are gone when the patch is known.
-        Reproducers.Reproducer reproducer = file == null ? null : reproducers.of(cex, run.runner());
+        Reproducers.Reproducer reproducer = file == null ? null : reproducers.of(cex, run.runner(), base.runner());
         Hint hint = new Hint(
                 ran.suspect().patchesThatRan(session.series()),
                 blamesEarlier ? "in an earlier program" : "in this program");

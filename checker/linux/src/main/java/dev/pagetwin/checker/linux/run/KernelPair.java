@@ -51,9 +51,11 @@ record KernelPair(
         }
         VmConfig vm = patchedVm(session, coverage);
         Runner patched = guests.runner(vm);
-        guests.bootAhead(patched, 2);
+        // A search that ends at its first failure may never need the second guests.
+        boolean mayEndEarly = session.request().failFast();
+        guests.bootAhead(patched, mayEndEarly ? 1 : 2);
         BaseKernel base = BaseKernel.boot(session, coverage, guests);
-        if (base != null) {
+        if (base != null && !mayEndEarly) {
             guests.bootAhead(base.runner(), 1);
         }
         return new KernelPair(session, coverage, vm, patched, base);

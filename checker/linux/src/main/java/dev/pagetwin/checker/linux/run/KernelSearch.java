@@ -207,11 +207,12 @@ final class KernelSearch {
         if (!related.isEmpty()) {
             shares.add(0, plan.forRelated(related));
         }
-        return open(plan, shares);
+        boolean isFirst = tree != null && tree.indexing != null && tree.indexing.stepsBefore > 0 && index == null;
+        return open(plan, shares, isFirst && target.failFast() ? SearchBudget.BEFORE_SECOND_GUESTS : 0);
     }
 
-    private Search open(SearchPlan plan, List<Scheduler.Share> shares) {
-        Engine engine = target.search().engine(campaign, kernels, context);
+    private Search open(SearchPlan plan, List<Scheduler.Share> shares, long stepsAlone) {
+        Engine engine = target.search().engine(campaign, kernels, stepsAlone, context);
         Store store = saved;
         if (store != null) {
             engine = new Journal(store, engine, context.stop());
@@ -262,7 +263,7 @@ final class KernelSearch {
         List<StartState> starts = request.starts(valid, new Dice(seed));
         SearchPlan plan = new SearchPlan(
                 new Corpus(kernels, /* indexing= */ false), starts, List.of(), List.of(), new Dice(seed));
-        Search search = open(plan, plan.forExplore(request.depth()));
+        Search search = open(plan, plan.forExplore(request.depth()), /* stepsAlone= */ 0);
         finish(
                 search,
                 SearchBudget.UNLIMITED,

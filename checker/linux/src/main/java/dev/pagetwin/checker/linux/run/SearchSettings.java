@@ -37,10 +37,15 @@ public record SearchSettings(
 
     /** Returns an engine on the cluster, or else one that uses the VMs of {@code kernels} in this process. */
     Engine engine(Campaign campaign, Kernels kernels, RunContext context) {
+        return engine(campaign, kernels, 0, context);
+    }
+
+    /** Such an engine, which in this process uses one thread for its first {@code stepsAlone} steps. */
+    Engine engine(Campaign campaign, Kernels kernels, long stepsAlone, RunContext context) {
         Cluster remote = cluster;
         int threads = threads(context);
         return remote == null
-                ? new Engine.Threads(kernels, threads, context.stop())
+                ? new Engine.Threads(kernels, threads, stepsAlone, context.stop())
                 : new ClusterEngine(remote, threads, campaign, cache, mirror, context.stop());
     }
 

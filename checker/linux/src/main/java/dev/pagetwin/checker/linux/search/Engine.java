@@ -40,7 +40,16 @@ public interface Engine extends AutoCloseable {
         private final Function<Thread, Worker> newWorker;
         private final @Nullable ExecutorService helpers;
 
+        /** The steps that the caller has yet to take alone. */
+        private long stepsAlone;
+
         public Threads(Kernels kernels, int threads, Stop stop) {
+            this(kernels, threads, 0, stop);
+        }
+
+        /** The other threads start after {@code stepsAlone} steps, since each has to boot guests of its own. */
+        public Threads(Kernels kernels, int threads, long stepsAlone, Stop stop) {
+            this.stepsAlone = stepsAlone;
             AtomicBoolean ended = new AtomicBoolean();
             this.closed = ended;
             this.newWorker = thread -> new Worker(kernels, () -> ended.get() || stop.requested());
@@ -52,7 +61,11 @@ public interface Engine extends AutoCloseable {
             FutureTask<JobResult> task = new FutureTask<>(() ->
                     workers.computeIfAbsent(Thread.currentThread(), newWorker).run(job));
             pending.add(task);
-            if (helpers != null) {
+            offer(task);
+        }
+
+        private void offer(FutureTask<JobResult> task) {
+            if (helpers != null && stepsAlone <= 0) {
                 helpers.execute(task);
             }
         }
@@ -71,7 +84,12 @@ public interface Engine extends AutoCloseable {
                 task.run();
             }
             try {
-                return pending.remove().get();
+                JobResult result = pending.remove().get();
+                if (stepsAlone > 0) {
+                    stepsAlone -= result.steps();
+                    pending.forEach(this::offer);
+                }
+                return result;
             } catch (ExecutionException | InterruptedException e) {
                 throw e.getCause() instanceof RuntimeException cause ? cause : new IllegalStateException(e);
             }

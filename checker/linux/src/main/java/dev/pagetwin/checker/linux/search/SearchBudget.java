@@ -24,6 +24,9 @@ public record SearchBudget(long steps, long extended) {
     /** The steps before the first slow path. Those need another boot, which a shallow failure should not wait for. */
     public static final int BEFORE_SLOW_PATHS = 10_000;
 
+    /** The steps of a patch's first search that need only one guest of each kernel. Most failures show within them. */
+    public static final int BEFORE_SECOND_GUESTS = 2_000;
+
     /** The steps that it costs to take the VMs and give them back. */
     static final int JOB_OVERHEAD = 3;
 

@@ -1,9 +1,13 @@
 package dev.pagetwin.checker.linux.guest.setup;
 
+import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.util.LinkedHashMap;
+import java.util.Map;
 import org.apache.commons.compress.archivers.cpio.CpioArchiveEntry;
+import org.apache.commons.compress.archivers.cpio.CpioArchiveInputStream;
 import org.apache.commons.compress.archivers.cpio.CpioArchiveOutputStream;
 import org.apache.commons.compress.archivers.cpio.CpioConstants;
 
@@ -62,6 +66,25 @@ public final class Cpio {
             throw new UncheckedIOException(e);
         }
         return bytes.toByteArray();
+    }
+
+    /**
+     * Returns the files and directories of an archive in their order, by absolute path. That of a directory ends in "/".
+     *
+     * @throws UncheckedIOException if the bytes are no archive
+     */
+    public static Map<String, byte[]> members(byte[] bytes) {
+        Map<String, byte[]> members = new LinkedHashMap<>();
+        try (CpioArchiveInputStream in = new CpioArchiveInputStream(new ByteArrayInputStream(bytes))) {
+            for (CpioArchiveEntry entry = in.getNextEntry(); entry != null; entry = in.getNextEntry()) {
+                if (entry.isDirectory() || entry.isRegularFile()) {
+                    members.put("/" + entry.getName() + (entry.isDirectory() ? "/" : ""), in.readAllBytes());
+                }
+            }
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+        return members;
     }
 
     private void addEntry(String path, int mode, int major, int minor, byte[] content) {

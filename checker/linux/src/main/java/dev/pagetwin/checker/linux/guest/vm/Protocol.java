@@ -12,6 +12,7 @@ import dev.pagetwin.spec.syscall.ThreadAbi;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.BitSet;
 import java.util.List;
@@ -86,6 +87,7 @@ public final class Protocol {
     private static final int REQUEST_INTS = 5;
 
     private static final Arg[] ARGS = Arg.values();
+    private static final int CALL_BYTES = Integer.BYTES * (1 + ARGS.length);
 
     private static final String STRUCTS = """
             typedef unsigned char u8;
@@ -137,6 +139,8 @@ public final class Protocol {
         READ,
         /** Fills recently freed pages with data, and with tags if the argument is 1. */
         SCRIBBLE,
+        /** Appends as many bytes as the argument says to a file, or makes a directory. The bytes take the place of calls. */
+        WRITE,
         /** See {@link Vm#execute}. */
         EXECUTE,
         PROCEED,
@@ -350,6 +354,21 @@ public final class Protocol {
                 .array();
     }
 
+    /** Encodes the requests that write a file. A path that ends in "/" is a directory. */
+    static List<byte[]> write(String path, byte[] content) {
+        List<byte[]> requests = new ArrayList<>();
+        int done = 0;
+        do {
+            int size = Math.min(content.length - done, MAX_CALLS * CALL_BYTES);
+            int calls = (size + CALL_BYTES - 1) / CALL_BYTES;
+            requests.add(request(Request.WRITE, calls, /* races= */ false, /* profile= */ false, size, path)
+                    .put(content, done, size)
+                    .array());
+            done += size;
+        } while (done < content.length);
+        return requests;
+    }
+
     /**
      * Encodes the request to run a program.
      *
@@ -369,7 +388,7 @@ public final class Protocol {
 
     private static ByteBuffer request(
             Request type, int calls, boolean races, boolean profile, int argument, String path) {
-        return buffer(new byte[Integer.BYTES * (REQUEST_INTS + calls * (1 + ARGS.length)) + PATH_SIZE])
+        return buffer(new byte[Integer.BYTES * REQUEST_INTS + PATH_SIZE + calls * CALL_BYTES])
                 .putInt(type.ordinal())
                 .putInt(calls)
                 .putInt(races ? 1 : 0)

@@ -202,6 +202,17 @@ final class QemuVm implements Vm {
         return betweenPrograms(Protocol.read(path));
     }
 
+    /** @throws GuestException if the guest cannot write the file */
+    @Override
+    public void write(String path, byte[] content) {
+        for (byte[] request : Protocol.write(path, content)) {
+            Trace trace = betweenPrograms(request);
+            if (trace.end() != Trace.End.DONE || !trace.errors().isEmpty()) {
+                throw new GuestException("the guest cannot write " + path);
+            }
+        }
+    }
+
     @Override
     public Trace execute(int delay) {
         return betweenPrograms(Protocol.request(Request.EXECUTE, delay));

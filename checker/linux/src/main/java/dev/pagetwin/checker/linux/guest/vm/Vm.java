@@ -96,6 +96,9 @@ public interface Vm extends AutoCloseable {
      */
     Trace runTo(Program program, int calls, boolean profile);
 
+    /** Adds a new executable file to the guest's root file system. A path that ends in "/" is a directory. */
+    void write(String path, byte[] content);
+
     /** Starts the user's program that {@link Protocol#COMMAND_FILE} names, after {@code delay} microseconds. */
     Trace execute(int delay);
 

@@ -5,10 +5,10 @@ import dev.pagetwin.checker.common.host.SetupException;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.stop.Stop;
 import dev.pagetwin.checker.common.stop.Unsupported;
+import dev.pagetwin.checker.linux.guest.setup.Cpio;
 import dev.pagetwin.checker.linux.guest.vm.GuestException;
 import dev.pagetwin.checker.linux.guest.vm.Trace;
 import dev.pagetwin.checker.linux.guest.vm.Vm;
-import dev.pagetwin.checker.linux.guest.vm.VmConfig;
 import dev.pagetwin.checker.linux.oracle.Failure;
 import dev.pagetwin.checker.linux.oracle.Runner;
 import dev.pagetwin.checker.linux.search.replay.KernelCex;
@@ -24,9 +24,14 @@ import java.io.ByteArrayOutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 
-/** Chooses the C reproducer of a failure that a series causes. Nothing that goes wrong here changes a verdict. */
-public record Reproducers(ProgramBuilder builder, VmConfig patched, VmConfig base, Stop stop) {
+/**
+ * Chooses the C reproducer of a failure that a series causes. Nothing that goes wrong here changes a verdict.
+ *
+ * @param scratch a directory for temporary files
+ */
+public record Reproducers(ProgramBuilder builder, Path scratch, Stop stop) {
     /** The most time slices that a reproducer gets, of about four million instructions each. */
     private static final int MAX_SLICES = 100;
 
@@ -41,21 +46,22 @@ public record Reproducers(ProgramBuilder builder, VmConfig patched, VmConfig bas
      * The short program if it fails on the patched kernel and passes on the base, or else the long one.
      *
      * @param runner has the patched kernel
+     * @param base has the kernel without the series
      */
-    public Reproducer of(KernelCex cex, Runner runner) {
+    public Reproducer of(KernelCex cex, Runner runner, Runner base) {
         try {
             ShortReproducer program = ShortReproducer.of(cex, runner);
             Call setup = cex.finding().program().setup();
             runner.run(selectSwap(setup));
             String device = runner.vm().read("/proc/swaps").text().replaceFirst("(?s)[^/]*(\\S*).*", "$1");
             List<String> arguments = program.argumentsWith(device);
-            byte[] archive = compile("reproducer.c", program.source(), arguments);
-            String output = run(patched, archive, setup);
+            Map<String, byte[]> files = compile("reproducer.c", program.source(), arguments);
+            String output = run(runner, files, setup);
             boolean stopped = stoppedBy(cex.finding().failure(), output);
             if (!stopped) {
                 require(KtapResult.NOT_OK, output, "with the patch");
             }
-            require(KtapResult.OK, run(base, archive, setup), "on the base");
+            require(KtapResult.OK, run(base, files, setup), "on the base");
             return new Reproducer(
                     program.source(),
                     "It has " + program.source().lines().count()
@@ -113,30 +119,25 @@ public record Reproducers(ProgramBuilder builder, VmConfig patched, VmConfig bas
         return new Program(Call.of(CallType.SETUP).with(Arg.SWAP, setup.get(Arg.SWAP)), List.of());
     }
 
-    byte[] compile(String name, String source, List<String> arguments) {
+    /** Returns the files that a guest needs to run a program, by path. */
+    Map<String, byte[]> compile(String name, String source, List<String> arguments) {
         ByteArrayOutputStream archive = new ByteArrayOutputStream();
         Directories.withTemporary(
-                Directories.parent(patched.initramfs()),
+                scratch,
                 work -> archive.write(builder.build(
                         new UserProgram(Files.writeString(work.resolve(name), source), arguments, null))));
-        return archive.toByteArray();
+        return Cpio.members(archive.toByteArray());
     }
 
     /**
      * Runs a compiled reproducer and returns its output. No monitor watches, since one could end the run before the
      * program has seen the failure.
      */
-    String run(VmConfig kernel, byte[] archive, Call setup) {
+    String run(Runner runner, Map<String, byte[]> files, Call setup) {
         builder.progress().at("confirming the C reproducer", 0, 0);
-        StringBuilder output = new StringBuilder();
-        Directories.withTemporary(Directories.parent(kernel.initramfs()), work -> {
-            Path initramfs = ProgramBuilder.initramfs(kernel, archive, work);
-            try (Runner runner = new Runner(kernel.enlarged(initramfs, 0))) {
-                runner.run(selectSwap(setup));
-                output.append(execute(runner.vm()));
-            }
-        });
-        return output.toString();
+        runner.run(selectSwap(setup));
+        files.forEach(runner.vm()::write);
+        return execute(runner.vm());
     }
 
     /** Runs the guest's program until it ends or has used up its slices, and returns its output. */

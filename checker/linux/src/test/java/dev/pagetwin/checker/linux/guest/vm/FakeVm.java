@@ -427,6 +427,9 @@ public final class FakeVm implements Vm {
         return answerRead(path).trace();
     }
 
+    @Override
+    public void write(String path, byte[] content) {}
+
     /** A user's program is an mmap in its first slice, a munmap in its second, and then passes. */
     @Override
     public Trace execute(int delay) {

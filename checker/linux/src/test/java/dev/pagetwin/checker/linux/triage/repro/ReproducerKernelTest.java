@@ -17,12 +17,13 @@ import dev.pagetwin.spec.syscall.Call;
 import dev.pagetwin.spec.syscall.CallType;
 import dev.pagetwin.spec.syscall.Violation.Kind;
 import dev.pagetwin.spec.syscall.Violation.Mismatch;
-import java.io.ByteArrayOutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -112,7 +113,7 @@ class ReproducerKernelTest {
     private final VmConfig vm = SnapshotTest.stock("6.12");
     private final Setup setup = SnapshotTest.setup();
     private final Reproducers reproducers =
-            new Reproducers(new ProgramBuilder(setup, null, Overlay.NONE, Progress.NONE), vm, vm, Stop.NEVER);
+            new Reproducers(new ProgramBuilder(setup, null, Overlay.NONE, Progress.NONE), directory, Stop.NEVER);
 
     private static KernelCex cex(String program, String failure) {
         if (!failure.matches("[A-Z_]+ \\d.*")) {
@@ -130,7 +131,7 @@ class ReproducerKernelTest {
 
     @Test
     void eachProgramCompilesWithoutWarningsAndHasItsResult() throws Exception {
-        ByteArrayOutputStream archives = new ByteArrayOutputStream();
+        Map<String, byte[]> files = new LinkedHashMap<>();
         StringBuilder driver = new StringBuilder(DRIVER);
         List<String> expected = new ArrayList<>();
         try (Runner runner = new Runner(vm)) {
@@ -141,16 +142,17 @@ class ReproducerKernelTest {
                 assertThat(warnings(Files.writeString(directory.resolve(name + ".c"), source)))
                         .as(source)
                         .isEmpty();
-                archives.write(reproducers.compile(name + ".c", source, List.of()));
+                files.putAll(reproducers.compile(name + ".c", source, List.of()));
                 driver.append("run(\"/bin/" + name + "\", \"" + row[2] + "\");\n");
                 expected.add("/bin/" + name + ": " + row[3]);
             }
         }
         driver.append("swapoff(\"/dev/zram0\"); run(\"/bin/row1\", \"/dev/zram0\");");
         expected.add("ok 1 lost tags # SKIP needs swap");
-        archives.write(reproducers.compile("driver.c", driver + "}\n", List.of()));
-        assertThat(reproducers.run(vm, archives.toByteArray(), Call.of(CallType.SETUP)))
-                .contains(expected);
+        files.putAll(reproducers.compile("driver.c", driver + "}\n", List.of()));
+        try (Runner runner = new Runner(vm)) {
+            assertThat(reproducers.run(runner, files, Call.of(CallType.SETUP))).contains(expected);
+        }
     }
 
     private String warnings(Path file) {
@@ -175,7 +177,7 @@ class ReproducerKernelTest {
     void aProgramThatFailsOnTheBaseTooIsNotWritten() {
         try (Runner runner = new Runner(vm)) {
             KernelCex cex = cex("setup swap=loop; mmap; swapoff swap=loop; load", "LOST_DATA 0 0 0 1");
-            Reproducers.Reproducer chosen = reproducers.of(cex, runner);
+            Reproducers.Reproducer chosen = reproducers.of(cex, runner, runner);
             assertThat(chosen.note()).endsWith("an ordinary program fails on the base.");
             assertThat(chosen.source()).isEqualTo(CReproducer.of(cex));
         }
