@@ -20,7 +20,8 @@ import java.util.regex.Pattern;
 record Jobs(Path tree, Snapshot disk, String release, Series series, ConfigRequest config, String builder) {
     /** Files that no build runs. Any header may be part of a host program, and so may a C file elsewhere. */
     private static final Pattern ONLY_COMPILED =
-            Pattern.compile("(mm|arch/arm64/mm|kernel|block|drivers/block|fs(?!/unicode))/.*\\.c");
+            Pattern.compile("(mm|arch/arm64/mm|kernel|block|drivers/block|fs(?!/unicode))/.*\\.c"
+                    + "|arch/arm64/(kernel|kvm)/(?!asm-offsets)[^/]*\\.c");
 
     /**
      * One version to build.

@@ -124,6 +124,7 @@ public final class KernelBuilder implements AutoCloseable {
             builds = new SeriesBuilds(tree, series, config, cache, tools, progress);
             List<String> needed = builds.neededOptions();
             if (!needed.isEmpty()) {
+                progress.announce("the changed code needs " + String.join(", ", needed));
                 builds = new SeriesBuilds(tree, series, config.needing(needed), cache, tools, progress);
             }
         }

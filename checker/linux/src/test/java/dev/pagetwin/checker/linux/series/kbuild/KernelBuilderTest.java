@@ -22,6 +22,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.TreeMap;
@@ -118,9 +119,17 @@ class KernelBuilderTest {
         return new Series("patch", Overlay.NONE, List.of(new Series.Patch("patch", after)), List.of());
     }
 
+    private final List<String> shown = new ArrayList<>();
+
     private KernelBuilder builder(String prefix) {
         return new KernelBuilder(
-                tree, config, DebugOptions.NONE, directory, new Toolchain(prefix, sandbox), Progress.NONE, stop);
+                tree,
+                config,
+                DebugOptions.NONE,
+                directory,
+                new Toolchain(prefix, sandbox),
+                (activity, done, total) -> shown.add(activity),
+                stop);
     }
 
     /** Builds a series as {@code check} does: the changed files first. */
@@ -208,6 +217,7 @@ class KernelBuilderTest {
                         "new options that stayed off: CONFIG_UNKNOWN"),
                 build(series).notes());
         assertThat(builder("").build(series, series.base()).config()).content().contains("CONFIG_NEEDED=y");
+        assertThat(shown).anyMatch(activity -> activity.startsWith("the changed code needs CONFIG_NEEDED; "));
     }
 
     @Test

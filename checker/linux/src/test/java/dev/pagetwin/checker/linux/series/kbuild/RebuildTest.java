@@ -215,6 +215,17 @@ class RebuildTest {
     }
 
     @Test
+    void theArchitecturesOwnFilesAreOnlyCompiledUnlessABuildRunsThem() {
+        assertThat(List.of("arch/arm64/kernel/mte.c", "arch/arm64/kvm/mmu.c")).allMatch(Jobs::isOnlyCompiled);
+        assertThat(List.of(
+                        "arch/arm64/kernel/asm-offsets.c",
+                        "arch/arm64/kernel/pi/relacheck.c",
+                        "arch/arm64/kernel/vdso/vgettimeofday.c",
+                        "arch/arm64/kvm/hyp/nvhe/gen-hyprel.c"))
+                .noneMatch(Jobs::isOnlyCompiled);
+    }
+
+    @Test
     void runsWholeMakeForIncludedCFile() throws IOException {
         write("drivers/shared.c", "int a = 2;\n");
         write("mm/a.c", "#include \"../drivers/shared.c\"\n");
