@@ -1,5 +1,7 @@
 package dev.pagetwin.impl;
 
+import static dev.pagetwin.impl.InWords.assertInState;
+import static dev.pagetwin.impl.InWords.assertThatResult;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -92,7 +94,7 @@ class KernelTest {
         for (int i = 0; i < STEPS; i++) {
             Snapshot before = k.snapshot();
             if (ResultCode.isRejected(steps.step(k))) {
-                assertThat(k.snapshot()).isEqualTo(before);
+                assertInState(k, before);
             }
         }
     }
@@ -104,13 +106,14 @@ class KernelTest {
         for (int seed = 0; seed < 50; seed++) {
             new RandomSteps(setup.geometry(), seed).run(k, 200);
             Snapshot before = k.snapshot();
-            assertThat(k.snapshot()).isEqualTo(before).hasSameHashCodeAs(before);
+            assertInState(k, before);
+            assertThat(k.snapshot()).hasSameHashCodeAs(before);
             long answers = new RandomSteps(setup.geometry(), ~seed).run(k, 200);
             Snapshot after = k.snapshot();
             k.restore(before);
-            assertThat(k.snapshot()).isEqualTo(before);
+            assertInState(k, before);
             assertThat(new RandomSteps(setup.geometry(), ~seed).run(k, 200)).isEqualTo(answers);
-            assertThat(k.snapshot()).isEqualTo(after);
+            assertInState(k, after);
         }
     }
 
@@ -123,7 +126,7 @@ class KernelTest {
         other.restore(first.snapshot());
         assertThat(new RandomSteps(setup.geometry(), 5).run(other, STEPS))
                 .isEqualTo(new RandomSteps(setup.geometry(), 5).run(first, STEPS));
-        assertThat(other.snapshot()).isEqualTo(first.snapshot());
+        assertInState(other, first.snapshot());
     }
 
     @Test
@@ -232,8 +235,9 @@ class KernelTest {
     void aRangeThatRunsOverTheEndIsRefused() {
         Kernel k = new Kernel(SMALL, new Tuning(/* slotCache= */ false, /* syncDevice= */ true), new MteSwapTags());
         for (int len : new int[] {0, -1, 3, Integer.MAX_VALUE}) {
-            assertThat(k.mmap.mmap(0, 1, len, Prot.RW, true)).isEqualTo(ResultCode.rejected(Rejection.OUT_OF_RANGE));
-            assertThat(k.munmap.munmap(0, 1, len)).isEqualTo(ResultCode.rejected(Rejection.OUT_OF_RANGE));
+            assertThatResult(k.mmap.mmap(0, 1, len, Prot.RW, true))
+                    .isEqualTo(ResultCode.rejected(Rejection.OUT_OF_RANGE));
+            assertThatResult(k.munmap.munmap(0, 1, len)).isEqualTo(ResultCode.rejected(Rejection.OUT_OF_RANGE));
         }
     }
 

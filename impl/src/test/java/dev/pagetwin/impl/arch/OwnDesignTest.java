@@ -1,5 +1,6 @@
 package dev.pagetwin.impl.arch;
 
+import static dev.pagetwin.impl.InWords.assertThatResult;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -78,11 +79,11 @@ class OwnDesignTest {
         k.reclaim.addToSwap(0, 0);
         k.reclaim.unmap(0, 0, /* dupFails= */ false, FailNth.NEVER);
         k.reclaim.writeback(0, FailNth.NEVER);
-        assertThat(k.reclaim.drop(0, /* busy= */ false)).isEqualTo(ResultCode.OK);
+        assertThatResult(k.reclaim.drop(0, /* busy= */ false)).isEqualTo(ResultCode.OK);
         k.swapIn.lookup(0, 0);
         k.swapIn.read(0, 0, /* bypass= */ true);
         k.swapIn.map(0);
-        assertThat(k.ldg.ldg(0, 0, 1)).isEqualTo(ResultCode.value(6));
+        assertThatResult(k.ldg.ldg(0, 0, 1)).isEqualTo(ResultCode.value(6));
         k.view().leakedTags(hasLeakedTags -> assertThat(hasLeakedTags).isNull());
     }
 

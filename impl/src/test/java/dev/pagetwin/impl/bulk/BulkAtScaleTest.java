@@ -1,5 +1,6 @@
 package dev.pagetwin.impl.bulk;
 
+import static dev.pagetwin.impl.InWords.assertInState;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.pagetwin.impl.Geometry;
@@ -113,10 +114,7 @@ class BulkAtScaleTest {
     }
 
     private void assertSameState(String call) {
-        // A snapshot is too large to print.
-        assertThat(batched.snapshot().equals(stepped.snapshot()))
-                .as("same state after %s", call)
-                .isTrue();
+        assertInState(batched, stepped.snapshot(), "after " + call);
         batched.checkRep();
     }
 

@@ -1,5 +1,7 @@
 package dev.pagetwin.impl.bulk;
 
+import static dev.pagetwin.impl.InWords.assertInState;
+import static dev.pagetwin.impl.InWords.assertThatResult;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.management.ThreadMXBean;
@@ -34,6 +36,7 @@ import java.util.Map;
 import java.util.Random;
 import java.util.Set;
 import java.util.function.Supplier;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -91,6 +94,7 @@ class BulkTest {
     }
 
     @Test
+    @Tag("slow")
     void bulkCallsMatchTheirStepsAcrossBlockBoundaries() {
         compare(LARGE, LARGE_CASES, 20);
         assertThat(done.keySet()).containsExactlyInAnyOrder(Call.values());
@@ -126,7 +130,7 @@ class BulkTest {
                 assertThat(stepByStep(call, new StepByStep(steps), numbers))
                         .as("%s in case %d", call, i + j)
                         .isEqualTo(answer);
-                assertThat(whole.snapshot()).as("%s in case %d", call, i + j).isEqualTo(steps.snapshot());
+                assertInState(whole, steps.snapshot(), call + " in case " + (i + j));
                 whole.checkRep();
                 if (answer == ResultCode.OK) {
                     done.merge(call, 1, Integer::sum);
@@ -260,8 +264,8 @@ class BulkTest {
         Geometry g = new Geometry(2, PAGES, PAGES, 1, 256);
         Kernel k = new Kernel(g, new Tuning(/* slotCache= */ false, /* syncDevice= */ false), new MteSwapTags());
         Bulk bulk = k.bulk();
-        assertThat(k.mmap.mmap(0, 0, PAGES, Prot.RW, true)).isEqualTo(ResultCode.OK);
-        assertThat(bulk.populate(0, 0, PAGES, 0, 7)).isEqualTo(ResultCode.OK);
+        assertThatResult(k.mmap.mmap(0, 0, PAGES, Prot.RW, true)).isEqualTo(ResultCode.OK);
+        assertThatResult(bulk.populate(0, 0, PAGES, 0, 7)).isEqualTo(ResultCode.OK);
         ThreadMXBean threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
         long thread = Thread.currentThread().getId();
         long min = Long.MAX_VALUE;
@@ -269,7 +273,7 @@ class BulkTest {
             long before = threads.getThreadAllocatedBytes(thread);
             long answers = bulk.fork(0, 1) | bulk.exit(1);
             min = Math.min(min, threads.getThreadAllocatedBytes(thread) - before);
-            assertThat(answers).isEqualTo(ResultCode.OK);
+            assertThatResult(answers).isEqualTo(ResultCode.OK);
         }
         long asking = threads.getThreadAllocatedBytes(thread);
         asking = threads.getThreadAllocatedBytes(thread) - asking;
@@ -325,15 +329,15 @@ class BulkTest {
                 new Tuning(/* slotCache= */ false, /* syncDevice= */ false),
                 new MteSlab());
         Bulk bulk = k.bulk();
-        assertThat(k.mmap.mmap(0, 0, n, Prot.RW, false)).isEqualTo(ResultCode.OK);
+        assertThatResult(k.mmap.mmap(0, 0, n, Prot.RW, false)).isEqualTo(ResultCode.OK);
         if (call != Call.POPULATE) {
-            assertThat(bulk.populate(0, 0, n, 0, 7)).isEqualTo(ResultCode.OK);
+            assertThatResult(bulk.populate(0, 0, n, 0, 7)).isEqualTo(ResultCode.OK);
         }
         if (call == Call.SWAP_IN || call == Call.SWAPOFF) {
-            assertThat(bulk.swapOut(0, 0, n, 0)).isEqualTo(ResultCode.OK);
+            assertThatResult(bulk.swapOut(0, 0, n, 0)).isEqualTo(ResultCode.OK);
         }
         if (call == Call.EXIT) {
-            assertThat(bulk.fork(0, 1)).isEqualTo(ResultCode.OK);
+            assertThatResult(bulk.fork(0, 1)).isEqualTo(ResultCode.OK);
         }
         long batchedBefore = bulk.batchedPtes();
         assertThat(

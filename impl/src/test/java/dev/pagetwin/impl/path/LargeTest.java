@@ -1,5 +1,7 @@
 package dev.pagetwin.impl.path;
 
+import static dev.pagetwin.impl.InWords.assertInState;
+import static dev.pagetwin.impl.InWords.assertThatResult;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.pagetwin.impl.Geometry;
@@ -21,7 +23,7 @@ class LargeTest {
     private static final Geometry SMALL = new Geometry(1, 4, 8, 4, 3, 0, 2);
 
     private static void ok(long outcome) {
-        assertThat(ResultCode.text(outcome)).isEqualTo("ok");
+        assertThatResult(outcome).isEqualTo(ResultCode.OK);
     }
 
     /** Data i and tag i + 1 at each va i from 1 to 3; va 0 and its page are without tags. */
@@ -59,8 +61,8 @@ class LargeTest {
 
     private static void readsBack(Kernel k) {
         for (int va = 1; va < 4; va++) {
-            assertThat(k.ldg.ldg(0, va, 2)).isEqualTo(ResultCode.value(va + 1));
-            assertThat(k.load.load(0, va)).isEqualTo(ResultCode.value(va));
+            assertThatResult(k.ldg.ldg(0, va, 2)).isEqualTo(ResultCode.value(va + 1));
+            assertThatResult(k.load.load(0, va)).isEqualTo(ResultCode.value(va));
         }
     }
 
@@ -92,14 +94,14 @@ class LargeTest {
         assertThat(k.view().head(7)).isEqualTo(4);
         assertThat(k.view().order(7)).isEqualTo(2);
         assertThat(k.view().refcount(7)).isEqualTo(4);
-        assertThat(k.large.fault(0, 2, 1, 0)).isEqualTo(ResultCode.rejected(Rejection.POPULATED));
-        assertThat(k.reclaim.addToSwap(7, 2)).isEqualTo(ResultCode.rejected(Rejection.NOT_ALIGNED));
+        assertThatResult(k.large.fault(0, 2, 1, 0)).isEqualTo(ResultCode.rejected(Rejection.POPULATED));
+        assertThatResult(k.reclaim.addToSwap(7, 2)).isEqualTo(ResultCode.rejected(Rejection.NOT_ALIGNED));
     }
 
     @Test
     void aFailedSaveLeavesNoSavedTags() {
         Kernel k = unmapped();
-        assertThat(k.reclaim.writeback(5, new FailNth(3, /* lasting= */ false)))
+        assertThatResult(k.reclaim.writeback(5, new FailNth(3, /* lasting= */ false)))
                 .isEqualTo(ResultCode.failed(Errno.ENOMEM));
         assertThat(k.view().dirty(4)).isTrue();
         for (int slot = 0; slot < 4; slot++) {
@@ -152,7 +154,7 @@ class LargeTest {
         k.restore(whole);
         k.checkRep();
         assertThat(k.view().head(7)).isEqualTo(4);
-        assertThat(k.snapshot()).isEqualTo(whole);
+        assertInState(k, whole);
         readsBack(k);
     }
 
@@ -161,7 +163,7 @@ class LargeTest {
         Kernel k = owner();
         ok(k.collapse.collapse(0, 2, 1, 0, /* busy= */ false));
         k.checkRep();
-        assertThat(k.load.load(0, 3)).isEqualTo(ResultCode.rejected(Rejection.PTE_LOCKED));
+        assertThatResult(k.load.load(0, 3)).isEqualTo(ResultCode.rejected(Rejection.PTE_LOCKED));
         ok(k.collapse.copy(0));
         ok(k.collapse.install(0));
         k.checkRep();

@@ -1,5 +1,6 @@
 package dev.pagetwin.impl.path;
 
+import static dev.pagetwin.impl.InWords.assertThatResult;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.pagetwin.impl.Geometry;
@@ -21,11 +22,11 @@ class MigrateTest {
     private static final Geometry SMALL = new Geometry(2, 1, 3, 1, 3);
 
     private static void ok(long outcome) {
-        assertThat(ResultCode.text(outcome)).isEqualTo("ok");
+        assertThatResult(outcome).isEqualTo(ResultCode.OK);
     }
 
     private static void refused(long outcome, Rejection why) {
-        assertThat(outcome).isEqualTo(ResultCode.rejected(why));
+        assertThatResult(outcome).isEqualTo(ResultCode.rejected(why));
     }
 
     /** A kernel in which mm 0 has stored tag 7 and data 3 in frame 0. */
@@ -61,8 +62,8 @@ class MigrateTest {
         ok(k.migrate.remap(0, 0));
         ok(k.migrate.finish(0));
         k.checkRep();
-        assertThat(k.load.load(0, 0)).isEqualTo(ResultCode.value(3));
-        assertThat(k.ldg.ldg(0, 0, 2)).isEqualTo(ResultCode.value(7));
+        assertThatResult(k.load.load(0, 0)).isEqualTo(ResultCode.value(3));
+        assertThatResult(k.ldg.ldg(0, 0, 2)).isEqualTo(ResultCode.value(7));
         assertThat(k.view().free(0)).isTrue();
         assertThat(PteCodec.pfn(k.view().pte(0, 0))).isEqualTo(1);
         assertThat(k.view().dirty(1)).isTrue();
@@ -90,7 +91,7 @@ class MigrateTest {
     void aFailedMoveIsTriedAgainOrGivenUp() {
         Kernel k = unmapped();
         ok(k.migrate.copy(0, 1));
-        assertThat(k.migrate.move(0, /* busy= */ true)).isEqualTo(ResultCode.failed(Errno.EAGAIN));
+        assertThatResult(k.migrate.move(0, /* busy= */ true)).isEqualTo(ResultCode.failed(Errno.EAGAIN));
         ok(k.migrate.copy(0, 1));
         refused(k.migrate.remap(0, 0), Rejection.NOT_MOVED);
         ok(k.migrate.undo(0));
@@ -99,7 +100,7 @@ class MigrateTest {
         assertThat(k.view().tagState(1)).isEqualTo(TagState.UNTAGGED);
         ok(k.migrate.remap(0, 0));
         ok(k.migrate.finish(0));
-        assertThat(k.ldg.ldg(0, 0, 2)).isEqualTo(ResultCode.value(7));
+        assertThatResult(k.ldg.ldg(0, 0, 2)).isEqualTo(ResultCode.value(7));
     }
 
     @Test
@@ -112,8 +113,8 @@ class MigrateTest {
         ok(k.migrate.unmap(0, 0));
         ok(k.migrate.unmap(1, 0));
         ok(k.migrate.copy(0, 1));
-        assertThat(k.migrate.move(0, /* busy= */ false)).isEqualTo(ResultCode.failed(Errno.EAGAIN));
-        assertThat(k.cow.map(1)).isEqualTo(ResultCode.failed(Errno.EAGAIN));
+        assertThatResult(k.migrate.move(0, /* busy= */ false)).isEqualTo(ResultCode.failed(Errno.EAGAIN));
+        assertThatResult(k.cow.map(1)).isEqualTo(ResultCode.failed(Errno.EAGAIN));
         ok(k.migrate.move(0, /* busy= */ false));
         k.checkRep();
     }
@@ -132,7 +133,7 @@ class MigrateTest {
         ok(k.swapIn.lookup(0, 0));
         ok(k.swapIn.map(0));
         k.checkRep();
-        assertThat(k.ldg.ldg(0, 0, 2)).isEqualTo(ResultCode.value(7));
+        assertThatResult(k.ldg.ldg(0, 0, 2)).isEqualTo(ResultCode.value(7));
     }
 
     @Test
@@ -158,8 +159,8 @@ class MigrateTest {
             }
         });
         ok(k.migrate.isolate(0));
-        assertThat(k.migrate.unmap(0, 0)).isEqualTo(ResultCode.failed(Errno.ENOMEM));
+        assertThatResult(k.migrate.unmap(0, 0)).isEqualTo(ResultCode.failed(Errno.ENOMEM));
         k.checkRep();
-        assertThat(k.ldg.ldg(0, 0, 2)).isEqualTo(ResultCode.value(7));
+        assertThatResult(k.ldg.ldg(0, 0, 2)).isEqualTo(ResultCode.value(7));
     }
 }

@@ -1,5 +1,6 @@
 package dev.pagetwin.impl.path;
 
+import static dev.pagetwin.impl.InWords.assertThatResult;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -48,8 +49,8 @@ class OverriddenPathTest {
         k.reclaim.drop(0, /* busy= */ false);
         k.swapoff.swapoff(0);
         k.readahead.readahead(0, 1);
-        assertThat(k.unuse.unuse(0, 0)).isEqualTo(ResultCode.OK);
-        assertThat(k.ldg.ldg(0, 0, 0)).isEqualTo(ResultCode.value(0));
+        assertThatResult(k.unuse.unuse(0, 0)).isEqualTo(ResultCode.OK);
+        assertThatResult(k.ldg.ldg(0, 0, 0)).isEqualTo(ResultCode.value(0));
     }
 
     @Test
@@ -64,9 +65,9 @@ class OverriddenPathTest {
         k.mmap.mmap(0, 0, 1, Prot.RW, true);
         k.fault.fault(0, 0, /* write= */ true, 0);
         k.stg.stg(0, 0, 0, 7);
-        assertThat(k.ptrace.peek(0, 0, 0)).isEqualTo(ResultCode.value(7));
+        assertThatResult(k.ptrace.peek(0, 0, 0)).isEqualTo(ResultCode.value(7));
         core.get().frames.clearTagFlags(0);
-        assertThat(k.ptrace.peek(0, 0, 0)).isEqualTo(ResultCode.value(0));
+        assertThatResult(k.ptrace.peek(0, 0, 0)).isEqualTo(ResultCode.value(0));
     }
 
     @Test

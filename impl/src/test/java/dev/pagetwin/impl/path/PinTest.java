@@ -1,5 +1,6 @@
 package dev.pagetwin.impl.path;
 
+import static dev.pagetwin.impl.InWords.assertThatResult;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.pagetwin.impl.Geometry;
@@ -30,7 +31,7 @@ class PinTest {
             });
 
     private void ok(long outcome) {
-        assertThat(outcome).isEqualTo(ResultCode.OK);
+        assertThatResult(outcome).isEqualTo(ResultCode.OK);
         k.checkRep();
     }
 
@@ -46,7 +47,7 @@ class PinTest {
         ok(k.reclaim.addToSwap(0, 0));
         ok(k.pin.pin(0, 0, /* write= */ true));
         long before = k.view().pte(0, 0);
-        assertThat(k.reclaim.unmap(0, 0, /* dupFails= */ false, FailNth.NEVER))
+        assertThatResult(k.reclaim.unmap(0, 0, /* dupFails= */ false, FailNth.NEVER))
                 .isEqualTo(ResultCode.failed(Errno.EBUSY));
         k.checkRep();
         assertThat(k.view().pte(0, 0)).isEqualTo(before);
@@ -60,7 +61,7 @@ class PinTest {
         pinned();
         ok(k.pin.pin(0, 0, /* write= */ false));
         ok(k.migrate.isolate(0));
-        assertThat(k.migrate.unmap(0, 0)).isEqualTo(ResultCode.failed(Errno.EBUSY));
+        assertThatResult(k.migrate.unmap(0, 0)).isEqualTo(ResultCode.failed(Errno.EBUSY));
         assertThat(reverted).containsExactly("mm 0 va 0 pfn 0");
         ok(k.migrate.finish(0));
         assertThat(PteCodec.isPresent(k.view().pte(0, 0))).isTrue();
@@ -81,10 +82,10 @@ class PinTest {
         ok(k.pin.pin(0, 0, /* write= */ true));
         ok(k.dma.dma(0, 0, 5));
         ok(k.fork.fork(0, 1));
-        assertThat(k.fork.copyPte(0, /* dupFails= */ false)).isEqualTo(ResultCode.rejected(Rejection.PINNED));
+        assertThatResult(k.fork.copyPte(0, /* dupFails= */ false)).isEqualTo(ResultCode.rejected(Rejection.PINNED));
         ok(k.forkCopy.forkCopy(0, 1));
-        assertThat(k.load.load(1, 0)).isEqualTo(ResultCode.value(5));
-        assertThat(k.ldg.ldg(1, 0, 1)).isEqualTo(ResultCode.value(7));
+        assertThatResult(k.load.load(1, 0)).isEqualTo(ResultCode.value(5));
+        assertThatResult(k.ldg.ldg(1, 0, 1)).isEqualTo(ResultCode.value(7));
         assertThat(k.tagAccess().has(0, PageFlag.PINNED)).isTrue();
         assertThat(k.tagAccess().has(1, PageFlag.PINNED)).isFalse();
     }
@@ -108,12 +109,12 @@ class PinTest {
         pinned();
         ok(k.fork.fork(0, 1));
         ok(k.fork.copyPte(0, /* dupFails= */ false));
-        assertThat(k.pin.pin(1, 0, /* write= */ false)).isEqualTo(ResultCode.rejected(Rejection.NOT_EXCLUSIVE));
+        assertThatResult(k.pin.pin(1, 0, /* write= */ false)).isEqualTo(ResultCode.rejected(Rejection.NOT_EXCLUSIVE));
         ok(k.unshare.copy(1, 0, 1, /* busy= */ false));
         ok(k.cow.map(1));
         ok(k.pin.pin(1, 0, /* write= */ false));
         assertThat(PteCodec.prot(k.view().pte(1, 0))).isEqualTo(Prot.RO);
-        assertThat(k.dma.dma(1, 0, 5)).isEqualTo(ResultCode.rejected(Rejection.NOT_PERMITTED));
-        assertThat(k.ldg.ldg(1, 0, 1)).isEqualTo(ResultCode.value(7));
+        assertThatResult(k.dma.dma(1, 0, 5)).isEqualTo(ResultCode.rejected(Rejection.NOT_PERMITTED));
+        assertThatResult(k.ldg.ldg(1, 0, 1)).isEqualTo(ResultCode.value(7));
     }
 }

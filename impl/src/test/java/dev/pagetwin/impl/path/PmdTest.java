@@ -1,5 +1,6 @@
 package dev.pagetwin.impl.path;
 
+import static dev.pagetwin.impl.InWords.assertThatResult;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.pagetwin.impl.Geometry;
@@ -18,7 +19,7 @@ class PmdTest {
     private static final int FIRST = 36;
 
     private static void ok(long outcome) {
-        assertThat(ResultCode.text(outcome)).isEqualTo("ok");
+        assertThatResult(outcome).isEqualTo(ResultCode.OK);
     }
 
     /** Data i and tag i + 1 at each page i of it. */
@@ -37,8 +38,8 @@ class PmdTest {
     private static void readsBack(Kernel k, int mm, int first) {
         k.checkRep();
         for (int i = 0; i < 4; i++) {
-            assertThat(k.ldg.ldg(mm, first + i, 2)).isEqualTo(ResultCode.value(i + 1));
-            assertThat(k.load.load(mm, first + i)).isEqualTo(ResultCode.value(i));
+            assertThatResult(k.ldg.ldg(mm, first + i, 2)).isEqualTo(ResultCode.value(i + 1));
+            assertThatResult(k.load.load(mm, first + i)).isEqualTo(ResultCode.value(i));
         }
     }
 
@@ -58,7 +59,8 @@ class PmdTest {
         Kernel k = owner();
         ok(k.pmd.split(0, FIRST, /* freeze= */ false));
         assertThat(k.view().refcount(4)).isEqualTo(4);
-        assertThat(k.pmd.split(0, FIRST, /* freeze= */ false)).isEqualTo(ResultCode.rejected(Rejection.NOT_PMD_MAPPED));
+        assertThatResult(k.pmd.split(0, FIRST, /* freeze= */ false))
+                .isEqualTo(ResultCode.rejected(Rejection.NOT_PMD_MAPPED));
         readsBack(k, 0, FIRST);
     }
 
@@ -71,7 +73,7 @@ class PmdTest {
         ok(k.zap.zap(0));
         k.checkRep();
         assertThat(k.view().refcount(4)).isEqualTo(2);
-        assertThat(k.ldg.ldg(0, FIRST + 3, 2)).isEqualTo(ResultCode.value(4));
+        assertThatResult(k.ldg.ldg(0, FIRST + 3, 2)).isEqualTo(ResultCode.value(4));
     }
 
     @Test
@@ -81,7 +83,7 @@ class PmdTest {
         ok(k.zap.zap(0));
         k.checkRep();
         assertThat(k.view().free(7)).isTrue();
-        assertThat(k.zap.zap(0)).isEqualTo(ResultCode.rejected(Rejection.NO_SUCH_CALL));
+        assertThatResult(k.zap.zap(0)).isEqualTo(ResultCode.rejected(Rejection.NO_SUCH_CALL));
     }
 
     @Test
@@ -106,8 +108,9 @@ class PmdTest {
         ok(k.fork.copyPte(0, /* dupFails= */ false));
         readsBack(k, 1, FIRST);
         assertThat(k.view().refcount(4)).isEqualTo(2);
-        assertThat(k.pmd.reuse(0, FIRST)).isEqualTo(ResultCode.rejected(Rejection.SHARED));
-        assertThat(k.cow.copy(0, FIRST + 1, 0, /* busy= */ false)).isEqualTo(ResultCode.rejected(Rejection.PMD_MAPPED));
+        assertThatResult(k.pmd.reuse(0, FIRST)).isEqualTo(ResultCode.rejected(Rejection.SHARED));
+        assertThatResult(k.cow.copy(0, FIRST + 1, 0, /* busy= */ false))
+                .isEqualTo(ResultCode.rejected(Rejection.PMD_MAPPED));
         ok(k.exit.exit(1));
         ok(k.zap.zap(1));
         ok(k.pmd.reuse(0, FIRST));

@@ -1,5 +1,6 @@
 package dev.pagetwin.impl.path;
 
+import static dev.pagetwin.impl.InWords.assertThatResult;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.pagetwin.impl.Geometry;
@@ -27,7 +28,7 @@ class ShmemTest {
     private static final Geometry SMALL = new Geometry(2, 1, 2, 1, 3, 1, 0);
 
     private static void ok(long outcome) {
-        assertThat(ResultCode.text(outcome)).isEqualTo("ok");
+        assertThatResult(outcome).isEqualTo(ResultCode.OK);
     }
 
     /** A kernel in which mm 0 has stored tag 7 and data 3 in frame 0, which the file has, too. */
@@ -73,8 +74,8 @@ class ShmemTest {
         for (ArchHooks design : List.of(new MteSwapTags(), new MteSaveAtUnmap(), new AdiRepaired())) {
             Kernel k = swapped(design);
             swapIn(k);
-            assertThat(k.ldg.ldg(0, 0, 2)).as(design.toString()).isEqualTo(ResultCode.value(7));
-            assertThat(k.load.load(0, 0)).isEqualTo(ResultCode.value(3));
+            assertThatResult(k.ldg.ldg(0, 0, 2)).as(design.toString()).isEqualTo(ResultCode.value(7));
+            assertThatResult(k.load.load(0, 0)).isEqualTo(ResultCode.value(3));
             assertThat(leakedTags(k)).isEmpty();
         }
     }
@@ -117,11 +118,11 @@ class ShmemTest {
             Kernel k = tagged(design);
             ok(k.pageout.isolate(0));
             ok(k.pageout.unmap(0, 0));
-            assertThat(k.pageout.writepage(0, 0, FailNth.ALWAYS)).isEqualTo(ResultCode.failed(Errno.ENOMEM));
+            assertThatResult(k.pageout.writepage(0, 0, FailNth.ALWAYS)).isEqualTo(ResultCode.failed(Errno.ENOMEM));
             assertThat(k.view().filePage(0)).isZero();
             assertThat(k.view().slotState(0)).isEqualTo(SlotState.FREE);
             ok(k.shmem.fault(0, 0, /* write= */ false));
-            assertThat(k.ldg.ldg(0, 0, 2)).isEqualTo(ResultCode.value(7));
+            assertThatResult(k.ldg.ldg(0, 0, 2)).isEqualTo(ResultCode.value(7));
         }
     }
 
@@ -144,7 +145,7 @@ class ShmemTest {
         ok(k.punch.punch(0));
         k.checkRep();
         assertThat(k.view().free(0)).isTrue();
-        assertThat(k.load.load(1, 0)).isEqualTo(ResultCode.rejected(Rejection.NOT_PRESENT));
+        assertThatResult(k.load.load(1, 0)).isEqualTo(ResultCode.rejected(Rejection.NOT_PRESENT));
     }
 
     @Test
@@ -155,8 +156,8 @@ class ShmemTest {
         ok(k.shmem.mmap(1, 0, 1, 0, Prot.RW, false));
         ok(k.shmem.fault(1, 0, /* write= */ true));
         assertThat(k.view().tagState(0)).isEqualTo(TagState.TAGGED);
-        assertThat(k.ldg.ldg(1, 0, 2)).isEqualTo(ResultCode.rejected(Rejection.NOT_TAGGED));
-        assertThat(k.ldg.ldg(0, 0, 2)).isEqualTo(ResultCode.value(7));
+        assertThatResult(k.ldg.ldg(1, 0, 2)).isEqualTo(ResultCode.rejected(Rejection.NOT_TAGGED));
+        assertThatResult(k.ldg.ldg(0, 0, 2)).isEqualTo(ResultCode.value(7));
     }
 
     @Test
@@ -172,6 +173,6 @@ class ShmemTest {
         ok(k.migrate.finish(0));
         k.checkRep();
         assertThat(k.view().free(0)).isTrue();
-        assertThat(k.ldg.ldg(0, 0, 2)).isEqualTo(ResultCode.value(7));
+        assertThatResult(k.ldg.ldg(0, 0, 2)).isEqualTo(ResultCode.value(7));
     }
 }

@@ -1,5 +1,6 @@
 package dev.pagetwin.impl.arch.contpte;
 
+import static dev.pagetwin.impl.InWords.assertThatResult;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.pagetwin.impl.Geometry;
@@ -27,7 +28,7 @@ class ContpteAgeTest {
             BLOCKS_OF_TWO, new Tuning(/* slotCache= */ false, /* syncDevice= */ true), new MteSwapTags(), paths);
 
     private void ok(long outcome) {
-        assertThat(outcome).isEqualTo(ResultCode.OK);
+        assertThatResult(outcome).isEqualTo(ResultCode.OK);
         k.checkRep();
     }
 

@@ -1,5 +1,6 @@
 package dev.pagetwin.impl.arch.mte;
 
+import static dev.pagetwin.impl.InWords.assertInState;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.pagetwin.impl.Geometry;
@@ -34,7 +35,7 @@ class StoredTagsTest {
                 for (int step = 0; step < STEPS; step++) {
                     assertThat(ofOther.step(other)).isEqualTo(ofReference.step(reference));
                     if (step % 50 == 0) {
-                        assertThat(other.snapshot()).isEqualTo(reference.snapshot());
+                        assertInState(other, reference.snapshot());
                     }
                     if (step % 5000 == 0) {
                         other.restore(reference.snapshot());

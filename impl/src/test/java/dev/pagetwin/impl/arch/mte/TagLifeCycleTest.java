@@ -1,5 +1,6 @@
 package dev.pagetwin.impl.arch.mte;
 
+import static dev.pagetwin.impl.InWords.assertThatResult;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.pagetwin.impl.Geometry;
@@ -59,12 +60,12 @@ class TagLifeCycleTest {
     }
 
     private static void ok(long outcome) {
-        assertThat(ResultCode.text(outcome)).isEqualTo("ok");
+        assertThatResult(outcome).isEqualTo(ResultCode.OK);
     }
 
     private static void reads(Kernel k, int mm, int tag, int data) {
-        assertThat(k.ldg.ldg(mm, 0, 2)).isEqualTo(ResultCode.value(tag));
-        assertThat(k.load.load(mm, 0)).isEqualTo(ResultCode.value(data));
+        assertThatResult(k.ldg.ldg(mm, 0, 2)).isEqualTo(ResultCode.value(tag));
+        assertThatResult(k.load.load(mm, 0)).isEqualTo(ResultCode.value(data));
     }
 
     private static boolean hasRecord(Kernel k, int slot) {
@@ -209,7 +210,7 @@ class TagLifeCycleTest {
         Kernel k = tagged(new MteSwapTags(), DIRECT);
         ok(k.reclaim.addToSwap(0, 0));
         ok(k.reclaim.unmap(0, 0, /* dupFails= */ false, FailNth.NEVER));
-        assertThat(k.reclaim.writeback(0, FailNth.ALWAYS)).isEqualTo(ResultCode.failed(Errno.ENOMEM));
+        assertThatResult(k.reclaim.writeback(0, FailNth.ALWAYS)).isEqualTo(ResultCode.failed(Errno.ENOMEM));
         assertThat(k.view().dirty(0)).isTrue();
         assertThat(k.view().folioSlot(0)).isZero();
         assertThat(hasRecord(k, 0)).isFalse();
@@ -222,7 +223,7 @@ class TagLifeCycleTest {
     void aSaveThatFailsAtUnmapLeavesPteAndCount() {
         Kernel k = tagged(new MteSaveAtUnmap(), DIRECT);
         ok(k.reclaim.addToSwap(0, 0));
-        assertThat(k.reclaim.unmap(0, 0, /* dupFails= */ false, FailNth.ALWAYS))
+        assertThatResult(k.reclaim.unmap(0, 0, /* dupFails= */ false, FailNth.ALWAYS))
                 .isEqualTo(ResultCode.failed(Errno.ENOMEM));
         assertThat(PteCodec.isPresent(k.view().pte(0, 0))).isTrue();
         assertThat(k.view().users(0)).isZero();
@@ -235,12 +236,13 @@ class TagLifeCycleTest {
     void aSaveFailsOnlyWhereTheDesignSaves() {
         Kernel late = tagged(new MteSwapTags(), DIRECT);
         ok(late.reclaim.addToSwap(0, 0));
-        assertThat(late.reclaim.unmap(0, 0, /* dupFails= */ false, FailNth.ALWAYS))
+        assertThatResult(late.reclaim.unmap(0, 0, /* dupFails= */ false, FailNth.ALWAYS))
                 .isEqualTo(ResultCode.rejected(Rejection.CANNOT_FAIL));
         Kernel early = tagged(new MteSaveAtUnmap(), DIRECT);
         ok(early.reclaim.addToSwap(0, 0));
         ok(early.reclaim.unmap(0, 0, /* dupFails= */ false, FailNth.NEVER));
-        assertThat(early.reclaim.writeback(0, FailNth.ALWAYS)).isEqualTo(ResultCode.rejected(Rejection.CANNOT_FAIL));
+        assertThatResult(early.reclaim.writeback(0, FailNth.ALWAYS))
+                .isEqualTo(ResultCode.rejected(Rejection.CANNOT_FAIL));
     }
 
     // ---- pages in memory
@@ -274,10 +276,10 @@ class TagLifeCycleTest {
         ok(k.mmap.mmap(0, 0, 1, Prot.RW, false));
         ok(k.fault.fault(0, 0, /* write= */ true, 0));
         ok(k.mprotect.mprotect(0, 0, 1, Prot.RW, true));
-        assertThat(k.mprotect.changePte(0)).isEqualTo(ResultCode.rejected(Rejection.TAGS_NOT_CLEARED));
+        assertThatResult(k.mprotect.changePte(0)).isEqualTo(ResultCode.rejected(Rejection.TAGS_NOT_CLEARED));
         ok(k.mprotect.clearTags(0));
         assertThat(k.view().tagState(0)).isEqualTo(TagState.LOCKED);
-        assertThat(k.store.store(0, 0, 1)).isEqualTo(ResultCode.rejected(Rejection.PTE_LOCKED));
+        assertThatResult(k.store.store(0, 0, 1)).isEqualTo(ResultCode.rejected(Rejection.PTE_LOCKED));
         ok(k.mprotect.changePte(0));
         assertThat(k.view().tagState(0)).isEqualTo(TagState.TAGGED);
         reads(k, 0, 0, 0);

@@ -9,6 +9,7 @@ import java.util.Map;
 import java.util.Random;
 import java.util.function.IntFunction;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -51,6 +52,7 @@ class SavedTagStoreTest {
 
     @ParameterizedTest(name = "{0}")
     @MethodSource("stores")
+    @Tag("slow")
     void behavesLikeAMap(String name, IntFunction<SavedTagStore> maker) {
         for (int size : SIZES) {
             Random random = new Random(size);
