@@ -13,7 +13,6 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
 import java.util.Set;
-import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
@@ -78,22 +77,6 @@ public record Preset(String name, String theme, Bounds bounds, Set<String> paths
     /** This preset with a name that asks for one CPU, such as {@code contpte+zap@bbml3}. */
     public Preset onlyOn(Cpu cpu) {
         return new Preset(name + "@" + cpu.text(), theme, bounds, paths, frozen).on(cpu);
-    }
-
-    /** This preset with only the given values of each argument. */
-    public Preset withValues(Function<OpKind.Arg, List<@Nullable Object>> values) {
-        Set<String> disabled = new HashSet<>(frozen);
-        for (OpKind kind : Ops.KINDS) {
-            for (OpKind.Arg arg : kind.args()) {
-                List<@Nullable Object> kept = values.apply(arg);
-                for (Object value : arg.domain(bounds)) {
-                    if (kept.stream().noneMatch(other -> Objects.equals(other, value))) {
-                        disabled.add(text(kind, arg, value));
-                    }
-                }
-            }
-        }
-        return new Preset(name, theme, bounds, paths, disabled);
     }
 
     /** This preset without the argument {@code race=}. */

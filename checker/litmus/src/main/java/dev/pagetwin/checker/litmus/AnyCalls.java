@@ -57,13 +57,18 @@ public final class AnyCalls {
             if (UNRELATED.contains(type) || isOnFile(type) && !usesFile) {
                 continue;
             }
-            for (Call form : FORMS.getOrDefault(type, List.of(Call.of(type)))) {
+            for (Call form : formsOf(type)) {
                 Call call = form.with(Arg.DATA, data)
                         .with(Arg.TAG, tag)
                         .with(Arg.SWAP, written.setup().get(Arg.SWAP));
                 forms.add(type.access() ? call.with(Arg.GRANULE, granule) : call);
             }
         }
+    }
+
+    /** The forms in which {@code any} makes a type of call, without their process and pages. */
+    public static List<Call> formsOf(CallType type) {
+        return FORMS.getOrDefault(type, List.of(Call.of(type)));
     }
 
     /** The size of a test range in which the first {@code pages} can move to an aligned address, and to the next one. */

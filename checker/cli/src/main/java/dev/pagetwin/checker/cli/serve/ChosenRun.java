@@ -9,6 +9,7 @@ import dev.pagetwin.checker.model.report.RecordedRun;
 import dev.pagetwin.checker.model.script.steps.StepCandidates;
 import dev.pagetwin.checker.model.script.steps.Transcript;
 import dev.pagetwin.checker.model.twin.Compare;
+import dev.pagetwin.checker.model.twin.Divergence;
 import dev.pagetwin.checker.model.twin.LiveRun;
 import dev.pagetwin.checker.model.twin.ending.RunEnding;
 import dev.pagetwin.spec.Machine;
@@ -93,15 +94,50 @@ final class ChosenRun {
 
     /** A copy of this run with its ending. This one stays open for further steps. */
     ChosenRun ended() {
-        ChosenRun ended = new ChosenRun(opening, compare());
-        run.ops().forEach(ended.run::take);
+        ChosenRun ended = upTo(run.ops().size());
         RunEnding.end(ended.run);
         return ended;
     }
 
+    /** A copy with the first steps of this run. */
+    ChosenRun upTo(int steps) {
+        ChosenRun copy = new ChosenRun(opening, compare());
+        run.ops().subList(0, steps).forEach(copy.run::take);
+        return copy;
+    }
+
+    /** A copy in which every call has ended. */
+    ChosenRun withCallsFinished() {
+        ChosenRun copy = upTo(run.ops().size());
+        RunEnding.of(copy.run).finishCalls();
+        return copy;
+    }
+
+    /** The steps of a call on the specification. Empty if it is not possible now, or would make the run too long for a page. */
+    List<Op> stepsOf(WholeCall call) {
+        try {
+            List<Op> steps = call.steps(machine());
+            return run.ops().size() + steps.size() <= opening.mostSteps() ? steps : List.of();
+        } catch (BadInput notPossible) {
+            return List.of();
+        }
+    }
+
+    /** A copy with one more call. Where the design chooses otherwise than the specification, that may not get to its end. */
+    ChosenRun then(WholeCall call) {
+        ChosenRun copy = upTo(run.ops().size());
+        call.tryIn(copy.run);
+        return copy;
+    }
+
+    /** Call only if the run {@link #hasFailed}. */
+    Divergence divergence() {
+        return run.recorded().failure();
+    }
+
     /** The failure in one line. Call only if the run {@link #hasFailed}. */
     String failure() {
-        return run.recorded().failure().summary();
+        return divergence().summary();
     }
 
     void requireNoFailure() {
@@ -149,7 +185,8 @@ final class ChosenRun {
 
     /** The failure, with all steps. Call only if the run {@link #hasFailed}. */
     Counterexample counterexample() {
-        return Hunt.byHand(opening.design(), compare(), opening.bug(), opening.bounds(), run.recorded());
+        Counterexample cex = Hunt.byHand(opening.design(), compare(), opening.bug(), opening.bounds(), run.recorded());
+        return cex.withDescription(cex.description(), opening.why());
     }
 
     /** The file of steps. Call only if the run has not failed. */

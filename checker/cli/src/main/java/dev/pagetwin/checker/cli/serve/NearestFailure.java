@@ -2,95 +2,168 @@ package dev.pagetwin.checker.cli.serve;
 
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.stop.Stop;
-import dev.pagetwin.checker.common.stop.Unsupported;
 import dev.pagetwin.checker.common.text.Phrases;
-import dev.pagetwin.checker.model.explore.Exploration;
-import dev.pagetwin.checker.model.explore.ExplorationResult;
-import dev.pagetwin.checker.model.explore.Question;
-import dev.pagetwin.checker.model.explore.engine.Model;
-import dev.pagetwin.checker.model.explore.engine.Options;
 import dev.pagetwin.checker.model.twin.ModelSize;
+import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.op.Op;
-import dev.pagetwin.spec.preset.Preset;
+import dev.pagetwin.spec.state.MmId;
 import dev.pagetwin.spec.state.Va;
+import dev.pagetwin.spec.syscall.CallType;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The result of "Search from here": a breadth-first search with every operation, around the chosen page.
+ * The result of "Search from here". It tries the calls of a litmus test's {@code any} around the chosen page, breadth first, and
+ * gives each run its ending. Only a race needs single steps: one call stops half-way, and another runs there.
  *
  * @param failed the run up to the failure, or null if there was none
  * @param message what was found, or how far the search has looked
  */
 record NearestFailure(@Nullable ChosenRun failed, String message) {
-    /** No further level is begun once the states have so many PTEs, frames and slots together. */
-    static final long MOST_ENTRIES = 400_000;
-
-    private static final long MOST_BYTES = 512L << 20;
+    /** The search ends once its runs have so many PTEs, frames and slots together. */
+    static final long MOST_ENTRIES = 150_000;
 
     /**
      * Searches until a failure, a limit or the stop.
      *
      * @throws BadInput if the run has failed already
-     * @throws Unsupported if the state offers too many steps, or the design's state cannot be copied
      */
     static NearestFailure search(
             ChosenRun run, Surroundings near, long mostEntries, Consumer<String> progress, Stop stop) {
         run.requireNoFailure();
-        Opening opening = run.opening();
-        Preset preset =
-                new Preset("by-hand", near.name(), opening.bounds(), Preset.MORE, Set.of()).withValues(near::valuesOf);
-        int operations = preset.alphabet().stream().mapToInt(List::size).sum();
-        if (operations > Model.MAX_ACTIONS) {
-            throw new Unsupported("the search takes at most " + Model.MAX_ACTIONS
-                    + " different steps, and this state has " + operations);
-        }
-        Question question = Question.all(preset, opening.design(), /* symmetry= */ false)
-                .comparing(run.compare())
-                .after(run.ops())
-                .upTo(mostEntries / ModelSize.entries(opening.bounds()));
-        Options options = Options.defaults()
-                .withWorkers(1)
-                .withMemory(Math.min(MOST_BYTES, Options.defaults().memory()))
-                .withStop(stop)
-                .withObserver(now -> progress.accept("Searching. No failure in the next "
-                        + Phrases.count(now.depth(), "step") + ": " + Phrases.count(now.distinct(), "state") + "."));
-        ExplorationResult result = Exploration.of(question, options);
-
-        List<Op> further = result.failing();
-        if (further == null) {
-            return new NearestFailure(null, howFar(result, near));
-        }
-        ChosenRun failed = new ChosenRun(opening, result.compare());
-        for (Op op : Stream.concat(run.ops().stream(), further.stream()).toList()) {
-            // An earlier state than the one that is stuck may already have no way out.
-            if (!failed.hasFailed()) {
-                failed.take(op);
-            }
-        }
-        if (!failed.hasFailed()) {
-            throw opening.design().notRepeated();
+        Search search =
+                new Search(near, mostEntries / ModelSize.entries(run.opening().bounds()), progress, stop);
+        ChosenRun failed = search.from(run);
+        if (failed == null) {
+            return new NearestFailure(
+                    null,
+                    search.howFar() + ", with the calls of 'any' at "
+                            + near.addresses().stream().map(Va::symbol).collect(Collectors.joining(", ")) + ".");
         }
         return new NearestFailure(
                 failed,
-                "Near " + near.name() + ", the shortest failure from step "
+                "Near " + near.name() + ", the nearest failure from step "
                         + run.ops().size() + " is at step " + failed.ops().size() + ".");
     }
 
-    private static String howFar(ExplorationResult result, Surroundings near) {
-        String distance = result.isExhausted()
-                ? "after any number of steps"
-                : "in the next " + Phrases.count(result.depth(), "step");
-        String undecided = result.progressUndecided() == 0
-                ? ""
-                : " Progress is unknown in " + Phrases.count(result.progressUndecided(), "state") + ".";
-        return "No failure " + distance + ": " + Phrases.count(result.outcome().distinct(), "state")
-                + ", with every operation at "
-                + near.addresses().stream().map(Va::symbol).collect(Collectors.joining(", "))
-                + ", the tags 0 and 1, and the first free frame and slot." + undecided;
+    /** The state of one search. */
+    private static final class Search {
+        private final Surroundings near;
+        private final long mostRuns;
+        private final Consumer<String> progress;
+        private final Stop stop;
+        private final Set<Machine> seen = new HashSet<>();
+        private @Nullable ChosenRun failed;
+        private long runs;
+
+        /** What has been tried in full. */
+        private String finished = "in the first runs";
+
+        Search(Surroundings near, long mostRuns, Consumer<String> progress, Stop stop) {
+            this.near = near;
+            this.mostRuns = mostRuns;
+            this.progress = progress;
+            this.stop = stop;
+        }
+
+        /** Returns the first run that fails, or null. Races come after the pairs of calls, which cost about as much. */
+        @Nullable
+        ChosenRun from(ChosenRun start) {
+            List<ChosenRun> level = new ArrayList<>();
+            add(start, level);
+            ChosenRun settled = start.withCallsFinished();
+            add(settled, level);
+            List<ChosenRun> halfWay = new ArrayList<>(stopsBetween(start, settled));
+            for (int calls = 1; !level.isEmpty() && !isOver(); calls++) {
+                List<ChosenRun> next = new ArrayList<>();
+                for (ChosenRun before : level) {
+                    for (ChosenRun after : callsAfter(before, next)) {
+                        if (calls == 1) {
+                            halfWay.addAll(stopsBetween(before, after));
+                        }
+                    }
+                }
+                finish("within " + Phrases.count(calls, "call") + (calls > 2 ? ", nor in a race of two" : ""));
+                if (calls == 2) {
+                    halfWay.forEach(suspended -> callsAfter(suspended, new ArrayList<>()));
+                    finish("within 2 calls, nor in a race of two");
+                }
+                level = next;
+            }
+            return failed;
+        }
+
+        /** Makes each call after a run, and returns the runs that reach a new state. They are also added to {@code level}. */
+        private List<ChosenRun> callsAfter(ChosenRun before, List<ChosenRun> level) {
+            int known = level.size();
+            // Many calls take the same steps.
+            Set<List<Op>> tried = new HashSet<>(Set.of(List.of()));
+            for (WholeCall call : isOver() ? Set.<WholeCall>of() : calls(before.machine())) {
+                if (!isOver() && tried.add(before.stepsOf(call))) {
+                    add(before.then(call), level);
+                }
+            }
+            return level.subList(known, level.size());
+        }
+
+        private Set<WholeCall> calls(Machine machine) {
+            Set<WholeCall> calls = new LinkedHashSet<>();
+            for (Va va : near.addresses()) {
+                for (MmId mm : machine.mms().keys()) {
+                    for (CallType type : CallType.values()) {
+                        calls.addAll(WholeCall.forms(type, mm, new Surroundings(machine, mm, va)));
+                    }
+                }
+            }
+            return calls;
+        }
+
+        /** Judges a run. If its state is new, this also judges its ending, and adds it to a level. */
+        private void add(ChosenRun run, List<ChosenRun> level) {
+            runs++;
+            if (run.hasFailed()) {
+                failWith(run);
+            } else if (seen.add(run.machine())) {
+                level.add(run);
+                failWith(run.ended());
+            }
+        }
+
+        private void failWith(ChosenRun run) {
+            if (failed == null && run.hasFailed()) {
+                failed = run;
+            }
+        }
+
+        /** The runs that stop inside the steps which lead from one run to a longer one. */
+        private static List<ChosenRun> stopsBetween(ChosenRun before, ChosenRun after) {
+            List<Op> ops = after.ops();
+            List<ChosenRun> stops = new ArrayList<>();
+            for (int steps = before.ops().size() + 1; steps < ops.size(); steps++) {
+                stops.add(after.upTo(steps));
+            }
+            return stops;
+        }
+
+        private boolean isOver() {
+            return failed != null || runs >= mostRuns || stop.requested();
+        }
+
+        private void finish(String tried) {
+            if (!isOver()) {
+                finished = tried;
+                progress.accept("Searching. " + howFar() + ".");
+            }
+        }
+
+        String howFar() {
+            return "No failure " + finished + ": " + Phrases.count(runs, "run");
+        }
     }
 }

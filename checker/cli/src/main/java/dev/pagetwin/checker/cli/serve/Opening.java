@@ -179,6 +179,12 @@ public record Opening(Design design, @Nullable String bug, Compare compare, Boun
         return Math.min(MOST_STEPS, MOST_ENTRIES / ModelSize.entries(bounds));
     }
 
+    /** The rule that the design's seeded bug breaks, from its committed file; empty without such a bug. */
+    String why() {
+        String id = bug;
+        return id == null ? "" : CexFiles.read(Path.of(id)).counterexample().why();
+    }
+
     String designName() {
         return design.name() + (bug == null ? "" : " with the seeded bug " + bug);
     }

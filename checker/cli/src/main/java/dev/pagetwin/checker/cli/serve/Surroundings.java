@@ -1,7 +1,10 @@
 package dev.pagetwin.checker.cli.serve;
 
 import dev.pagetwin.checker.common.result.BadInput;
+import dev.pagetwin.checker.model.report.RecordedRun;
 import dev.pagetwin.checker.model.report.diagram.PagePlace;
+import dev.pagetwin.checker.model.report.diagram.Projection;
+import dev.pagetwin.checker.model.twin.Divergence;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.id.Prot;
 import dev.pagetwin.spec.id.SlotState;
@@ -33,18 +36,51 @@ record Surroundings(Machine machine, MmId mm, Va va) {
     private static final int FEW = 4;
 
     /**
-     * The page of this name, such as {@code A v0}. Without a name, the last one that a step has named.
+     * The page of this name, such as {@code A v0}. Without a name, the one at which the run has failed, or else the last
+     * that a step has named.
      *
      * @throws BadInput if the machine has no such page
      */
     static Surroundings of(ChosenRun run, String name) {
         if (name.isEmpty()) {
-            return lastNamed(run);
+            return run.hasFailed() ? ofFailure(run) : lastNamed(run);
         }
         return all(run.machine()).stream()
                 .filter(page -> page.name().equals(name))
                 .findFirst()
                 .orElseThrow(() -> new BadInput("page: found '" + name + "', expected one such as 'A v0'"));
+    }
+
+    /** A page with a torn contpte block, or else one that has a part in the first difference, or else one that the last step changed. */
+    private static Surroundings ofFailure(ChosenRun run) {
+        RecordedRun recording = run.recording();
+        RecordedRun.Frame end = recording.after(recording.lastStep());
+        Machine before = recording
+                .after(Math.max(recording.firstStep(), end.step() - 1))
+                .spec()
+                .machine();
+        Divergence failure = run.divergence();
+        List<String> named = failure.differences().isEmpty()
+                ? List.of()
+                : List.of(failure.differences().get(0).path().split("[ /]+"));
+        Surroundings last = lastNamed(run);
+        List<Surroundings> pages = new ArrayList<>(List.of(last));
+        pages.addAll(all(run.machine()));
+        List<Predicate<Surroundings>> signs = List.of(
+                page -> Projection.isTorn(end, page.mm, page.va),
+                page -> named.containsAll(List.of(page.mm.symbol(), page.va.symbol())),
+                page -> page.frameAndSlot(page.machine).stream().anyMatch(named::contains),
+                page -> page.frameAndSlot(before).stream().anyMatch(named::contains),
+                page -> !page.frameAndSlot(page.machine).equals(page.frameAndSlot(before)));
+        return signs.stream()
+                .flatMap(sign -> pages.stream().filter(sign).limit(1))
+                .findFirst()
+                .orElse(last);
+    }
+
+    private List<String> frameAndSlot(Machine state) {
+        PagePlace place = PagePlace.of(state, mm, va);
+        return List.of(String.valueOf(place.frame()), String.valueOf(place.slot()));
     }
 
     private static Surroundings lastNamed(ChosenRun run) {

@@ -2,6 +2,7 @@ package dev.pagetwin.checker.cli.serve;
 
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.text.Phrases;
+import dev.pagetwin.checker.litmus.AnyCalls;
 import dev.pagetwin.checker.model.script.CallInProgress;
 import dev.pagetwin.checker.model.twin.LiveRun;
 import dev.pagetwin.spec.Bounds;
@@ -18,6 +19,8 @@ import dev.pagetwin.spec.state.MmId;
 import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Call;
 import dev.pagetwin.spec.syscall.CallType;
+import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Optional;
@@ -77,24 +80,22 @@ record WholeCall(Call call) {
             return List.of();
         }
 
-        Call onPage = Call.of(type)
-                .with(Arg.MM, mm.index())
-                .with(Arg.VA, near.va().index())
-                .with(Arg.CHILD, near.child().index())
-                .with(Arg.TO, near.hole().index())
-                .with(Arg.TAG, 1)
-                .with(Arg.DATA, 1);
-        List<Call> forms = switch (type) {
-            case MMAP ->
-                List.of(
-                        onPage.with(Arg.MTE, true),
-                        onPage,
-                        onPage.with(Arg.MTE, true).with(Arg.MAP, "shared"));
-            case MPROTECT ->
-                List.of(onPage.with(Arg.PROT, "ro"), onPage.with(Arg.PROT, "none"), onPage, onPage.with(Arg.MTE, true));
-            case MIGRATE -> List.of(onPage.with(Arg.NODE, 1), onPage);
-            default -> List.of(onPage);
-        };
+        List<Call> usual = new ArrayList<>(AnyCalls.formsOf(type));
+        // The page shows the first form. Tags are its subject, and a test's 'any' leaves the file to the test.
+        usual.sort(
+                Comparator.comparing(form -> type == CallType.MMAP ? !form.has(Arg.MTE) : form.equals(Call.of(type))));
+        if (type == CallType.MMAP) {
+            usual.add(usual.get(0).with(Arg.MAP, "shared"));
+        }
+        List<Call> forms = usual.stream()
+                .map(form -> form.with(Arg.MM, mm.index())
+                        .with(Arg.VA, near.va().index())
+                        .with(Arg.CHILD, near.child().index())
+                        .with(Arg.TO, near.hole().index())
+                        .with(Arg.TAG, 1)
+                        .with(Arg.DATA, 1))
+                .filter(form -> CallPlans.lacking(form) == null)
+                .toList();
         Stream<Call> onFolio = forms.stream()
                 .filter(form -> type.takes(Arg.LEN))
                 .map(form -> form.with(Arg.VA, near.folioStart().index()).with(Arg.LEN, near.folioPages()));
@@ -123,6 +124,11 @@ record WholeCall(Call call) {
         if (!run.isOver()) {
             requireEffect(last, running, start);
         }
+    }
+
+    /** Makes a call that is possible on the specification, as far as it gets in a run. */
+    void tryIn(LiveRun run) {
+        begin(run.machine()).finishIn(run);
     }
 
     private CallInProgress begin(Machine start) {

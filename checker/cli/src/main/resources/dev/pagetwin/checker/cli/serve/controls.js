@@ -3,6 +3,7 @@
 (() => {
   const byId = id => document.getElementById(id);
   const diagrams = byId("diagrams");
+  const controls = byId("controls");
   const line = byId("line");
   const next = byId("next");
   const STOPPED = "The server has stopped. Start pagetwin show --serve again, and keep the part of this address from the question mark on.";
@@ -56,7 +57,8 @@
     shownQuery = location.search;
     const operations = byId("steps").parentElement;
     const hooks = byId("trace")?.closest("section");
-    document.querySelector("main").prepend(...[operations, hooks, diagrams].filter(Boolean));
+    // On a narrow screen the controls are part of the page, right below the steps.
+    document.querySelector("main").prepend(...[operations, controls, hooks, diagrams].filter(Boolean));
     showRun(0);
     if (document.activeElement === document.body) line.focus({preventScroll: true});
   }
@@ -69,6 +71,8 @@
       history.replaceState(null, "", "#step-" + at);
       history.pushState(null, "", response.url);
     }
+    // The controls outlive the part of the page that holds them.
+    document.body.append(controls);
     for (const part of ["title", "header", "main", "#data"]) document.querySelector(part).replaceWith(page.querySelector(part));
     say("", page.getElementById("error").textContent);
     adoptRun();
@@ -179,7 +183,9 @@
   function markDiagrams() {
     for (const figure of diagrams.querySelectorAll("figure")) {
       const mark = [...next.querySelectorAll("data")].find(data => figure.id === "diagram-" + data.dataset.diagram);
-      figure.querySelector("figcaption span").textContent = mark?.textContent ?? "has no part in this page yet";
+      // A diagram that has no part in the page would only push the others out of view.
+      figure.hidden = !mark && figure.querySelector("svg") !== null;
+      figure.querySelector("figcaption span").textContent = mark?.textContent ?? "";
       for (const node of figure.querySelectorAll(".node")) node.classList.toggle("here", node.id.includes(`-${mark?.value}-`));
     }
   }

@@ -19,7 +19,9 @@
     clickArea.setAttribute("class", "click-area");
     const link = document.createElementNS(svg.namespaceURI, "a");
     link.setAttribute("href", tableLink.getAttribute("href"));
-    link.setAttribute("aria-label", tableLink.textContent);
+    // The name begins with the visible label, which users of voice control read out.
+    const shown = label.querySelector("p").innerText.replaceAll("\n", " ");
+    link.setAttribute("aria-label", `${shown}: ${tableLink.textContent}`);
     if (tableLink.pathname === location.pathname) link.setAttribute("aria-current", "page");
     label.replaceWith(link);
     link.append(clickArea, line, label);

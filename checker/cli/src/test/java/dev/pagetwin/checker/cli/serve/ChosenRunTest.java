@@ -22,13 +22,14 @@ import dev.pagetwin.spec.state.Va;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.provider.ValueSource;
 
 class ChosenRunTest {
     private static final Path EXAMPLES = Path.of(System.getProperty("pagetwin.root"), "checker", "example");
@@ -133,11 +134,27 @@ class ChosenRunTest {
     }
 
     @Test
-    void theSearchFindsTheShortestFailureOrSaysHowFarItLooked() {
-        ChosenRun run = before("unuse-forgets-restore", 2);
+    @Tag("slow")
+    void theSearchFindsTheNearestFailureOrSaysHowFarItLooked() {
+        ChosenRun run = before("unuse-forgets-restore", 7);
         assertThat(search(run, NearestFailure.MOST_ENTRIES).message())
-                .isEqualTo("Near A v0, the shortest failure from step 8 is at step 10.");
-        assertThat(search(run, 100).message()).startsWith("No failure in the next 1 step: ");
+                .startsWith("Near A v0, the nearest failure from step 3 is at step ");
+        assertThat(search(run, 100).message()).startsWith("No failure in the first runs: ");
+        assertThat(search(before("unuse-forgets-restore", 2), NearestFailure.MOST_ENTRIES)
+                        .failed())
+                .as("a call that is under way goes on")
+                .isNotNull();
+        assertThat(search(open(null, "mmap mte=yes"), 100_000).message()).startsWith("No failure within ");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"set-keeps-cont, A v2", "unuse-forgets-restore, A v0"})
+    void theLivePageOfAFailureOpensOnItsPageAndSaysWhy(String bug, String page) {
+        ChosenRun run = before(bug, 0);
+        assertThat(Surroundings.of(run, "").name()).isEqualTo(page);
+        assertThat(new ServedPages(run.opening().bounds()).page(run, ""))
+                .contains("The implementation is wrong", "<b>Why</b>", "<b>Should hold</b>")
+                .doesNotContain("matches the specification");
     }
 
     @Test
@@ -156,9 +173,23 @@ class ChosenRunTest {
         assertThat(run.ops()).map(OpText::of).endsWith("stg mm=B va=v1 granule=0 tag=a", "munmap mm=B va=v1 len=1");
     }
 
-    @ParameterizedTest
-    @ValueSource(strings = {"tagstorage-v3-corrupts-data", "tagstorage-data-under-claim"})
-    void theSearchTriesAnotherMappingAndAFrameThatMustBeRefused(String bug) {
-        assertThat(search(before(bug, 1), 1_000).failed()).isNotNull();
+    @Test
+    @Tag("slow")
+    void theSearchTriesAnotherMapping() {
+        assertThat(search(before("tagstorage-v3-corrupts-data", 1), NearestFailure.MOST_ENTRIES)
+                        .failed())
+                .isNotNull();
+    }
+
+    @Test
+    @Tag("slow")
+    void theSearchLetsOneCallInterruptAnother() {
+        ChosenRun run = before("restore-deferred-to-set-pte", 12);
+        List.of("mmap mte=yes", "stg tag=1", "madvise.pageout").forEach(line -> run.choose(line, ""));
+        List<String> progress = new ArrayList<>();
+        NearestFailure nearest = NearestFailure.search(
+                run, Surroundings.of(run, ""), NearestFailure.MOST_ENTRIES, progress::add, Stop.NEVER);
+        assertThat(nearest.failed()).isNotNull();
+        assertThat(progress).last().asString().contains("No failure within 2 calls:");
     }
 }

@@ -81,7 +81,7 @@ class ServeInBrowserTest {
         assertThat(browser.accessibilityViolations()).isEmpty();
 
         browser.click("#search");
-        awaitText("#news", "the shortest failure from step 10 is at step 12.");
+        awaitText("#news", "the nearest failure from step 10 is at step 12.");
         assertThat(browser.text(".verdict")).contains("ProgramReadsItsTags");
 
         browser.downloadTo(downloads);

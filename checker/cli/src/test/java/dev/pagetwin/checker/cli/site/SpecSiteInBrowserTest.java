@@ -70,6 +70,8 @@ class SpecSiteInBrowserTest {
         assertThat(browser.text(".linux")).contains("Seen on Linux 6.12, 7.3", "madvise.pageout");
 
         String unuse = ".operation:has(#unuse)";
+        // The first operation is open from the start.
+        browser.eval("document.querySelector('" + unuse + "').open = false");
         browser.click(unuse + " > summary");
         assertThat(browser.text(unuse)).contains("unuse_pte()", "seen on 6.12", "public record Unuse(");
 

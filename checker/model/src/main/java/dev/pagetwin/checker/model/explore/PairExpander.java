@@ -9,7 +9,6 @@ import dev.pagetwin.checker.model.twin.Divergence;
 import dev.pagetwin.checker.model.twin.HiddenState;
 import dev.pagetwin.checker.model.twin.Implementation;
 import dev.pagetwin.checker.model.twin.JudgedStep;
-import dev.pagetwin.checker.model.twin.LiveRun;
 import dev.pagetwin.checker.model.twin.Observer;
 import dev.pagetwin.checker.model.twin.Oracle;
 import dev.pagetwin.checker.model.twin.QuickChecks;
@@ -105,7 +104,7 @@ final class PairExpander extends MachineExpander {
         this.design = design;
         this.kernel = design.boot(bounds);
         Twin start = new Twin(bounds, kernel, question.compare(), Observer.NONE);
-        this.startMachine = runStart(question, design, start);
+        this.startMachine = start.machine();
         this.refines = question.compare().refines();
         this.impl = start.implementation();
         this.quick = new QuickChecks(impl);
@@ -118,15 +117,6 @@ final class PairExpander extends MachineExpander {
         this.snapshot = startSnapshot;
         this.hasRaces = question.preset().hasRaces();
         this.loadsSetFlags = question.preset().isOn("age");
-    }
-
-    private static Machine runStart(Question question, Design design, Twin twin) {
-        LiveRun run = new LiveRun(twin);
-        question.start().forEach(run::take);
-        if (run.hasFailed()) {
-            throw design.notRepeated();
-        }
-        return run.machine();
     }
 
     @Override

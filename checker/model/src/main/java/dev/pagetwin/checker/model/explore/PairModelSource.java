@@ -6,7 +6,6 @@ import dev.pagetwin.checker.model.explore.engine.Model;
 import dev.pagetwin.checker.model.explore.engine.ModelSource;
 import dev.pagetwin.spec.preset.Preset;
 import dev.pagetwin.spec.preset.Presets;
-import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
@@ -50,8 +49,7 @@ public record PairModelSource(
                 symmetry,
                 depth,
                 maxStates,
-                unused -> true,
-                List.of());
+                unused -> true);
         String bug = bugId;
         return bug == null ? unbounded : unbounded.onlyMatching(DesignName.named(bug)::shownBy);
     }

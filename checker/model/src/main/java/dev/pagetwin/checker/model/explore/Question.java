@@ -3,7 +3,6 @@ package dev.pagetwin.checker.model.explore;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.Divergence;
-import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.preset.Preset;
 import java.util.List;
 import java.util.function.Predicate;
@@ -21,7 +20,6 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param depth the maximum number of steps, or {@link #ANY}
  * @param maxStates the number of states beyond which no further level is expanded
  * @param wanted selects the divergences that end the search; other divergences only prune their branch
- * @param start the steps from boot to the first state; they must pass
  */
 public record Question(
         Preset preset,
@@ -30,8 +28,7 @@ public record Question(
         boolean symmetry,
         int depth,
         long maxStates,
-        Predicate<Divergence> wanted,
-        List<Op> start) {
+        Predicate<Divergence> wanted) {
     /** No depth limit. */
     public static final int ANY = Integer.MAX_VALUE;
 
@@ -43,39 +40,27 @@ public record Question(
         boolean folds = design != null && preset.bounds().cont() > 0;
         boolean stores = !preset.bounds().regions().isEmpty();
         return new Question(
-                preset,
-                design,
-                Compare.STATE,
-                symmetry && !folds && !stores,
-                ANY,
-                Long.MAX_VALUE,
-                divergence -> true,
-                List.of());
+                preset, design, Compare.STATE, symmetry && !folds && !stores, ANY, Long.MAX_VALUE, divergence -> true);
     }
 
     /** A copy that reports only matching divergences. */
     public Question onlyMatching(Predicate<Divergence> value) {
-        return new Question(preset, design, compare, symmetry, depth, maxStates, value, start);
+        return new Question(preset, design, compare, symmetry, depth, maxStates, value);
     }
 
     /** A copy with a depth limit. */
     public Question within(int steps) {
-        return new Question(preset, design, compare, symmetry, steps, maxStates, wanted, start);
+        return new Question(preset, design, compare, symmetry, steps, maxStates, wanted);
     }
 
     /** A copy with a limit on the number of states. */
     public Question upTo(long states) {
-        return new Question(preset, design, compare, symmetry, depth, states, wanted, start);
+        return new Question(preset, design, compare, symmetry, depth, states, wanted);
     }
 
     /** A copy that judges the design in this way. */
     public Question comparing(Compare comparison) {
-        return new Question(preset, design, comparison, symmetry, depth, maxStates, wanted, start);
-    }
-
-    /** A copy whose design starts after these steps. They name ids, so states are no longer merged. */
-    public Question after(List<Op> steps) {
-        return new Question(preset, design, compare, /* symmetry= */ false, depth, maxStates, wanted, steps);
+        return new Question(preset, design, comparison, symmetry, depth, maxStates, wanted);
     }
 
     /** The design's own conditions that the search must reach. */

@@ -23,7 +23,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 /** Formats a counterexample as text, at most {@value Wrap#WIDTH} characters wide. */
 public final class CexText {
     /** A report lists this many differences, and counts the others. */
-    public static final int DIFFERENCES_SHOWN = 12;
+    static final int DIFFERENCES_SHOWN = 12;
 
     private final Counterexample cex;
     private final Colours paint;
@@ -173,14 +173,20 @@ public final class CexText {
         if (!cex.divergence().differences().isEmpty()) {
             return;
         }
-        Map<String, String> sentences = new LinkedHashMap<>();
-        Invariants.ALL.forEach(invariant -> sentences.put(invariant.name(), invariant.sentence()));
-        Monitors.ALL.forEach(monitor -> sentences.put(monitor.name(), monitor.sentence()));
-        sentences.keySet().retainAll(cex.divergence().broken());
+        Map<String, String> sentences = sentences(cex);
         if (!sentences.isEmpty()) {
             heading("What should hold");
             sentences.values().forEach(sentence -> lines.addAll(Wrap.words("  ", sentence)));
         }
+    }
+
+    /** What each property says that a counterexample breaks, by its name. */
+    public static Map<String, String> sentences(Counterexample cex) {
+        Map<String, String> sentences = new LinkedHashMap<>();
+        Invariants.ALL.forEach(invariant -> sentences.put(invariant.name(), invariant.sentence()));
+        Monitors.ALL.forEach(monitor -> sentences.put(monitor.name(), monitor.sentence()));
+        sentences.keySet().retainAll(cex.divergence().broken());
+        return sentences;
     }
 
     private void hardwareRules() {

@@ -96,6 +96,7 @@ public class CountsTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"mremap+swapoff", "contpte+zap", "tag-storage+fork"})
+    @Tag("slow")
     void theReferenceAgreesInOnePairOfEachSubject(String name) throws IOException {
         check(TableRow.of(name));
     }

@@ -173,6 +173,7 @@ class LivenessTest {
 
     @ParameterizedTest
     @MethodSource("seeded")
+    @Tag("slow")
     void descentAndSymmetryAgreeWithACheckOfEveryState(SeededBug bug) throws IOException {
         Preset preset = Presets.get(bug.preset());
         Question reduced = Question.all(preset, bug.design(), /* symmetry= */ true)

@@ -98,8 +98,7 @@ class SymmetryTest {
                 /* symmetry= */ true,
                 off.depth(),
                 Long.MAX_VALUE,
-                off.wanted(),
-                List.of());
+                off.wanted());
         NaiveSearch orbitStates = NaiveSearch.of(on);
         List<State> states = read(off, NaiveSearch.of(off).all());
         Set<Integer> distinct = new HashSet<>();

@@ -17,6 +17,7 @@ import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.stream.IntStream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** A machine as the diagrams see it: the {@link DiagramState} of each PTE, page, swap slot and block. */
@@ -107,9 +108,21 @@ public final class Projection {
             putIfShown(
                     objects,
                     contpte(m, mm, block, end.implOnly().words()),
-                    mm + " " + first + " to " + first.plus(size - 1));
+                    mm + " " + first + " to " + first.plus(size - 1)
+                            + (isTorn(end, mm, va) ? ", with PTE_CONT in only a part" : ""));
         }
         return objects;
+    }
+
+    /** Whether the implementation has set {@code PTE_CONT} in some, but not all, PTEs of an address's contpte block. */
+    public static boolean isTorn(RecordedRun.Frame frame, MmId mm, Va va) {
+        int size = frame.spec().machine().bounds().cont();
+        int first = va.index() & -size;
+        long marked = IntStream.range(first, first + size)
+                .mapToLong(index -> frame.implOnly().words().getOrDefault(mm + " v" + index, PteCodec.NONE))
+                .filter(PteCodec::isCont)
+                .count();
+        return marked > 0 && marked < size;
     }
 
     private static void putIfShown(Map<DiagramState, String> objects, @Nullable DiagramState state, String name) {

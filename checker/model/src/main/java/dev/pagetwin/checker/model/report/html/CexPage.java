@@ -34,6 +34,9 @@ public final class CexPage {
     /** The number of final steps in the static HTML; the script renders earlier ones. */
     static final int WINDOW = 80;
 
+    /** More would push the steps out of view. The table of the state has all. */
+    private static final int DIFFERENCES_SHOWN = 4;
+
     private final CexReportData report;
     private final int last;
     private final int first;
@@ -118,11 +121,11 @@ public final class CexPage {
         model.put("id", cex.id());
         model.put("verdict", verdict(cex));
         List<Difference> differences = cex.divergence().differences();
-        int moreDifferences = differences.size() - CexText.DIFFERENCES_SHOWN;
+        int moreDifferences = differences.size() - DIFFERENCES_SHOWN;
         model.put(
                 "differences",
                 differences.stream()
-                        .limit(CexText.DIFFERENCES_SHOWN)
+                        .limit(DIFFERENCES_SHOWN)
                         .map(Difference::brief)
                         .toList());
         model.put("moreDifferences", moreDifferences > 0 ? Phrases.count(moreDifferences, "more difference") : "");
@@ -130,6 +133,7 @@ public final class CexPage {
         model.put("hasTrace", statesFrom > 0 || !report.recording().calls().isEmpty());
         model.put("trace", StepsText.lines(cex, report.recording()));
         model.put("why", cex.why());
+        model.put("expected", CexText.sentences(cex).entrySet());
         model.put("rationales", CexText.rationales(cex).entrySet());
         model.put("description", paragraphs(cex));
         model.put("again", replayNote(cex));
@@ -173,7 +177,9 @@ public final class CexPage {
         Divergence end = cex.divergence();
         String atStep = end.failure() == FailureClass.INVARIANT ? " an invariant at step " : " at step ";
         String breaks = end.broken().isEmpty() ? "" : " and breaks " + String.join(", ", end.broken());
-        return "It " + end.failure().verdict() + atStep + end.step() + breaks;
+        // A bug of the specification ends a run as an internal error, and gets no page.
+        return "The implementation is wrong: it " + (end.failure() == FailureClass.REPRESENTATION ? "is " : "")
+                + end.failure().verdict() + atStep + end.step() + breaks;
     }
 
     /** A warning if the replay differs from the recorded failure; otherwise empty. */

@@ -153,7 +153,7 @@ final class History {
         String broken = String.join(" and ", divergence.broken());
         String breaks = broken.isEmpty() ? "" : ", which breaks " + broken;
         if (divergence.differences().isEmpty()) {
-            return "The implementation matches the specification, but the state is invalid" + breaks + ".";
+            return "The implementation is wrong here" + (broken.isEmpty() ? "." : ": it breaks " + broken + ".");
         }
         Difference first = divergence.differences().get(0).brief();
         return "For " + first.path() + ", the specification says " + first.spec() + " and the implementation "

@@ -269,7 +269,8 @@ public final class Browser implements AutoCloseable {
     /** All accessibility violations that axe reports, including best practices. */
     public List<String> accessibilityViolations() {
         eval(Resource.text(Browser.class, "/axe.min.js") + "; 0");
-        return eval("axe.run().then(r => r.violations.map(v => v.id + ': ' + v.nodes.map(n => n.html)))")
+        return eval(
+                        "axe.run({rules: {'label-content-name-mismatch': {enabled: true}}}).then(r => r.violations.map(v => v.id + ': ' + v.nodes.map(n => n.html)))")
                 .getAsJsonArray()
                 .asList()
                 .stream()

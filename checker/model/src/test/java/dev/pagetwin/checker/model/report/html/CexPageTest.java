@@ -80,7 +80,7 @@ class CexPageTest {
         String page = Pages.page(Pages.of("mte", "unuse-forgets-restore"));
         assertThat(page)
                 .contains("<h1 dir=\"auto\">swapoff maps a page again with tag 0 instead of the saved one</h1>")
-                .contains("It diverges at step 10 and breaks ProgramReadsItsTags")
+                .contains("The implementation is wrong: it diverges at step 10 and breaks ProgramReadsItsTags")
                 .contains(
                         "<span class=\"spec\"><b>spec</b> tags 1</span> <span class=\"impl\"><b>impl</b> tags 0</span>")
                 .contains("p0 is exclusive, has tags 1 in the specification but has tags 0 in the implementation.")
@@ -184,6 +184,7 @@ class CexPageTest {
     // ---- large machines, long runs
 
     @Test
+    @Tag("slow")
     void largestMachineIsStillASmallPage() throws Exception {
         Counterexample small = Pages.of("mte", "unuse-forgets-restore");
         String text = Counterexamples.print(small)
@@ -196,6 +197,7 @@ class CexPageTest {
     }
 
     @Test
+    @Tag("slow")
     void longRunIsStillASmallPage() {
         Counterexample cex = Pages.longRun(2000);
         assertThat(cex.steps()).hasSizeGreaterThan(2000);
