@@ -9,6 +9,7 @@ import dev.pagetwin.spec.state.Tags;
 import dev.pagetwin.spec.state.Va;
 import dev.pagetwin.spec.tagstorage.Region;
 import java.util.List;
+import org.apiguardian.api.API;
 
 /**
  * The size of the modelled machine. Counts are at least 1 unless stated otherwise.
@@ -29,6 +30,7 @@ import java.util.List;
  * @param regions data pages and the pages that hold their tags, where tag storage is managed; none if every page has
  *     fixed tag storage
  */
+@API(status = API.Status.EXPERIMENTAL, since = "2.1")
 public record Bounds(
         int mms,
         int vas,

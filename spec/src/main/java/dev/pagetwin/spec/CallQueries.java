@@ -6,8 +6,10 @@ import dev.pagetwin.spec.state.Mm;
 import dev.pagetwin.spec.state.MmId;
 import dev.pagetwin.spec.state.Pfn;
 import dev.pagetwin.spec.state.Va;
+import org.apiguardian.api.API;
 
 /** Queries on the calls in progress of a {@link Machine}, and the locks that they hold. */
+@API(status = API.Status.EXPERIMENTAL, since = "2.1")
 public interface CallQueries {
     /** The address spaces that exist. */
     IdMap<MmId, Mm> mms();

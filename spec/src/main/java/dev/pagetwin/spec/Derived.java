@@ -15,9 +15,11 @@ import dev.pagetwin.spec.state.Vma;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.Predicate;
+import org.apiguardian.api.API;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** Queries on the state in {@link Machine}: PTEs, folios and the shmem file. */
+@API(status = API.Status.EXPERIMENTAL, since = "2.1")
 public interface Derived extends CallQueries, TagStorageQueries, SwapDeviceQueries {
     /** The shmem file. */
     SharedFile file();

@@ -1,6 +1,7 @@
 package dev.pagetwin.spec;
 
 import dev.pagetwin.spec.id.Errno;
+import org.apiguardian.api.API;
 
 /**
  * A result and the machine after it.
@@ -8,6 +9,7 @@ import dev.pagetwin.spec.id.Errno;
  * @param result the operation's result
  * @param machine the machine afterwards; the same object if the operation was rejected
  */
+@API(status = API.Status.EXPERIMENTAL, since = "2.1")
 public record Outcome(Result result, Machine machine) {
     public static Outcome ok(Machine machine) {
         return new Outcome(Result.OK, machine);

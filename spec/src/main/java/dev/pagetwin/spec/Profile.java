@@ -1,6 +1,7 @@
 package dev.pagetwin.spec;
 
 import dev.pagetwin.spec.id.Cpu;
+import org.apiguardian.api.API;
 
 /**
  * The options in which correct designs and configurations may differ. A profile enables or disables operations; the
@@ -14,6 +15,7 @@ import dev.pagetwin.spec.id.Cpu;
  * @param claim when memory that can hold tags stops holding data, where tag storage is managed
  * @param cpu the CPU, which matters only with contpte
  */
+@API(status = API.Status.EXPERIMENTAL, since = "2.1")
 public record Profile(SaveAt save, boolean slotCache, Device device, boolean scrub, Claim claim, Cpu cpu) {
     /** A profile with the default CPU. */
     public Profile(SaveAt save, boolean slotCache, Device device, boolean scrub, Claim claim) {

@@ -2,8 +2,10 @@ package dev.pagetwin.spec;
 
 import dev.pagetwin.spec.id.Errno;
 import dev.pagetwin.spec.id.Rejection;
+import org.apiguardian.api.API;
 
 /** The result of an operation. */
+@API(status = API.Status.EXPERIMENTAL, since = "2.1")
 public sealed interface Result {
     /** Success, without a value. */
     Result OK = new Ok();

@@ -6,8 +6,10 @@ import dev.pagetwin.spec.state.IdMap;
 import dev.pagetwin.spec.state.Slot;
 import dev.pagetwin.spec.state.SlotId;
 import dev.pagetwin.spec.state.SwapDeviceId;
+import org.apiguardian.api.API;
 
 /** Queries on the swap devices of a {@link Machine}. */
+@API(status = API.Status.EXPERIMENTAL, since = "2.1")
 public interface SwapDeviceQueries {
     /** The size of the machine. */
     Bounds bounds();

@@ -11,6 +11,7 @@ import dev.pagetwin.spec.state.Pfn;
 import dev.pagetwin.spec.state.Vma;
 import dev.pagetwin.spec.tagstorage.Region;
 import java.util.List;
+import org.apiguardian.api.API;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
@@ -29,6 +30,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * <tr><td>holds tags</td><td>some page with reserved storage has its tags here</td><td>the last one freed</td></tr>
  * </table>
  */
+@API(status = API.Status.EXPERIMENTAL, since = "2.1")
 public interface TagStorageQueries {
     /** The size of the machine. */
     Bounds bounds();

@@ -3,6 +3,7 @@ package dev.pagetwin.spec.id;
 import java.util.List;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.apiguardian.api.API;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
@@ -13,6 +14,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param managesDirty whether hardware sets the access flag and the dirty state (FEAT_HAFDBS). If not, an access to an old PTE or
  *     a store to a clean one faults, and {@code ptep_set_access_flags} sets them
  */
+@API(status = API.Status.EXPERIMENTAL, since = "2.1")
 public record Cpu(int bbmLevel, boolean managesDirty) {
     /** The level that Linux 7.3 calls BBML3. */
     public static final int BBM_WITHOUT_ABORTS = 3;

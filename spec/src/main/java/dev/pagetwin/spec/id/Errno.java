@@ -1,6 +1,9 @@
 package dev.pagetwin.spec.id;
 
+import org.apiguardian.api.API;
+
 /** The error of a failed operation. */
+@API(status = API.Status.EXPERIMENTAL, since = "2.1")
 public enum Errno {
     /** No page, no tag buffer, or no room for a swap count. */
     ENOMEM,

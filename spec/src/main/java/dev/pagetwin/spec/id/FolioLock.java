@@ -1,5 +1,7 @@
 package dev.pagetwin.spec.id;
 
+import org.apiguardian.api.API;
+
 /**
  * The path that has isolated a folio and holds its lock between two steps. The owner holds a reference, too.
  *
@@ -20,6 +22,7 @@ package dev.pagetwin.spec.id;
  * <tr><td>COLLAPSE</td><td>NONE</td><td>{@code collapse.install}, {@code collapse.abort}</td></tr>
  * </table>
  */
+@API(status = API.Status.EXPERIMENTAL, since = "2.1")
 public enum FolioLock {
     /** Unlocked. */
     NONE,

@@ -1,6 +1,9 @@
 package dev.pagetwin.spec.id;
 
+import org.apiguardian.api.API;
+
 /** The access permissions of a VMA or PTE, weakest first. */
+@API(status = API.Status.MAINTAINED, since = "2.1")
 public enum Prot {
     NONE,
     RO,

@@ -1,8 +1,10 @@
 package dev.pagetwin.spec.id;
 
 import java.util.Locale;
+import org.apiguardian.api.API;
 
 /** The failed precondition of a rejected operation. Neither specification nor implementation changes state. */
+@API(status = API.Status.EXPERIMENTAL, since = "2.1")
 public enum Rejection {
     NO_SUCH_MM("the address space does not exist"),
     MM_EXISTS("the address space exists already"),

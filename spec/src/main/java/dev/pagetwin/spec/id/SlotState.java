@@ -1,5 +1,7 @@
 package dev.pagetwin.spec.id;
 
+import org.apiguardian.api.API;
+
 /**
  * The allocation state of a swap slot.
  *
@@ -12,6 +14,7 @@ package dev.pagetwin.spec.id;
  * <tr><td>IN_SLOT_CACHE</td><td>FREE</td><td>{@code flush-slot}, {@code swapoff}</td></tr>
  * </table>
  */
+@API(status = API.Status.EXPERIMENTAL, since = "2.1")
 public enum SlotState {
     /** Available for allocation; holds no data and no saved tags. */
     FREE,

@@ -1,5 +1,7 @@
 package dev.pagetwin.spec.id;
 
+import org.apiguardian.api.API;
+
 /**
  * Whether a page's tags are valid.
  *
@@ -12,6 +14,7 @@ package dev.pagetwin.spec.id;
  * <tr><td>TAGGED</td><td>UNTAGGED</td><td>the page is freed</td></tr>
  * </table>
  */
+@API(status = API.Status.EXPERIMENTAL, since = "2.1")
 public enum TagState {
     /** Neither {@code PG_mte_lock} nor {@code PG_mte_tagged}: the tags are undefined. */
     UNTAGGED,

@@ -1,5 +1,7 @@
 package dev.pagetwin.spec.state;
 
+import org.apiguardian.api.API;
+
 /**
  * The access flag of a PTE ({@code pte_young}). Accesses set it; reclaim and madvise clear it for a whole folio. It
  * never blocks an operation.
@@ -7,6 +9,7 @@ package dev.pagetwin.spec.state;
  * <p>New PTEs are young. Not modelled, as nothing depends on it: old PTEs from fork and swapoff, the young bit of
  * migration entries, and aging of a single page by madvise.
  */
+@API(status = API.Status.EXPERIMENTAL, since = "2.1")
 public enum AccessFlag {
     /** Accessed, or newly installed. */
     YOUNG,

@@ -2,6 +2,7 @@ package dev.pagetwin.spec.state;
 
 import dev.pagetwin.spec.id.ZapReason;
 import java.util.Objects;
+import org.apiguardian.api.API;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
@@ -9,6 +10,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * access memory meanwhile, but anything that needs {@code mmap_lock} waits. So faults of two processes can race, but
  * two faults of one process cannot.
  */
+@API(status = API.Status.EXPERIMENTAL, since = "2.1")
 public sealed interface Call
         // Searches and reports follow this order, which would otherwise depend on how javac was run.
         permits Call.SwappingIn,

@@ -1,10 +1,13 @@
 package dev.pagetwin.spec.state;
 
+import org.apiguardian.api.API;
+
 /**
  * The expected content of a page (ghost state): the data and tags last stored. One value represents all its data.
  *
  * @param discardable whether {@code MADV_FREE} was applied since the last store, so that it may read as zero
  */
+@API(status = API.Status.EXPERIMENTAL, since = "2.1")
 public record Content(int data, Tags tags, boolean discardable) {
     /** Content that must be preserved. */
     public Content(int data, Tags tags) {

@@ -1,5 +1,7 @@
 package dev.pagetwin.spec.state;
 
+import org.apiguardian.api.API;
+
 /**
  * The destination of a migrating folio.
  *
@@ -7,6 +9,7 @@ package dev.pagetwin.spec.state;
  * @param moved whether the destination has replaced the source ({@code folio_migrate_mapping})
  * @param empty whether the destination is only allocated, and nothing was copied to it yet
  */
+@API(status = API.Status.EXPERIMENTAL, since = "2.1")
 public record Destination(Pfn page, boolean moved, boolean empty) {
     /** A destination that holds a copy. */
     public Destination(Pfn page, boolean moved) {

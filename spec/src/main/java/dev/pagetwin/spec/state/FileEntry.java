@@ -1,6 +1,9 @@
 package dev.pagetwin.spec.state;
 
+import org.apiguardian.api.API;
+
 /** A populated index of the shmem file's page cache. */
+@API(status = API.Status.EXPERIMENTAL, since = "2.1")
 public sealed interface FileEntry
         // Searches and reports follow this order, which would otherwise depend on how javac was run.
         permits FileEntry.Resident, FileEntry.Swapped {

@@ -1,6 +1,7 @@
 package dev.pagetwin.spec.state;
 
 import dev.pagetwin.spec.id.FolioLock;
+import org.apiguardian.api.API;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
@@ -16,6 +17,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param lazyFree whether reclaim may discard it instead of swapping it out (not {@code PG_swapbacked})
  * @param ksm whether it is a KSM page ({@code PageKsm}): its content never changes, as others are merged into it
  */
+@API(status = API.Status.EXPERIMENTAL, since = "2.1")
 public record Folio(
         int order,
         FolioLock lock,

@@ -7,12 +7,14 @@ import java.util.function.BiConsumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.ToIntFunction;
+import org.apiguardian.api.API;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * An immutable map from a fixed, small universe of ids to values. Equal contents are equal objects, iteration is in
  * id order, and a change copies one array of references.
  */
+@API(status = API.Status.EXPERIMENTAL, since = "2.1")
 public final class IdMap<K extends Id, V> {
     private final List<K> universe;
     private final @Nullable V[] values;

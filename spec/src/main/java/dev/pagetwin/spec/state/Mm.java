@@ -2,6 +2,7 @@ package dev.pagetwin.spec.state;
 
 import dev.pagetwin.spec.id.ZapReason;
 import java.util.List;
+import org.apiguardian.api.API;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
@@ -15,6 +16,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param pins its pinned pages, by address at pin time
  * @param leaves the PMD mappings, by first page
  */
+@API(status = API.Status.EXPERIMENTAL, since = "2.1")
 public record Mm(
         IdMap<Va, Vma> vmas,
         IdMap<Va, Pte> ptes,

@@ -1,9 +1,11 @@
 package dev.pagetwin.spec.state;
 
 import java.util.List;
+import org.apiguardian.api.API;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** An address space ({@code struct mm_struct}). */
+@API(status = API.Status.EXPERIMENTAL, since = "2.1")
 public record MmId(int index) implements Id {
     private static final Universe<MmId> ALL = new Universe<>(26, MmId::new);
 

@@ -1,8 +1,10 @@
 package dev.pagetwin.spec.state;
 
 import java.util.List;
+import org.apiguardian.api.API;
 
 /** A page of the shmem file ({@code pgoff}). */
+@API(status = API.Status.EXPERIMENTAL, since = "2.1")
 public record Offset(int index) implements Id {
     private static final Universe<Offset> ALL = new Universe<>(1024, Offset::new);
 

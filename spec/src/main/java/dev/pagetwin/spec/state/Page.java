@@ -1,6 +1,7 @@
 package dev.pagetwin.spec.state;
 
 import dev.pagetwin.spec.id.TagState;
+import org.apiguardian.api.API;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
@@ -12,6 +13,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param exclusive {@code PageAnonExclusive}; never set for an unmapped page or a slot
  * @param reserved whether dynamic tag storage is reserved for the frame; stays set until the frame is freed
  */
+@API(status = API.Status.EXPERIMENTAL, since = "2.1")
 public record Page(int data, Tags tags, TagState tagState, boolean exclusive, boolean reserved) {
     /** The results of {@link #blank}. Sharing them makes thousands of free slots cheap to compare. */
     private static final @Nullable Page[] BLANKS = new Page[Tags.MAX_GRANULES + 1];

@@ -1,9 +1,11 @@
 package dev.pagetwin.spec.state;
 
 import java.util.List;
+import org.apiguardian.api.API;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** A page frame number. */
+@API(status = API.Status.EXPERIMENTAL, since = "2.1")
 public record Pfn(int index) implements Id {
     /** The most page frames. */
     public static final int MAX = 4096;

@@ -1,5 +1,7 @@
 package dev.pagetwin.spec.state;
 
+import org.apiguardian.api.API;
+
 /**
  * A page that an address space has pinned for a device ({@code pin_user_pages}, {@code FOLL_LONGTERM}); it holds a
  * reference.
@@ -8,6 +10,7 @@ package dev.pagetwin.spec.state;
  * @param write whether the device may write
  * @param placed whether the address has been neither unmapped nor moved since the pin
  */
+@API(status = API.Status.EXPERIMENTAL, since = "2.1")
 public record PinnedPage(Pfn page, boolean write, boolean placed) {
     /** The pin, when the program has unmapped or moved the page. */
     public PinnedPage displaced() {

@@ -1,8 +1,10 @@
 package dev.pagetwin.spec.state;
 
 import dev.pagetwin.spec.id.Prot;
+import org.apiguardian.api.API;
 
 /** A page table entry that is not none. */
+@API(status = API.Status.EXPERIMENTAL, since = "2.1")
 public sealed interface Pte
         // Searches and reports follow this order, which would otherwise depend on how javac was run.
         permits Pte.Present, Pte.Zero, Pte.Migration, Pte.Swap {

@@ -2,6 +2,7 @@ package dev.pagetwin.spec.state;
 
 import java.util.List;
 import java.util.Objects;
+import org.apiguardian.api.API;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
@@ -10,6 +11,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param entries the page cache; a missing offset is a hole
  * @param ghost the expected content at each offset
  */
+@API(status = API.Status.EXPERIMENTAL, since = "2.1")
 public record SharedFile(IdMap<Offset, FileEntry> entries, IdMap<Offset, Content> ghost) {
     /** A file of holes. */
     public static SharedFile empty(List<Offset> offsets, int granules) {

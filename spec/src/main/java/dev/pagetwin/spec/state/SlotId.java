@@ -1,9 +1,11 @@
 package dev.pagetwin.spec.state;
 
 import java.util.List;
+import org.apiguardian.api.API;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** A swap slot: the offset of a swap entry. */
+@API(status = API.Status.EXPERIMENTAL, since = "2.1")
 public record SlotId(int index) implements Id {
     /** The most swap slots. Their numbers do not fit in 16 bits. */
     public static final int MAX = 1 << 17;

@@ -1,8 +1,10 @@
 package dev.pagetwin.spec.state;
 
 import java.util.List;
+import org.apiguardian.api.API;
 
 /** A swap device: the type in a swap entry. The lower the number, the higher its priority. */
+@API(status = API.Status.EXPERIMENTAL, since = "2.1")
 public record SwapDeviceId(int index) implements Id {
     private static final Universe<SwapDeviceId> ALL = new Universe<>(29, SwapDeviceId::new);
 

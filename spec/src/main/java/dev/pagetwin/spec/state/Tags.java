@@ -1,9 +1,11 @@
 package dev.pagetwin.spec.state;
 
 import java.util.Arrays;
+import org.apiguardian.api.API;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** The memory tags of one page: 1 to 4096 granules of 4 bits, granule 0 first. */
+@API(status = API.Status.EXPERIMENTAL, since = "2.1")
 public final class Tags {
     /** The granules of a 64K page. */
     public static final int MAX_GRANULES = 4096;

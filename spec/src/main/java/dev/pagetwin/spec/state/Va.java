@@ -1,9 +1,11 @@
 package dev.pagetwin.spec.state;
 
 import java.util.List;
+import org.apiguardian.api.API;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** A virtual page number within an address space. The order of the numbers is the order of the addresses. */
+@API(status = API.Status.EXPERIMENTAL, since = "2.1")
 public record Va(int index) implements Id {
     /** The most virtual pages of an address space. */
     public static final int MAX = 4096;

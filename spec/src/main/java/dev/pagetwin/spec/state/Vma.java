@@ -2,6 +2,7 @@ package dev.pagetwin.spec.state;
 
 import dev.pagetwin.spec.id.ForkAdvice;
 import dev.pagetwin.spec.id.Prot;
+import org.apiguardian.api.API;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
@@ -15,6 +16,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param dontCopy whether {@code VM_DONTCOPY} is set: a child does not have the VMA
  * @param wipeOnFork whether {@code VM_WIPEONFORK} is set: a child gets an empty VMA
  */
+@API(status = API.Status.EXPERIMENTAL, since = "2.1")
 public record Vma(
         Prot prot, boolean mte, @Nullable Offset offset, boolean locked, boolean dontCopy, boolean wipeOnFork) {
     /** A VMA that is not locked, and that fork copies. */

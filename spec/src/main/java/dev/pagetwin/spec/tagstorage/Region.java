@@ -2,6 +2,7 @@ package dev.pagetwin.spec.tagstorage;
 
 import java.util.List;
 import java.util.Locale;
+import org.apiguardian.api.API;
 
 /**
  * Data pages, and the pages that hold their tags ({@code struct tag_region}). The constructor rejects a region with too
@@ -14,6 +15,7 @@ import java.util.Locale;
  * @param blockPages tag pages per block; the layout of tags within a block is opaque
  * @param ratio how many data pages have their tags in one page
  */
+@API(status = API.Status.EXPERIMENTAL, since = "2.1")
 public record Region(int memStart, int memPages, int tagStart, int tagPages, int blockPages, int ratio) {
     /** Data pages per page of tags on real hardware: four bits for each sixteen bytes. */
     public static final int RATIO = 32;

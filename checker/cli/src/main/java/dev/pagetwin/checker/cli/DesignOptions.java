@@ -10,6 +10,7 @@ import dev.pagetwin.checker.linux.series.patch.Series;
 import dev.pagetwin.checker.linux.series.patch.SeriesReader;
 import dev.pagetwin.checker.model.bug.input.DesignName;
 import dev.pagetwin.checker.model.check.LitmusDesigns;
+import dev.pagetwin.checker.model.check.Rehearsal;
 import dev.pagetwin.checker.model.check.Remote;
 import dev.pagetwin.checker.model.design.ClassPath;
 import dev.pagetwin.checker.model.design.DesignException;
@@ -201,6 +202,13 @@ final class DesignOptions {
             return UserDesign.load(wanted, classpathEntries());
         } catch (DesignException e) {
             throw new BadInput(String.valueOf(e.getMessage()));
+        }
+    }
+
+    /** Runs counterexamples on a user's class before it is loaded; see {@link Rehearsal}. */
+    void rehearse(List<Path> files) {
+        if (names.size() == 1 && !isCompiled() && Designs.named(name()) == null) {
+            Rehearsal.of(() -> UserDesign.uninspected(name(), classpathEntries(), null), files);
         }
     }
 

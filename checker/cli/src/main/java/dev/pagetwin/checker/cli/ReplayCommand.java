@@ -70,6 +70,7 @@ final class ReplayCommand extends Command {
         } else if (cexFiles.stream().anyMatch(StepFileRunner::accepts)) {
             reject("with model steps", "--trace", "--gdb", "--before", "--debug-info");
         }
+        target.design().rehearse(cexFiles);
         if (cexFiles.size() == 1 && (target.wholeKernel() || !StepFileRunner.accepts(cexFiles.get(0)))) {
             target.checkInput(cexFiles.get(0));
         }

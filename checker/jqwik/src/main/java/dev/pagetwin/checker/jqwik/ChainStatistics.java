@@ -108,6 +108,11 @@ final class ChainStatistics implements Observer {
         return lines;
     }
 
+    /** Whether the property has run a chain. */
+    boolean hasStarted() {
+        return started;
+    }
+
     /** Whether the property got chains and ran none. */
     boolean ranNoChain() {
         return !started && tries.values().stream().anyMatch(ofDesign -> ofDesign.drawn() > 0);

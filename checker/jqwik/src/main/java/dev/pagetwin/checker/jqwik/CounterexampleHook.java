@@ -15,14 +15,17 @@ import dev.pagetwin.checker.model.twin.Run;
 import dev.pagetwin.checker.model.verdict.ModelVerdicts;
 import dev.pagetwin.checker.model.verdict.SearchEvidence.Gaps;
 import dev.pagetwin.spec.op.Op;
+import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicBoolean;
 import net.jqwik.api.lifecycle.AroundPropertyHook;
 import net.jqwik.api.lifecycle.PropagationMode;
 import net.jqwik.api.lifecycle.PropertyExecutionResult;
 import net.jqwik.api.lifecycle.PropertyExecutor;
 import net.jqwik.api.lifecycle.PropertyLifecycleContext;
+import net.jqwik.api.statistics.StatisticsReport;
 import org.apiguardian.api.API;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
@@ -37,6 +40,15 @@ public final class CounterexampleHook implements AroundPropertyHook {
     public PropertyExecutionResult aroundProperty(PropertyLifecycleContext context, PropertyExecutor property) {
         ChainStatistics statistics = new ChainStatistics();
         ChainStatistics.CURRENT.set(statistics);
+        // The tests of a contract without a chain print their own verdicts.
+        AtomicBoolean reported = new AtomicBoolean(context.targetMethod().getDeclaringClass() == LockstepContract.class
+                && context.targetMethod().getParameterCount() == 0);
+        boolean wantsTables = context.findAnnotation(StatisticsReport.class).isPresent()
+                || !context.findAnnotationsInContainer(StatisticsReport.class).isEmpty();
+        // Only jqwik's report has the values of further parameters.
+        boolean hasOnlyChain = context.targetMethod().getParameterCount() <= 1;
+        context.wrapReporter(shown -> new QuietReporter(
+                shown, () -> statistics.hasStarted() && !wantsTables, () -> reported.get() && hasOnlyChain));
         PropertyExecutionResult result = property.executeAndFinally(ChainStatistics.CURRENT::remove);
         if (result.status() == PropertyExecutionResult.Status.SUCCESSFUL && statistics.ranNoChain()) {
             return result.mapToFailed("no step ran; call run() on the chain, in the property's thread");
@@ -45,6 +57,11 @@ public final class CounterexampleHook implements AroundPropertyHook {
             TestResult coverage = ModelVerdicts.judge(new Gaps("coverage", statistics.gaps()));
             if (coverage.isInconclusive()) {
                 return result.mapToFailed(coverage.text());
+            }
+            if (statistics.hasStarted()) {
+                System.out.println("pagetwin: PASS: " + context.label() + ", seed "
+                        + result.seed().orElse("unknown"));
+                reported.set(true);
             }
             statistics.notes().forEach(note -> System.out.println("pagetwin: " + note));
         }
@@ -60,6 +77,8 @@ public final class CounterexampleHook implements AroundPropertyHook {
         if (thrown != error) {
             finished.addSuppressed(thrown);
         }
+        // Without a counterexample, only jqwik's report has the steps.
+        reported.set(finished.getCause() instanceof DetailedFailure);
         return result.mapToFailed(finished);
     }
 
@@ -84,7 +103,7 @@ public final class CounterexampleHook implements AroundPropertyHook {
             RandomSearch.Found found = new RandomSearch.Found(s.preset(), error.ops, error.divergence);
             Counterexample cex = new Hunt(seed, progress).chain(s.design(), s.compare(), found, s.allowed());
             return repeats(s.in(s.preset().withBounds(cex.bounds())), cex.ops(), FailureIdentity.of(cex.divergence()))
-                    ? FailureReport.write(cex, s.design(), s.reports(), name)
+                    ? report(cex, s, name, seed)
                     : notRepeated(error);
         } catch (ReferenceBug e) {
             return ofReference(error, e, name, seed);
@@ -92,6 +111,16 @@ public final class CounterexampleHook implements AroundPropertyHook {
             // The divergence matters more than its file.
             return new AssertionError(error.getMessage() + "; no counterexample was written: " + e, e);
         }
+    }
+
+    private static AssertionError report(Counterexample cex, Scenario s, String name, long seed) {
+        FailureReport.Text text = FailureReport.write(cex, s.design(), s.reports(), name);
+        List<String> message = new ArrayList<>(
+                List.of(s.design().name() + " " + cex.divergence().summary()));
+        message.addAll(text.advice());
+        List<String> details = new ArrayList<>(text.steps());
+        details.addAll(List.of("", "Found with @Property(seed = \"" + seed + "\")."));
+        return DetailedFailure.error(message, details);
     }
 
     /** Loads the user's classes again, as replay will, so that earlier chains have left nothing in them. */
@@ -112,7 +141,8 @@ public final class CounterexampleHook implements AroundPropertyHook {
         Scenario reference = new Scenario(Designs.reference(), s.preset(), Compare.STATE, s.allowed(), s.reports());
         AssertionError report = finish(new DivergenceError(reference, found.ops(), found.divergence()), name, seed);
         return new AssertionError(
-                "this is a bug of pagetwin, and not of " + s.design().name() + ": " + report.getMessage());
+                "this is a bug of pagetwin, and not of " + s.design().name() + ": " + report.getMessage(),
+                report.getCause());
     }
 
     private static AssertionError notRepeated(DivergenceError error) {

@@ -15,6 +15,7 @@ import dev.pagetwin.checker.model.twin.Design;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Collectors;
 import org.opentest4j.TestAbortedException;
 
 /** Runs one of the library's checks as a JUnit test. The verdict is the command line's, and begins the message. */
@@ -22,6 +23,7 @@ final class JunitCheck implements FailureWriter {
     private final String name;
     private final Path reports;
     private final List<String> errors = new ArrayList<>();
+    private final List<String> advice = new ArrayList<>();
     private int failures;
 
     /** @param name the test's class and method, which name its files in the directory {@code reports} */
@@ -47,8 +49,10 @@ final class JunitCheck implements FailureWriter {
     @Override
     public TestResult write(Counterexample cex, Design design, List<String> notes) {
         failures++;
-        AssertionError report = FailureReport.write(cex, design, reports, failures == 1 ? name : name + "-" + failures);
-        return Failures.of(cex).withDetail(report.getMessage() + "\n" + String.join("\n", notes));
+        FailureReport.Text text =
+                FailureReport.write(cex, design, reports, failures == 1 ? name : name + "-" + failures);
+        advice.addAll(text.advice());
+        return Failures.of(cex).withDetail(String.join("\n", text.steps()) + "\n" + String.join("\n", notes));
     }
 
     /**
@@ -62,23 +66,28 @@ final class JunitCheck implements FailureWriter {
         if (!errors.isEmpty()) {
             throw new BadInput(errors);
         }
-        String report = report(result);
         if (result.hasFailed()
                 || result.tests().stream().anyMatch(test -> test.isInconclusive() && !test.isBeyondModel())) {
-            AssertionError error = new AssertionError(report);
-            // The stack trace would point here, not at the bug.
-            error.setStackTrace(new StackTraceElement[0]);
-            throw error;
+            List<String> message = new ArrayList<>(List.of(result.lastLine()));
+            result.tests().stream()
+                    .filter(test -> test.isNewFailure() || test.isInconclusive())
+                    .forEach(test -> message.add(test.name() + ": " + test.text()));
+            message.addAll(advice);
+            throw DetailedFailure.error(message, details(result));
         }
+        String report = result.lastLine()
+                + details(result).stream()
+                        .map(line -> System.lineSeparator() + line)
+                        .collect(Collectors.joining());
         // Maven does not print the reason for a skip.
-        System.out.println("pagetwin: " + report);
+        System.out.println("pagetwin: " + (result.verdict() == Verdict.PASS ? "" : name + " is skipped: ") + report);
         if (result.verdict() != Verdict.PASS) {
             throw new TestAbortedException(report);
         }
     }
 
-    private static String report(RunResult result) {
-        List<String> lines = new ArrayList<>(List.of(result.lastLine()));
+    private static List<String> details(RunResult result) {
+        List<String> lines = new ArrayList<>();
         for (TestResult test : result.tests()) {
             if (test.verdict() != Verdict.PASS || !test.detail().isEmpty()) {
                 lines.add(test.name() + ": " + test.text());
@@ -86,6 +95,6 @@ final class JunitCheck implements FailureWriter {
             }
         }
         lines.addAll(result.summary());
-        return String.join(System.lineSeparator(), lines);
+        return lines;
     }
 }

@@ -118,6 +118,7 @@ public final class LockstepChains implements Arbitrary<ActionChain<Twin>> {
      * Chains for any design, which is compared strictly.
      *
      * @throws BadInput if there is no preset
+     * @hidden
      */
     @API(status = API.Status.INTERNAL)
     public static LockstepChains of(Design design, List<Preset> presets) {

@@ -9,6 +9,8 @@ import dev.pagetwin.checker.model.cex.Counterexamples;
 import dev.pagetwin.checker.model.check.ExhaustiveCheck;
 import dev.pagetwin.checker.model.check.FileCheck;
 import dev.pagetwin.checker.model.check.LitmusDesigns;
+import dev.pagetwin.checker.model.check.Rehearsal;
+import dev.pagetwin.checker.model.design.UserDesign;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.Twin;
 import dev.pagetwin.impl.arch.DesignHooks;
@@ -111,7 +113,7 @@ public abstract class LockstepContract {
     public void everyStateAgrees() {
         Design design = LockstepChains.load(design(), parameters());
         List<String> presets = presets().isEmpty() ? DEFAULT_EXHAUSTED : presets();
-        JunitCheck check = check("everyStateAgrees");
+        JunitCheck check = new JunitCheck(fileName("everyStateAgrees"), reports());
         RunContext context = check.start("exploring " + Phrases.first(3, presets));
         check.conclude(ExhaustiveCheck.of(design, chains().compare(), presets).runBesideChains(check, context));
     }
@@ -126,9 +128,10 @@ public abstract class LockstepContract {
      */
     @Example
     public void fixedCounterexamplesPass() throws IOException {
-        Design design = LockstepChains.load(design(), parameters());
         List<Path> files = files(counterexamples(), DEFAULT_COUNTEREXAMPLES, Counterexamples.ENDING);
-        JunitCheck check = check("fixedCounterexamplesPass");
+        Rehearsal.of(() -> UserDesign.uninspected(design(), parameters()), files);
+        Design design = LockstepChains.load(design(), parameters());
+        JunitCheck check = new JunitCheck(fileName("fixedCounterexamplesPass"), reports());
         check.conclude(
                 new FileCheck(design, chains().compare(), check.start("replaying " + counterexamples())).run(files));
     }
@@ -147,13 +150,13 @@ public abstract class LockstepContract {
         List<Path> files = files(litmusTests(), DEFAULT_LITMUS_TESTS, Litmus.ENDING);
         Design design = LockstepChains.load(design(), parameters());
         LitmusDesigns.Judged judged = new LitmusDesigns.Judged(design.name(), design, chains().compare());
-        JunitCheck check = check("litmusTestsPass");
+        JunitCheck check = new JunitCheck(fileName("litmusTestsPass"), reports());
         check.conclude(new LitmusDesigns(List.of(judged), check, check.start("running " + litmusTests()))
                 .run(files.stream().map(LitmusFiles::read).toList()));
     }
 
-    private JunitCheck check(String method) {
-        return new JunitCheck(getClass().getName() + "." + method, reports());
+    private String fileName(String method) {
+        return getClass().getName() + "." + method;
     }
 
     private static List<Path> files(Path directory, Path defaultDirectory, String ending) throws IOException {

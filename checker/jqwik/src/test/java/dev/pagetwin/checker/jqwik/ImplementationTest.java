@@ -4,14 +4,18 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.pagetwin.checker.model.bug.SeededBug;
 import dev.pagetwin.checker.model.bug.SeededBugs;
+import dev.pagetwin.checker.model.bug.input.CexFiles;
 import dev.pagetwin.checker.model.cex.CexException;
 import dev.pagetwin.checker.model.cex.Counterexamples;
 import dev.pagetwin.checker.model.cex.Replay;
+import dev.pagetwin.checker.model.check.FileCheck;
 import dev.pagetwin.checker.model.design.Designs;
 import dev.pagetwin.checker.model.random.suite.SuitePart;
+import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Run;
 import dev.pagetwin.checker.model.twin.Twin;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.Objects;
 import java.util.stream.Stream;
 import net.jqwik.api.Arbitraries;
@@ -115,6 +119,15 @@ class ImplementationTest {
                         .reproducesWithHarm(Counterexamples.load(bug.file()), bug.design(), Designs.reference()))
                 .as("pagetwin replay %s", id)
                 .isTrue();
+    }
+
+    /** The counterexamples of bugs that the implementation once had. To add one, copy its file to that directory. */
+    @Example
+    void fixedCounterexamplesPass() {
+        Path directory = Counterexamples.directory().resolve("fixed");
+        JunitCheck check = new JunitCheck("fixedCounterexamplesPass", FailureReport.DEFAULT_DIRECTORY);
+        check.conclude(new FileCheck(null, Compare.STATE, check.start("replaying " + directory))
+                .run(CexFiles.below(directory)));
     }
 
     @Example

@@ -21,8 +21,12 @@ import org.junit.platform.launcher.core.LauncherFactory;
 public final class Jqwik {
     private Jqwik() {}
 
-    /** Why a property failed or was skipped, or null if it passed, and all that jqwik reported. */
-    public record Result(boolean skipped, String failure, String report) {}
+    /**
+     * @param failure why a property failed or was skipped, or null if it passed
+     * @param message the part of that which a build tool repeats in its summary
+     * @param report all that jqwik has reported
+     */
+    public record Result(boolean skipped, String failure, String message, String report) {}
 
     /** Runs the public method of that name. jqwik remembers a failure in {@code directory}. */
     public static Result run(Class<?> test, String property, Path directory) {
@@ -59,8 +63,15 @@ public final class Jqwik {
         assertThat(results).hasSize(1);
         return new Result(
                 results.get(0).getStatus() == TestExecutionResult.Status.ABORTED,
-                results.get(0).getThrowable().map(e -> "" + e.getMessage()).orElse(null),
+                results.get(0).getThrowable().map(Jqwik::text).orElse(null),
+                results.get(0).getThrowable().map(Throwable::getMessage).orElse(null),
                 report.toString());
+    }
+
+    /** The message of an error, and the steps that it has as its cause. */
+    public static String text(Throwable error) {
+        return error.getMessage()
+                + (error.getCause() instanceof DetailedFailure steps ? "\n" + steps.getMessage() : "");
     }
 
     /** Whether the chain that a property would get for this run fails. */

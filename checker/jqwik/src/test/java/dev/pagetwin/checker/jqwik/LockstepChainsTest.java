@@ -1,6 +1,7 @@
 package dev.pagetwin.checker.jqwik;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.pagetwin.checker.model.bug.SeededBugs;
@@ -16,8 +17,10 @@ import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.FailureClass;
 import dev.pagetwin.checker.model.twin.Run;
 import dev.pagetwin.checker.model.twin.Twin;
+import dev.pagetwin.impl.arch.DesignHooks;
 import dev.pagetwin.spec.op.Mmap;
 import dev.pagetwin.spec.preset.Presets;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -30,9 +33,12 @@ import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.Provide;
 import net.jqwik.api.state.ActionChain;
+import net.jqwik.api.statistics.StatisticsReport;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import outside.FewSlots;
+import outside.Watched;
 
 /** The chains as the author of a jqwik property uses them. */
 class LockstepChainsTest {
@@ -53,6 +59,12 @@ class LockstepChainsTest {
 
         @Property(seed = "-7000000000000000001", tries = 30)
         public void fixedSeed(@ForAll("chains") ActionChain<Twin> chain) {
+            body.accept(chain);
+        }
+
+        @Property(seed = "-7000000000000000001", tries = 30)
+        @StatisticsReport
+        public void withStatistics(@ForAll("chains") ActionChain<Twin> chain) {
             body.accept(chain);
         }
 
@@ -90,10 +102,14 @@ class LockstepChainsTest {
     }
 
     @Test
+    @Tag("slow")
     void aDivergenceIsShrunkMinimisedAndWritten() throws Exception {
         Jqwik.Result result = run(buggy(PRESET + "@linux-6.12"));
-        assertThat(result.report()).contains("Shrunk Sample", "seed = -7000000000000000001");
-        assertThat(result.failure()).contains("pagetwin replay '" + file() + "'");
+        assertThat(result.report()).as("jqwik does not print the failure again").isEmpty();
+        assertThat(result.failure()).contains("State changes by step", "seed = \"-7000000000000000001\"");
+        assertThat(result.message())
+                .contains("pagetwin replay '" + file() + "'")
+                .doesNotContain("State changes");
         CexFile file = Counterexamples.read(file());
         assertThat(file.counterexample().bug()).isEqualTo(BUG);
         assertThat(file.counterexample().steps()).hasSize(SeededBugs.named(BUG).shortest());
@@ -103,17 +119,37 @@ class LockstepChainsTest {
     }
 
     @Test
+    @Tag("slow")
     void theNextRunStartsWithTheShrunkChain() {
         Jqwik.Result first = run("randomSeed", buggy(PRESET), ActionChain::run);
+        List<List<String>> triedFirst = List.copyOf(tried);
         Jqwik.Result second = run("randomSeed", buggy(PRESET), ActionChain::run);
-        List<String> shrunk = tried.get(0);
-        // The report begins with the shrunk sample, or with the only one if no step could go.
-        assertThat(first.report().split("Original Sample")[0]).contains(shrunk.toString());
-        assertThat(second.report()).contains("tries = 1 ");
+        assertThat(tried.get(0)).isIn(triedFirst).hasSizeLessThan(20);
         assertThat(second.failure()).isNotNull().isEqualTo(first.failure());
         assertThat(run("randomSeed", LockstepChains.of("mte", PRESET), ActionChain::run)
                         .failure())
                 .isNull();
+    }
+
+    @Test
+    @Tag("slow")
+    void aBreakpointInAHookIsFirstHitInTheStepsOfAFile() throws IOException {
+        Files.copy(SeededBugs.named("unuse-forgets-restore").file(), temp.resolve("fixed.cex"));
+        LockstepContract contract = new LockstepContract() {
+            @Override
+            protected Class<? extends DesignHooks> design() {
+                return Watched.class;
+            }
+
+            @Override
+            protected Path counterexamples() {
+                return temp;
+            }
+        };
+        assertThat(Breakpoint.firstStackIn(
+                        () -> assertThatCode(contract::fixedCounterexamplesPass).doesNotThrowAnyException()))
+                .contains("Replays")
+                .doesNotContain("Inspector");
     }
 
     @Test
@@ -126,7 +162,10 @@ class LockstepChainsTest {
     void seedAndTriesDetermineTheChains() {
         LockstepChains chains =
                 LockstepChains.of("mte", "tiny-swap", "swap+fork").withMaxSteps(20);
-        Jqwik.Result result = run(chains);
+        assertThat(run(chains).report())
+                .as("a pass prints no table unless asked")
+                .isEmpty();
+        Jqwik.Result result = run("withStatistics", chains, ActionChain::run);
         assertThat(result.failure()).isNull();
         int steps = tried.stream().mapToInt(List::size).sum();
         assertThat(result.report()).contains("(30) presets", "swap+fork", "(" + steps + ") operations", "(rejected)");

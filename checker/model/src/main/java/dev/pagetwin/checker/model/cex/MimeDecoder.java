@@ -27,13 +27,7 @@ public final class MimeDecoder {
     /** mime4j reads through one stream for each level, so unlimited nesting would overflow the stack. */
     private static final int MAX_DEPTH = 32;
 
-    private final String file;
-    private final List<String> parts = new ArrayList<>();
-    private boolean needsDecoding;
-
-    private MimeDecoder(String file) {
-        this.file = file;
-    }
+    private MimeDecoder() {}
 
     /**
      * The text of each part, in order. Input that needs no decoding is returned whole, so that errors have its line numbers.
@@ -46,45 +40,63 @@ public final class MimeDecoder {
         if (!MAIL_START.matcher(plain).lookingAt()) {
             return List.of(plain);
         }
-        MimeDecoder decoder = new MimeDecoder(file);
         try {
-            // ISO 8859-1 preserves every byte.
-            for (String mail : MBOX_SEPARATOR.split(new String(bytes, StandardCharsets.ISO_8859_1))) {
-                decoder.readMail(mail.getBytes(StandardCharsets.ISO_8859_1));
-            }
-        } catch (IOException | MimeException e) {
-            throw new CexException(file, 1, 1, "malformed MIME", "a mail or a counterexample");
-        }
-        return decoder.needsDecoding ? decoder.parts : List.of(plain);
-    }
-
-    private void readMail(byte[] mail) throws IOException, MimeException, CexException {
-        MimeTokenStream tokens = new MimeTokenStream(MimeConfig.PERMISSIVE);
-        tokens.parse(new ByteArrayInputStream(mail));
-        int depth = 0;
-        for (EntityState state = tokens.getState(); state != EntityState.T_END_OF_STREAM; state = tokens.next()) {
-            switch (state) {
-                case T_START_MESSAGE, T_START_BODYPART -> depth++;
-                case T_END_MESSAGE, T_END_BODYPART -> depth--;
-                case T_BODY -> readBody(tokens.getBodyDescriptor(), tokens.getDecodedInputStream());
-                default -> {}
-            }
-            if (depth > MAX_DEPTH) {
-                throw new CexException(file, 1, 1, "deeply nested MIME parts", "at most " + MAX_DEPTH + " levels");
-            }
-            needsDecoding |= depth > 1;
+            return new Mails(file).decode(bytes, plain);
+        } catch (NoClassDefFoundError withoutParser) {
+            throw new CexException(file, 1, 1, "a mail", "a plain counterexample, or mime4j on the class path");
         }
     }
 
-    private void readBody(BodyDescriptor body, InputStream decoded) throws IOException {
-        Charset charset = CharsetUtil.lookup(body.getCharset());
-        if (charset == null || charset.equals(StandardCharsets.US_ASCII)) {
-            // An attached counterexample is UTF-8, and seldom declares a charset.
-            charset = StandardCharsets.UTF_8;
+    /** The part that needs mime4j, which only the command line has. */
+    private static final class Mails {
+        private final String file;
+        private final List<String> parts = new ArrayList<>();
+        private boolean needsDecoding;
+
+        Mails(String file) {
+            this.file = file;
         }
-        parts.add(new String(decoded.readAllBytes(), charset));
-        needsDecoding |= MimeUtil.isBase64Encoding(body.getTransferEncoding())
-                || MimeUtil.isQuotedPrintableEncoded(body.getTransferEncoding())
-                || !charset.equals(StandardCharsets.UTF_8);
+
+        List<String> decode(byte[] bytes, String plain) throws CexException {
+            try {
+                // ISO 8859-1 preserves every byte.
+                for (String mail : MBOX_SEPARATOR.split(new String(bytes, StandardCharsets.ISO_8859_1))) {
+                    readMail(mail.getBytes(StandardCharsets.ISO_8859_1));
+                }
+            } catch (IOException | MimeException e) {
+                throw new CexException(file, 1, 1, "malformed MIME", "a mail or a counterexample");
+            }
+            return needsDecoding ? parts : List.of(plain);
+        }
+
+        private void readMail(byte[] mail) throws IOException, MimeException, CexException {
+            MimeTokenStream tokens = new MimeTokenStream(MimeConfig.PERMISSIVE);
+            tokens.parse(new ByteArrayInputStream(mail));
+            int depth = 0;
+            for (EntityState state = tokens.getState(); state != EntityState.T_END_OF_STREAM; state = tokens.next()) {
+                switch (state) {
+                    case T_START_MESSAGE, T_START_BODYPART -> depth++;
+                    case T_END_MESSAGE, T_END_BODYPART -> depth--;
+                    case T_BODY -> readBody(tokens.getBodyDescriptor(), tokens.getDecodedInputStream());
+                    default -> {}
+                }
+                if (depth > MAX_DEPTH) {
+                    throw new CexException(file, 1, 1, "deeply nested MIME parts", "at most " + MAX_DEPTH + " levels");
+                }
+                needsDecoding |= depth > 1;
+            }
+        }
+
+        private void readBody(BodyDescriptor body, InputStream decoded) throws IOException {
+            Charset charset = CharsetUtil.lookup(body.getCharset());
+            if (charset == null || charset.equals(StandardCharsets.US_ASCII)) {
+                // An attached counterexample is UTF-8, and seldom declares a charset.
+                charset = StandardCharsets.UTF_8;
+            }
+            parts.add(new String(decoded.readAllBytes(), charset));
+            needsDecoding |= MimeUtil.isBase64Encoding(body.getTransferEncoding())
+                    || MimeUtil.isQuotedPrintableEncoded(body.getTransferEncoding())
+                    || !charset.equals(StandardCharsets.UTF_8);
+        }
     }
 }

@@ -89,7 +89,7 @@ final class BudgetedSearch {
         return (activity, done, total) -> {
             long steps = search.coverage().steps();
             throughput.at("all presets", steps);
-            String text = steps == 0 ? activity : Phrases.count(steps, "step");
+            String text = steps == 0 ? activity : Phrases.count(steps, "random step");
             Duration time = context.budget().time();
             if (time == null) {
                 context.progress().at(text, steps, budgetSteps + extraSteps);

@@ -10,6 +10,7 @@ import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.cex.Counterexamples;
 import dev.pagetwin.checker.model.design.Designs;
 import dev.pagetwin.checker.model.report.CexText;
+import dev.pagetwin.checker.model.report.FailureAdvice;
 import dev.pagetwin.checker.model.report.Locations;
 import dev.pagetwin.checker.model.report.RecordedRun;
 import dev.pagetwin.checker.model.report.html.CexPage;
@@ -45,7 +46,8 @@ public final class Failures {
 
     /** A replayed file that a design has failed, with the steps as the design ran them. */
     static TestResult replayed(CexFile file, Counterexample failure, Divergence divergence, Design design) {
-        List<String> steps = CexText.stepsBelowHeadline(failure, RecordedRun.of(failure, design));
+        RecordedRun recording = RecordedRun.of(failure, design);
+        List<String> steps = CexText.stepsBelowHeadline(failure, recording);
         List<String> lines = new ArrayList<>();
         if (!divergence.differences().isEmpty() && !divergence.broken().isEmpty()) {
             lines.addAll(Wrap.words("  ", "(breaks " + String.join(", ", divergence.broken()) + ")"));
@@ -59,6 +61,7 @@ public final class Failures {
             lines.addAll(Wrap.words("  ", "The file's last step is " + ownSteps + ". The others are from " + ENDING));
         }
         lines.addAll(steps);
+        lines.addAll(FailureAdvice.source(failure, recording, design));
         return ModelVerdicts.judge(
                         new Diverged(file.name(), failure.divergence().words()))
                 .withSignature(file.counterexample().id() + ": " + divergence.words())
@@ -84,10 +87,14 @@ public final class Failures {
         List<String> notes = new ArrayList<>(design.failureNotes(cex.bounds(), cex.compare(), cex.ops()));
         notes.addAll(origin);
         Path file = context.out().resolve(cex.id() + Counterexamples.ENDING);
-        String detail = "\n" + String.join("\n", CexText.belowHeadline(cex, run)) + "\n\n" + String.join("\n", notes);
+        String steps = "\n" + String.join("\n", CexText.belowHeadline(cex, run)) + "\n\n";
+        String detail = steps + String.join("\n", notes);
+        notes.addAll(FailureAdvice.lines(cex, run, design, file));
         TestResult test = of(cex).withHtml(() -> CexPage.of(CexReportData.of(cex, run)));
         return context.tryWrite(() -> CexFiles.write(file, cex))
-                ? test.withDetail(detail).withCounterexample(file).withLocation(Locations.of(cex, file.toString()))
+                ? test.withDetail(steps + String.join("\n", notes))
+                        .withCounterexample(file)
+                        .withLocation(Locations.of(cex, file.toString()))
                 : test.withDetail(detail + "\n" + Counterexamples.print(cex));
     }
 

@@ -43,6 +43,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** The stages of {@code check} for a design: replays files, runs the {@link BudgetedSearch}, shrinks its failure, and reports. */
 public final class RandomCheck {
+    private static final int PERCENT_AFTER_FILES = 5, PERCENT_BEFORE_SUITE = 55;
+
     private final @Nullable Design given;
     private final Design design;
     private final Compare compare;
@@ -102,12 +104,15 @@ public final class RandomCheck {
         RunSchedule schedule = new RunSchedule(design, compare, asked, KnownScenario.committed());
         Replayed files = replayFiles();
         RandomSearch search = new RandomSearch(schedule, workers());
-        BudgetedSearch budgeted = new BudgetedSearch(schedule, search, /* ofDesign= */ given != null, isKnown, context);
+        boolean hasSuite = given == null && settings.presets().isEmpty();
+        RunContext searching = part(PERCENT_AFTER_FILES, hasSuite ? PERCENT_BEFORE_SUITE : 100);
+        BudgetedSearch budgeted =
+                new BudgetedSearch(schedule, search, /* ofDesign= */ given != null, isKnown, searching);
         RandomSearch.Found found = budgeted.run();
         CheckReport.Failure diverged = found == null ? null : shrink(design, compare, found);
         SuiteCheck suite = null;
-        if (given == null && settings.presets().isEmpty() && found == null) {
-            suite = SuiteCheck.run(budgeted.shareOfDefault(), budgeted::isNew, context);
+        if (hasSuite && found == null) {
+            suite = SuiteCheck.run(budgeted.shareOfDefault(), budgeted::isNew, part(PERCENT_BEFORE_SUITE, 100));
             diverged = shrink(suite);
         }
         budgeted.knownFailures()
@@ -129,6 +134,11 @@ public final class RandomCheck {
                 context.stop().requested(),
                 design.untested());
         return result(report, budgeted.throughput());
+    }
+
+    /** The context of a stage that takes the whole check from one percentage to another. */
+    private RunContext part(int from, int to) {
+        return context.withProgress(context.progress().between(from, to));
     }
 
     private RunResult result(CheckReport report, Throughput throughput) {
@@ -155,8 +165,11 @@ public final class RandomCheck {
         if (directory == null && given == null) {
             directory = Counterexamples.directory();
         }
-        Replays replays =
-                Replays.of(directory == null ? List.of() : CexFiles.below(directory), given, compare, context);
+        Replays replays = Replays.of(
+                directory == null ? List.of() : CexFiles.below(directory),
+                given,
+                compare,
+                part(0, PERCENT_AFTER_FILES));
         if (!replays.unreadable().isEmpty()) {
             throw new BadInput(replays.unreadable());
         }
@@ -207,14 +220,11 @@ public final class RandomCheck {
 
     private CheckReport.Failure shrink(Design failing, Compare comparison, RandomSearch.Found found) {
         context.progress()
-                .at("shrinking a failure of " + Phrases.count(found.ops().size(), "step"), 0, Long.MAX_VALUE);
+                .at("shrinking a failure of " + Phrases.count(found.ops().size(), "step"), 0, 0);
         Counterexample cex = new Hunt(context.seed(), context.stop()).design(failing, comparison, found);
-        List<String> notes = failing != design && failing instanceof UserDesign hooks
-                ? List.of("replay it with --design " + hooks.fullName())
-                : List.of();
 
         String signature = Failures.signature(found.divergence());
-        tests.add(0, Failures.writer(context).write(cex, failing, notes).withSignature(signature));
+        tests.add(0, Failures.writer(context).write(cex, failing, List.of()).withSignature(signature));
 
         return new CheckReport.Failure(found.preset().name(), cex.id() + Counterexamples.ENDING, cex);
     }

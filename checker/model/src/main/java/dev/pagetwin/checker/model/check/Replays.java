@@ -56,7 +56,7 @@ final class Replays {
             if (context.stop().requested()) {
                 break;
             }
-            context.progress().at(String.valueOf(file.getFileName()), replays.tests.size(), files.size());
+            context.progress().at("replaying " + file.getFileName(), replays.tests.size(), files.size());
             replays.replay(file);
         }
         return replays;

@@ -27,7 +27,7 @@ record SuiteCheck(String summary, @Nullable PlannedRun failed, RandomSearch.@Nul
         List<SuitePart> parts = List.copyOf(EnumSet.complementOf(EnumSet.of(SuitePart.CORE_MM)));
         StringJoiner summary = new StringJoiner(", ");
         for (SuitePart part : parts) {
-            context.progress().at(part.text(), parts.indexOf(part), parts.size());
+            context.progress().at("testing " + subject(part), parts.indexOf(part), parts.size());
             List<PlannedRun> runs = context.stop().requested() ? List.of() : part.runs(context.seed());
             int wanted = (int) Math.ceil(share * runs.size());
             int done = 0;
@@ -38,9 +38,24 @@ record SuiteCheck(String summary, @Nullable PlannedRun failed, RandomSearch.@Nul
                     return new SuiteCheck(summary.toString(), planned, found);
                 }
             }
-            summary.add(part.text() + " (" + (done < runs.size() ? done + " of " : "")
+            summary.add(subject(part) + " (" + (done < runs.size() ? done + " of " : "")
                     + Phrases.count(runs.size(), "run") + ")");
         }
         return new SuiteCheck(summary.toString(), null, null);
+    }
+
+    /** What a part tests, for a reader who has not seen the implementation. */
+    private static String subject(SuitePart part) {
+        return switch (part) {
+            case TAG_STORES -> "other ways to save tags";
+            case TAG_STORAGE -> "dynamic tag storage";
+            case HOOK_ADAPTERS -> "users' designs";
+            case HOOK_CALLS -> "the arguments of their hooks";
+            case BULK_CALLS -> "calls on many pages at once";
+            case FAST_LOOPS -> "the optimised loops of those";
+            case SNAPSHOTS -> "saved and restored states";
+            case SIZE_THRESHOLDS -> "large data structures";
+            default -> part.text();
+        };
     }
 }

@@ -56,7 +56,11 @@ public final class UserDesign implements Design {
     private final DesignHooks sample;
 
     private UserDesign(
-            DesignParameters.Call call, List<Path> classpath, DesignLoader loader, @Nullable ClassLoader test)
+            DesignParameters.Call call,
+            List<Path> classpath,
+            DesignLoader loader,
+            @Nullable ClassLoader test,
+            boolean learnsLeaks)
             throws DesignException {
         this.classpath = List.copyOf(classpath);
         this.call = call;
@@ -64,7 +68,7 @@ public final class UserDesign implements Design {
         this.loader = loader;
         this.savesAtUnmap = sample instanceof ArchHooks hooks && hooks.savesAtUnmap();
         this.scrubs = sample instanceof ArchHooks hooks && hooks.scrubs();
-        this.inspector = new Inspector(() -> makeAgain(call), loader.loaded);
+        this.inspector = new Inspector(() -> makeAgain(call), loader.loaded, learnsLeaks);
         this.testStatics = test == null
                 ? TestStatics.NONE
                 : TestStatics.of(
@@ -88,11 +92,31 @@ public final class UserDesign implements Design {
      * @throws BadInput if one of its properties is malformed
      */
     public static UserDesign load(String name, List<Path> classpath) throws DesignException {
-        return load(name, classpath, null);
+        return load(name, classpath, null, /* learnsLeaks= */ true);
+    }
+
+    /**
+     * Loads a design without calling its hooks. Leaks in its fields then go unnoticed, so it must not get a verdict.
+     *
+     * @param test the loader in which a test has the design's classes already, or null
+     * @throws DesignException as {@link #load} does
+     */
+    public static UserDesign uninspected(String name, List<Path> classpath, @Nullable ClassLoader test)
+            throws DesignException {
+        return load(name, classpath, test, /* learnsLeaks= */ false);
+    }
+
+    /**
+     * Reloads a class that a test has, without calling its hooks.
+     *
+     * @throws DesignException as {@link #of(Class, List)} does
+     */
+    public static UserDesign uninspected(Class<?> type, List<?> parameters) throws DesignException {
+        return uninspected(type.getName() + DesignParameters.format(type, parameters), placeOf(type), loaderOf(type));
     }
 
     /** @param test the loader in which a test has the design's classes already, or null */
-    private static UserDesign load(String name, List<Path> classpath, @Nullable ClassLoader test)
+    private static UserDesign load(String name, List<Path> classpath, @Nullable ClassLoader test, boolean learnsLeaks)
             throws DesignException {
         String className = DesignParameters.strip(name);
         // The loader stays open: the design may load more of its classes at any step.
@@ -117,7 +141,7 @@ public final class UserDesign implements Design {
         }
         try {
             requireHooks(type);
-            return new UserDesign(DesignParameters.bind(type, name), classpath, loader, test);
+            return new UserDesign(DesignParameters.bind(type, name), classpath, loader, test, learnsLeaks);
         } catch (DesignException | BadInput e) {
             throw e;
         } catch (Throwable e) {
@@ -157,13 +181,16 @@ public final class UserDesign implements Design {
      * @throws BadInput if the test has set a static field that the design reads
      */
     public static UserDesign of(Class<?> type, List<?> parameters) throws DesignException {
+        String name = type.getName() + DesignParameters.format(type, parameters);
+        return load(name, placeOf(type), loaderOf(type), /* learnsLeaks= */ true);
+    }
+
+    /** The jar or directory that has a class, if that is known. */
+    private static List<Path> placeOf(Class<?> type) throws DesignException {
         CodeSource source = type.getProtectionDomain().getCodeSource();
         URL place = source == null ? null : source.getLocation();
         try {
-            return load(
-                    type.getName() + DesignParameters.format(type, parameters),
-                    place == null ? List.of() : List.of(Path.of(place.toURI())),
-                    loaderOf(type));
+            return place == null ? List.of() : List.of(Path.of(place.toURI()));
         } catch (URISyntaxException | FileSystemNotFoundException e) {
             throw new DesignException("design " + type.getName() + ": found it at " + place + ", expected a file");
         }

@@ -227,7 +227,7 @@ public final class RunSchedule {
         if (waves < waveSizes) {
             return "only " + waves + " of " + waveSizes + " machines, since the search was short";
         }
-        return Phrases.count(waves, "wave") + " on " + waveSizes + " machines, " + WaveSize.describe(lap(0));
+        return Phrases.count(waves, "run") + " on " + waveSizes + " machines, " + WaveSize.describe(lap(0));
     }
 
     /** The run with this number, from 0. */

@@ -97,8 +97,9 @@ public record CheckReport(
                 .sum();
         String bugs =
                 replayed.onTarget() ? replayed.counts() : Phrases.count(replayed.caught(), "seeded bug") + " replayed";
-        return Phrases.count(coverage.steps(), "random step") + " in " + Phrases.count(presetsRun(), "preset")
-                + (waves == 0 ? "" : " and " + Phrases.count(waves, "wave")) + " without a divergence, " + bugs;
+        return Phrases.count(coverage.steps(), "random step") + " in " + Phrases.count(presetsRun(), "small model")
+                + (waves == 0 ? "" : " and " + Phrases.count(waves, "run") + " at real sizes")
+                + " without a divergence, " + bugs;
     }
 
     private String diverges() {

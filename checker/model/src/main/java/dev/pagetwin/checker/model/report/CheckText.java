@@ -69,7 +69,7 @@ public final class CheckText {
                     "on both sides: data, tags, pages, PTEs, slots, and "
                             + CheckReport.properties().count() + " properties");
             addSection("real sizes", report.realSizes());
-            addSection("exhausted", report.exhausted());
+            addSection("in full", report.exhausted());
             String suite = report.suite();
             if (suite != null) {
                 addSection("also tested", suite);
@@ -84,7 +84,7 @@ public final class CheckText {
                     "never ran",
                     String.join(", ", report.neverPossible()) + "; the design or its presets may rule these out");
         }
-        addSection("not covered", "kernel code other than the target");
+        addSection("not covered", "Linux itself: this has tested a model of its mm code");
         if (report.replayed().onTarget()) {
             return;
         }

@@ -1,5 +1,7 @@
 package dev.pagetwin.checker.model.twin;
 
+import org.apiguardian.api.API;
+
 /**
  * One field in which specification and implementation differ.
  *
@@ -7,6 +9,7 @@ package dev.pagetwin.checker.model.twin;
  * @param spec the specification's value
  * @param impl the implementation's value
  */
+@API(status = API.Status.EXPERIMENTAL, since = "2.1")
 public record Difference(String path, String spec, String impl) {
     /** Reduces two long tag strings to the first differing granule and a count. Other values are unchanged. */
     public Difference brief() {

@@ -3,6 +3,7 @@ package dev.pagetwin.checker.model.twin;
 import dev.pagetwin.impl.RepError;
 import java.util.ArrayList;
 import java.util.List;
+import org.apiguardian.api.API;
 
 /**
  * The first failure of a run that compares an implementation with the specification.
@@ -12,6 +13,7 @@ import java.util.List;
  * @param differences the differing fields, in a fixed order; for a crash or failed consistency check, the exception
  * @param broken the violated invariants and hardware event monitors, in catalogue order
  */
+@API(status = API.Status.EXPERIMENTAL, since = "2.1")
 public record Divergence(FailureClass failure, int step, List<Difference> differences, List<String> broken) {
     /** The notice printed with a possible information leak; see {@link #leaksInformation}. */
     public static final String DISCLOSURE_NOTICE =

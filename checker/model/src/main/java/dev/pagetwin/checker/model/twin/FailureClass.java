@@ -1,6 +1,9 @@
 package dev.pagetwin.checker.model.twin;
 
+import org.apiguardian.api.API;
+
 /** The kinds of failure. Shrinking preserves the kind. */
+@API(status = API.Status.EXPERIMENTAL, since = "2.1")
 public enum FailureClass {
     /** A result or the abstract state differs from the specification's. */
     DIVERGENCE("diverges"),

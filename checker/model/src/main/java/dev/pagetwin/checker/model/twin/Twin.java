@@ -31,13 +31,21 @@ public final class Twin {
     /** Whether the specification has adopted a choice of the design, and so may be in a state that it cannot reach alone. */
     private boolean hasAdopted;
 
-    /** Boots the specification and the implementation. */
+    /**
+     * Boots the specification and the implementation.
+     *
+     * @hidden
+     */
     @API(status = API.Status.INTERNAL)
     public Twin(Bounds bounds, Design design, Compare compare, Observer observer) {
         this(bounds, design.boot(bounds), compare, observer);
     }
 
-    /** Uses a kernel that has just booted. */
+    /**
+     * Uses a kernel that has just booted.
+     *
+     * @hidden
+     */
     @API(status = API.Status.INTERNAL)
     public Twin(Bounds bounds, Kernel kernel, Compare compare, Observer observer) {
         this.compare = compare;
@@ -63,25 +71,41 @@ public final class Twin {
         return impl.machine(machine);
     }
 
-    /** The implementation under test. */
+    /**
+     * The implementation under test.
+     *
+     * @hidden
+     */
     @API(status = API.Status.INTERNAL)
     public Implementation implementation() {
         return impl;
     }
 
-    /** The counts of how often each property has applied. */
+    /**
+     * The counts of how often each property has applied.
+     *
+     * @hidden
+     */
     @API(status = API.Status.INTERNAL)
     public Oracle oracle() {
         return oracle;
     }
 
-    /** How the two sides are compared. */
+    /**
+     * How the two sides are compared.
+     *
+     * @hidden
+     */
     @API(status = API.Status.INTERNAL)
     public Compare comparison() {
         return compare;
     }
 
-    /** Reports property coverage to the observer. Call once, at the end of a run. */
+    /**
+     * Reports property coverage to the observer. Call once, at the end of a run.
+     *
+     * @hidden
+     */
     @API(status = API.Status.INTERNAL)
     public void report() {
         oracle.report(observer);

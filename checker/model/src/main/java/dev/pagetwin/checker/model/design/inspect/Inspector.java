@@ -52,10 +52,11 @@ public final class Inspector {
      *
      * @param designs creates an instance
      * @param loadedClasses a live view of the user's classes that are loaded
+     * @param learnsLeaks whether to run the workloads that show where the design keeps tags
      * @throws Unsupported if the design has static state
      * @throws BadInput if one of its properties is malformed
      */
-    public Inspector(Supplier<DesignHooks> designs, Collection<Class<?>> loadedClasses) {
+    public Inspector(Supplier<DesignHooks> designs, Collection<Class<?>> loadedClasses, boolean learnsLeaks) {
         this.designs = designs;
         this.statics = new StaticState(loadedClasses);
         statics.check();
@@ -63,7 +64,7 @@ public final class Inspector {
         this.always = new PropertyMethods(sample.getClass(), Always.class);
         this.sometimes = new PropertyMethods(sample.getClass(), Sometimes.class);
         this.copiedFields = copiedFields(sample);
-        this.leaks = sample instanceof ArchHooks
+        this.leaks = learnsLeaks && sample instanceof ArchHooks
                 ? LeakRule.learn(() -> (ArchHooks) designs.get(), workloadFailures::add)
                 : null;
         statics.check();
