@@ -5,7 +5,7 @@
 
   <groupId>dev.pagetwin</groupId>
   <artifactId>pagetwin</artifactId>
-  <version>2.0.0</version>
+  <version>2.1.0</version>
   <packaging>pom</packaging>
 
   <name>pagetwin</name>
@@ -84,8 +84,8 @@
     <spotless-plugin.version>3.11.0</spotless-plugin.version>
     <surefire-plugin.version>3.6.1</surefire-plugin.version>
 
+    <doclint>-Xdoclint:all/protected,-missing</doclint>
     <lint>-Xlint:all,-processing,-options</lint>
-    <archive.skip>false</archive.skip>
 
     <!-- The JUnit tags that only a profile runs. CONTRIBUTING.md says what each needs. -->
     <excludedGroups>slow,nightly,qemu,tree,browser</excludedGroups>
@@ -416,6 +416,9 @@
               <manifest>
                 <addDefaultImplementationEntries>true</addDefaultImplementationEntries>
               </manifest>
+              <manifestEntries>
+                <Automatic-Module-Name>${module.name}</Automatic-Module-Name>
+              </manifestEntries>
             </archive>
           </configuration>
         </plugin>
@@ -472,6 +475,7 @@
           <version>${javadoc-plugin.version}</version>
           <configuration>
             <doclint>all,-missing</doclint>
+            <failOnWarnings>true</failOnWarnings>
             <detectOfflineLinks>false</detectOfflineLinks>
             <quiet>true</quiet>
             <additionalJOption>-J-XX:TieredStopAtLevel=1</additionalJOption>
@@ -549,61 +553,6 @@
         </executions>
       </plugin>
       <plugin>
-        <artifactId>maven-dependency-plugin</artifactId>
-        <executions>
-          <execution>
-            <id>every-dependency-is-used</id>
-            <goals>
-              <goal>analyze-only</goal>
-            </goals>
-            <configuration>
-              <failOnWarning>true</failOnWarning>
-              <ignoreNonCompile>false</ignoreNonCompile>
-              <ignoredDependencies>
-                <!-- ArchitectureTest checks the dependencies between our modules. -->
-                <dependency>dev.pagetwin:*</dependency>
-              </ignoredDependencies>
-              <ignoredNonTestScopedDependencies>
-                <!-- Needed at run time through other modules, even where only tests name them. -->
-                <dependency>dev.pagetwin:*</dependency>
-                <dependency>com.google.code.gson:gson</dependency>
-              </ignoredNonTestScopedDependencies>
-              <ignoredUnusedDeclaredDependencies>
-                <!-- Annotations alone, and not in every module. -->
-                <dependency>org.checkerframework:checker-qual</dependency>
-                <dependency>org.apiguardian:apiguardian-api</dependency>
-                <!-- Brings the API, its parameters and the engine along, which stand below. -->
-                <dependency>org.junit.jupiter:junit-jupiter</dependency>
-                <!-- Brings the API and the engine along; not every module has properties. -->
-                <dependency>net.jqwik:jqwik</dependency>
-                <!-- Of tests, which some builds leave out. -->
-                <dependency>org.assertj:assertj-core</dependency>
-                <dependency>com.tngtech.archunit:archunit</dependency>
-                <dependency>dev.harrel:json-schema</dependency>
-                <dependency>org.jsoup:jsoup</dependency>
-                <dependency>org.junit.platform:junit-platform-launcher</dependency>
-                <!-- Writes the man pages during the build. -->
-                <dependency>info.picocli:picocli-codegen</dependency>
-                <!-- Used by profiles, as a script and as a program. -->
-                <dependency>com.deque.html.axe-core:selenium</dependency>
-                <dependency>com.code-intelligence:jazzer</dependency>
-                <dependency>org.webjars.npm:mermaid</dependency>
-              </ignoredUnusedDeclaredDependencies>
-              <ignoredUsedUndeclaredDependencies>
-                <!-- Of junit-jupiter and jqwik, which say which belong together. -->
-                <dependency>org.junit.jupiter:junit-jupiter-api</dependency>
-                <dependency>org.junit.jupiter:junit-jupiter-params</dependency>
-                <dependency>org.junit.platform:*</dependency>
-                <dependency>net.jqwik:jqwik-api</dependency>
-                <dependency>net.jqwik:jqwik-engine</dependency>
-                <!-- What both throw, of the version that they agree on. -->
-                <dependency>org.opentest4j:opentest4j</dependency>
-              </ignoredUsedUndeclaredDependencies>
-            </configuration>
-          </execution>
-        </executions>
-      </plugin>
-      <plugin>
         <!-- Runs once, at the root, to cover the sources of every profile. To format: mvn spotless:apply -->
         <groupId>com.diffplug.spotless</groupId>
         <artifactId>spotless-maven-plugin</artifactId>
@@ -636,7 +585,7 @@
       </properties>
     </profile>
     <profile>
-      <!-- Adds the slow tests, the Checker Framework, and the checks of format, style and javadoc: mvn -B verify -Pfull -->
+      <!-- Adds the slow tests, the Checker Framework, and the checks of format, style, javadoc and dependencies: mvn -B verify -Pfull -->
       <id>full</id>
       <activation>
         <property>
@@ -668,6 +617,7 @@
                       <annotationProcessor>org.checkerframework.checker.nullness.NullnessChecker</annotationProcessor>
                     </annotationProcessors>
                     <compilerArgs combine.children="append">
+                      <arg>${doclint}</arg>
                       <!-- No code here declares the keys of a map. -->
                       <arg>-AsuppressWarnings=keyfor</arg>
                       <arg>-AatfCacheSize=5000</arg>
@@ -703,10 +653,61 @@
             </executions>
           </plugin>
           <plugin>
-            <artifactId>maven-javadoc-plugin</artifactId>
-            <configuration>
-              <failOnWarnings>true</failOnWarnings>
-            </configuration>
+            <artifactId>maven-dependency-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>every-dependency-is-used</id>
+                <goals>
+                  <goal>analyze-only</goal>
+                </goals>
+                <configuration>
+                  <failOnWarning>true</failOnWarning>
+                  <ignoreNonCompile>false</ignoreNonCompile>
+                  <ignoredDependencies>
+                    <!-- ArchitectureTest checks the dependencies between our modules. -->
+                    <dependency>dev.pagetwin:*</dependency>
+                  </ignoredDependencies>
+                  <ignoredNonTestScopedDependencies>
+                    <!-- Needed at run time through other modules, even where only tests name them. -->
+                    <dependency>dev.pagetwin:*</dependency>
+                    <dependency>com.google.code.gson:gson</dependency>
+                  </ignoredNonTestScopedDependencies>
+                  <ignoredUnusedDeclaredDependencies>
+                    <!-- Annotations alone, and not in every module. -->
+                    <dependency>org.checkerframework:checker-qual</dependency>
+                    <dependency>org.apiguardian:apiguardian-api</dependency>
+                    <!-- Brings the API, its parameters and the engine along, which stand below. -->
+                    <dependency>org.junit.jupiter:junit-jupiter</dependency>
+                    <!-- Brings the API and the engine along; not every module has properties. -->
+                    <dependency>net.jqwik:jqwik</dependency>
+                    <!-- Of tests, which some builds leave out. -->
+                    <dependency>org.assertj:assertj-core</dependency>
+                    <dependency>com.tngtech.archunit:archunit</dependency>
+                    <dependency>dev.harrel:json-schema</dependency>
+                    <dependency>org.jsoup:jsoup</dependency>
+                    <dependency>org.junit.platform:junit-platform-launcher</dependency>
+                    <!-- Writes the man pages during the build. -->
+                    <dependency>info.picocli:picocli-codegen</dependency>
+                    <!-- Used by profiles, as a script and as a program. -->
+                    <dependency>com.deque.html.axe-core:selenium</dependency>
+                    <dependency>com.code-intelligence:jazzer</dependency>
+                    <dependency>org.webjars.npm:mermaid</dependency>
+                    <!-- Optional in the library, and used through it. -->
+                    <dependency>org.apache.james:apache-mime4j-core</dependency>
+                  </ignoredUnusedDeclaredDependencies>
+                  <ignoredUsedUndeclaredDependencies>
+                    <!-- Of junit-jupiter and jqwik, which say which belong together. -->
+                    <dependency>org.junit.jupiter:junit-jupiter-api</dependency>
+                    <dependency>org.junit.jupiter:junit-jupiter-params</dependency>
+                    <dependency>org.junit.platform:*</dependency>
+                    <dependency>net.jqwik:jqwik-api</dependency>
+                    <dependency>net.jqwik:jqwik-engine</dependency>
+                    <!-- What both throw, of the version that they agree on. -->
+                    <dependency>org.opentest4j:opentest4j</dependency>
+                  </ignoredUsedUndeclaredDependencies>
+                </configuration>
+              </execution>
+            </executions>
           </plugin>
           <plugin>
             <groupId>com.diffplug.spotless</groupId>
@@ -735,18 +736,24 @@
       </build>
     </profile>
     <profile>
+      <!-- Adds the release archive, with sources, javadoc, man pages, the browsable specification and an SBOM: mvn -B verify -Prelease -->
+      <id>release</id>
+      <build>
+        <plugins>
+          <plugin>
+            <artifactId>maven-source-plugin</artifactId>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+    <profile>
       <!-- Only the jars: mvn -B -Pquick install -->
       <id>quick</id>
       <properties>
         <maven.test.skip>true</maven.test.skip>
         <mdep.analyze.skip>true</mdep.analyze.skip>
-        <cyclonedx.skip>true</cyclonedx.skip>
-        <license.skipAddThirdParty>true</license.skipAddThirdParty>
-        <archive.skip>true</archive.skip>
         <spotless.check.skip>true</spotless.check.skip>
         <checkstyle.skip>true</checkstyle.skip>
-        <maven.javadoc.skip>true</maven.javadoc.skip>
-        <maven.source.skip>true</maven.source.skip>
       </properties>
     </profile>
     <profile>

@@ -6,12 +6,16 @@
   <parent>
     <groupId>dev.pagetwin</groupId>
     <artifactId>pagetwin</artifactId>
-    <version>2.0.0</version>
+    <version>2.1.0</version>
   </parent>
 
   <artifactId>pagetwin-impl</artifactId>
   <name>pagetwin impl</name>
   <description>How to do it fast.</description>
+
+  <properties>
+    <module.name>dev.pagetwin.impl</module.name>
+  </properties>
 
   <dependencies>
     <dependency>
@@ -27,17 +31,6 @@
       <artifactId>eclipse-collections</artifactId>
     </dependency>
   </dependencies>
-
-  <build>
-    <plugins>
-      <plugin>
-        <artifactId>maven-source-plugin</artifactId>
-      </plugin>
-      <plugin>
-        <artifactId>maven-javadoc-plugin</artifactId>
-      </plugin>
-    </plugins>
-  </build>
 
   <profiles>
     <profile>

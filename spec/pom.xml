@@ -6,21 +6,14 @@
   <parent>
     <groupId>dev.pagetwin</groupId>
     <artifactId>pagetwin</artifactId>
-    <version>2.0.0</version>
+    <version>2.1.0</version>
   </parent>
 
   <artifactId>pagetwin-spec</artifactId>
   <name>pagetwin spec</name>
   <description>What must hold.</description>
 
-  <build>
-    <plugins>
-      <plugin>
-        <artifactId>maven-source-plugin</artifactId>
-      </plugin>
-      <plugin>
-        <artifactId>maven-javadoc-plugin</artifactId>
-      </plugin>
-    </plugins>
-  </build>
+  <properties>
+    <module.name>dev.pagetwin.spec</module.name>
+  </properties>
 </project>

@@ -12,9 +12,32 @@ permissions:
   contents: read
 
 jobs:
-  test:
+  # The reference implementation beside the specification: random search, jqwik properties and counterexamples.
+  implementation:
+    name: verify the implementation
     runs-on: ubuntu-24.04
-    # Tools are fetched from the Debian mirror in apt's sources, and bubblewrap needs namespaces.
+    container:
+      image: debian:12
+    timeout-minutes: 90
+    steps:
+      - uses: actions/checkout@v5
+      - uses: actions/setup-java@v5
+        with:
+          distribution: temurin
+          java-version: 17
+          cache: maven
+      - run: .ci/run implementation
+      - uses: actions/upload-artifact@v4
+        if: failure()
+        with:
+          name: counterexamples
+          path: |
+            target/pagetwin
+            checker/jqwik/target/pagetwin
+
+  # Tools are fetched from the Debian mirror in apt's sources, and bubblewrap needs namespaces.
+  tests:
+    runs-on: ubuntu-24.04
     container:
       image: debian:12
       options: --privileged
@@ -30,11 +53,42 @@ jobs:
           distribution: temurin
           java-version: ${{ matrix.java }}
           cache: maven
+      - run: .ci/run tests
+
+  # The Checker Framework, format, style, javadoc and dependencies.
+  static:
+    runs-on: ubuntu-24.04
+    container:
+      image: debian:12
+    timeout-minutes: 90
+    steps:
+      - uses: actions/checkout@v5
+      - uses: actions/setup-java@v5
+        with:
+          distribution: temurin
+          java-version: 17
+          cache: maven
+      - run: .ci/run static
+
+  # A patched kernel and stock kernels under QEMU.
+  kernel:
+    runs-on: ubuntu-24.04
+    container:
+      image: debian:12
+      options: --privileged
+    timeout-minutes: 90
+    steps:
+      - uses: actions/checkout@v5
+      - uses: actions/setup-java@v5
+        with:
+          distribution: temurin
+          java-version: 17
+          cache: maven
       - uses: actions/cache@v4
         with:
           path: ~/.cache/pagetwin
           key: kernel-${{ hashFiles('checker/linux/src/main/resources/**') }}
-      - run: .ci/run
+      - run: .ci/run kernel
 
   # The library and the modules that it needs. This job has not run yet: we have had neither system.
   core:

@@ -6,12 +6,16 @@
   <parent>
     <groupId>dev.pagetwin</groupId>
     <artifactId>pagetwin-checker</artifactId>
-    <version>2.0.0</version>
+    <version>2.1.0</version>
   </parent>
 
   <artifactId>pagetwin-bench</artifactId>
   <name>pagetwin bench</name>
   <description>Benchmarks and mutation tests.</description>
+
+  <properties>
+    <module.name>dev.pagetwin.checker.bench</module.name>
+  </properties>
 
   <dependencies>
     <dependency>

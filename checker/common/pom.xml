@@ -6,12 +6,16 @@
   <parent>
     <groupId>dev.pagetwin</groupId>
     <artifactId>pagetwin-checker</artifactId>
-    <version>2.0.0</version>
+    <version>2.1.0</version>
   </parent>
 
   <artifactId>pagetwin-common</artifactId>
   <name>pagetwin common</name>
   <description>Host access, results, report formats and the cluster interface.</description>
+
+  <properties>
+    <module.name>dev.pagetwin.checker.common</module.name>
+  </properties>
 
   <dependencies>
     <dependency>
@@ -27,15 +31,4 @@
       <artifactId>jmustache</artifactId>
     </dependency>
   </dependencies>
-
-  <build>
-    <plugins>
-      <plugin>
-        <artifactId>maven-source-plugin</artifactId>
-      </plugin>
-      <plugin>
-        <artifactId>maven-javadoc-plugin</artifactId>
-      </plugin>
-    </plugins>
-  </build>
 </project>

@@ -6,12 +6,16 @@
   <parent>
     <groupId>dev.pagetwin</groupId>
     <artifactId>pagetwin-checker</artifactId>
-    <version>2.0.0</version>
+    <version>2.1.0</version>
   </parent>
 
   <artifactId>pagetwin-csource</artifactId>
   <name>pagetwin csource</name>
   <description>Kernel C files as designs, compiled to WebAssembly.</description>
+
+  <properties>
+    <module.name>dev.pagetwin.checker.csource</module.name>
+  </properties>
 
   <dependencies>
     <dependency>

@@ -10,7 +10,7 @@
   <properties>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <maven.compiler.release>17</maven.compiler.release>
-    <pagetwin.version>2.0.0</pagetwin.version>
+    <pagetwin.version>2.1.0</pagetwin.version>
     <!-- The directory "repository" of the release archive. If you move this project, give its file: URL. -->
     <pagetwin.repository>${project.baseUri}../../repository</pagetwin.repository>
   </properties>
@@ -53,6 +53,10 @@
           <!-- A property ends before the optimising compiler has paid for itself. Without it, it takes half the CPU time. -->
           <!-- Java 24 and later would warn that Kryo, which copies a design's state, uses Unsafe. -->
           <argLine>-XX:TieredStopAtLevel=1 -Dsun.misc.unsafe.memory.access=allow</argLine>
+          <systemPropertyVariables>
+            <!-- Where jqwik keeps a failing chain, to try it first next time. -->
+            <jqwik.database>target/jqwik-database</jqwik.database>
+          </systemPropertyVariables>
         </configuration>
       </plugin>
     </plugins>

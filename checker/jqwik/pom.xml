@@ -6,12 +6,16 @@
   <parent>
     <groupId>dev.pagetwin</groupId>
     <artifactId>pagetwin-checker</artifactId>
-    <version>2.0.0</version>
+    <version>2.1.0</version>
   </parent>
 
   <artifactId>pagetwin-jqwik</artifactId>
   <name>pagetwin jqwik</name>
   <description>jqwik properties for a design: the one dependency that a user's tests need.</description>
+
+  <properties>
+    <module.name>dev.pagetwin.checker.jqwik</module.name>
+  </properties>
 
   <dependencies>
     <dependency>
@@ -50,12 +54,6 @@
   <build>
     <plugins>
       <plugin>
-        <artifactId>maven-source-plugin</artifactId>
-      </plugin>
-      <plugin>
-        <artifactId>maven-javadoc-plugin</artifactId>
-      </plugin>
-      <plugin>
         <!-- The tests of other modules use the fixtures of this one. -->
         <artifactId>maven-jar-plugin</artifactId>
         <executions>
@@ -86,8 +84,9 @@
                     <exclude>dev.pagetwin:pagetwin-linux</exclude>
                     <exclude>run.endive</exclude>
                     <exclude>info.picocli</exclude>
+                    <exclude>org.apache.james</exclude>
                   </excludes>
-                  <message>A user's tests must get no QEMU, WebAssembly or command-line code</message>
+                  <message>A user's tests must get no QEMU, WebAssembly, mail or command-line code</message>
                 </bannedDependencies>
               </rules>
             </configuration>
@@ -136,4 +135,53 @@
       </plugin>
     </plugins>
   </build>
+
+  <profiles>
+    <profile>
+      <!-- One javadoc for the whole library. -->
+      <id>release</id>
+      <build>
+        <plugins>
+          <plugin>
+            <!-- Collects the sources of the supported types, from all modules of the library. -->
+            <artifactId>maven-antrun-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>supported-types</id>
+                <phase>process-classes</phase>
+                <goals>
+                  <goal>run</goal>
+                </goals>
+                <configuration>
+                  <target>
+                    <delete dir="${project.build.directory}/supported"/>
+                    <copy todir="${project.build.directory}/supported">
+                      <fileset dir="../.." includes="*/src/main/java/**/*.java checker/*/src/main/java/**/*.java">
+                        <containsregexp expression="^@API.*(MAINTAINED|EXPERIMENTAL)"/>
+                      </fileset>
+                      <regexpmapper from="src/main/java/(.*)" to="\1" handledirsep="true"/>
+                    </copy>
+                  </target>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <artifactId>maven-javadoc-plugin</artifactId>
+            <configuration>
+              <sourcepath>${project.build.directory}/supported</sourcepath>
+              <doctitle>pagetwin ${project.version}: the supported types</doctitle>
+            </configuration>
+            <executions>
+              <execution>
+                <!-- Before the repository is written. -->
+                <id>default</id>
+                <phase>prepare-package</phase>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+  </profiles>
 </project>

@@ -6,14 +6,23 @@
   <parent>
     <groupId>dev.pagetwin</groupId>
     <artifactId>pagetwin-checker</artifactId>
-    <version>2.0.0</version>
+    <version>2.1.0</version>
   </parent>
 
   <artifactId>pagetwin-linux</artifactId>
   <name>pagetwin linux</name>
   <description>Builds whole kernels and patch series, and tests them under QEMU.</description>
 
+  <properties>
+    <module.name>dev.pagetwin.checker.linux</module.name>
+  </properties>
+
   <dependencies>
+    <dependency>
+      <groupId>org.apache.james</groupId>
+      <artifactId>apache-mime4j-core</artifactId>
+      <scope>runtime</scope>
+    </dependency>
     <dependency>
       <groupId>dev.pagetwin</groupId>
       <artifactId>pagetwin-spec</artifactId>

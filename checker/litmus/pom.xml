@@ -6,12 +6,16 @@
   <parent>
     <groupId>dev.pagetwin</groupId>
     <artifactId>pagetwin-checker</artifactId>
-    <version>2.0.0</version>
+    <version>2.1.0</version>
   </parent>
 
   <artifactId>pagetwin-litmus</artifactId>
   <name>pagetwin litmus</name>
   <description>The litmus language: its parser, claims and tables of outcomes.</description>
+
+  <properties>
+    <module.name>dev.pagetwin.checker.litmus</module.name>
+  </properties>
 
   <dependencies>
     <dependency>
@@ -23,15 +27,4 @@
       <artifactId>pagetwin-common</artifactId>
     </dependency>
   </dependencies>
-
-  <build>
-    <plugins>
-      <plugin>
-        <artifactId>maven-source-plugin</artifactId>
-      </plugin>
-      <plugin>
-        <artifactId>maven-javadoc-plugin</artifactId>
-      </plugin>
-    </plugins>
-  </build>
 </project>

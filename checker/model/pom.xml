@@ -6,7 +6,7 @@
   <parent>
     <groupId>dev.pagetwin</groupId>
     <artifactId>pagetwin-checker</artifactId>
-    <version>2.0.0</version>
+    <version>2.1.0</version>
   </parent>
 
   <artifactId>pagetwin-model</artifactId>
@@ -14,6 +14,7 @@
   <description>Lockstep execution, search, shrinking, counterexamples, designs, seeded bugs and checks.</description>
 
   <properties>
+    <module.name>dev.pagetwin.checker.model</module.name>
     <!-- The factories of Eclipse Collections have annotations whose classes are not on the class path. -->
     <lint>-Xlint:all,-processing,-options,-classfile</lint>
   </properties>
@@ -40,8 +41,10 @@
       <artifactId>gson</artifactId>
     </dependency>
     <dependency>
+      <!-- Only the command line reads mails. -->
       <groupId>org.apache.james</groupId>
       <artifactId>apache-mime4j-core</artifactId>
+      <optional>true</optional>
     </dependency>
     <dependency>
       <!-- Instruments a design, so that an endless loop is reported. -->
@@ -108,12 +111,6 @@
       </resource>
     </resources>
     <plugins>
-      <plugin>
-        <artifactId>maven-source-plugin</artifactId>
-      </plugin>
-      <plugin>
-        <artifactId>maven-javadoc-plugin</artifactId>
-      </plugin>
       <plugin>
         <!-- The tests of other modules use the fixtures of this one. -->
         <artifactId>maven-jar-plugin</artifactId>

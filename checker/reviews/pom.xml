@@ -6,12 +6,16 @@
   <parent>
     <groupId>dev.pagetwin</groupId>
     <artifactId>pagetwin-checker</artifactId>
-    <version>2.0.0</version>
+    <version>2.1.0</version>
   </parent>
 
   <artifactId>pagetwin-reviews</artifactId>
   <name>pagetwin reviews</name>
   <description>The questions of five mailing-list threads, and the policies of tag storage.</description>
+
+  <properties>
+    <module.name>dev.pagetwin.checker.reviews</module.name>
+  </properties>
 
   <dependencies>
     <dependency>

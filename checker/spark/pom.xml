@@ -6,7 +6,7 @@
   <parent>
     <groupId>dev.pagetwin</groupId>
     <artifactId>pagetwin-checker</artifactId>
-    <version>2.0.0</version>
+    <version>2.1.0</version>
   </parent>
 
   <!--
@@ -19,6 +19,7 @@
   <description>Explores and hunts on the machines of an Apache Spark cluster: mvn -B verify -Pspark</description>
 
   <properties>
+    <module.name>dev.pagetwin.checker.spark</module.name>
     <!-- CountsOnSparkTest inherits the tags of the searches on threads. -->
     <excludedGroups>qemu</excludedGroups>
     <!-- Types in the Spark API come from its transitive dependencies. -->

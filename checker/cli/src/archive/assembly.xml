@@ -72,6 +72,8 @@
         <include>checker/example/*.steps</include>
         <include>checker/example/.mvn/*</include>
         <include>checker/example/pom.xml</include>
+        <include>checker/example/*.gradle</include>
+        <include>checker/model/src/test/**/StatefulLockstepTest.java</include>
         <include>checker/example/src/**</include>
         <include>checker/*/src/main/**</include>
         <include>counterexamples/**</include>

@@ -97,6 +97,7 @@ class MachinePropertyTest {
     }
 
     @Property(seed = "3", tries = 60, shrinking = ShrinkingMode.OFF, edgeCases = EdgeCasesMode.NONE)
+    @net.jqwik.api.Tag("slow")
     void equalStatesAreEqualObjectsWithEqualTexts(@ForAll("scaledWalks") Walk walk) {
         Renaming same = identity(walk.machine().bounds());
         Map<String, Machine> byText = new HashMap<>();
@@ -147,6 +148,7 @@ class MachinePropertyTest {
     }
 
     @Property(seed = "6", tries = 150, shrinking = ShrinkingMode.OFF, edgeCases = EdgeCasesMode.NONE)
+    @net.jqwik.api.Tag("slow")
     void stepsDoNotDependOnTheNamesOfProcessesFramesSlotsAndTags(@ForAll("walks") Walk walk) {
         for (int i = 0; i < STEPS; i++) {
             Machine m = walk.machine();
@@ -201,6 +203,7 @@ class MachinePropertyTest {
     }
 
     @Property(seed = "7", tries = 150, shrinking = ShrinkingMode.OFF, edgeCases = EdgeCasesMode.NONE)
+    @net.jqwik.api.Tag("slow")
     void backgroundWorkIsInvisibleToPrograms(@ForAll("walks") Walk walk) {
         for (int i = 0; i < STEPS; i++) {
             Machine before = walk.machine();

@@ -26,6 +26,7 @@ import net.jqwik.api.Provide;
 import net.jqwik.api.ShrinkingMode;
 import net.jqwik.api.statistics.Statistics;
 import net.jqwik.api.statistics.StatisticsReport;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -52,6 +53,7 @@ class RefinementTest {
 
     @Property(tries = 500, seed = "1", shrinking = ShrinkingMode.OFF)
     @StatisticsReport(onFailureOnly = true)
+    @net.jqwik.api.Tag("slow")
     void randomStepsRefineTheOracle(@ForAll("presets") String name, @ForAll long seed) {
         Walk walk = new Walk(Presets.named(name), seed);
         Refinement state = Refinement.boot(walk.machine().bounds());
@@ -85,6 +87,7 @@ class RefinementTest {
         "adi+pin, STORE",
         "tag-storage+mprotect+ptrace, PTRACE_PEEK"
     })
+    @Tag("slow")
     void everyStateRefinesTheOracle(String name, CallType reached) {
         RefinementSearch search = RefinementSearch.of(Presets.named(name), 50_000, Op::step);
         assertThat(search.exhausted()).isTrue();

@@ -8,6 +8,7 @@ import dev.pagetwin.checker.common.result.ExitCode;
 import dev.pagetwin.checker.common.result.Output;
 import dev.pagetwin.checker.model.fixture.Needs;
 import java.io.IOException;
+import java.lang.module.ModuleFinder;
 import java.nio.file.FileSystem;
 import java.nio.file.FileSystems;
 import java.nio.file.Files;
@@ -99,8 +100,42 @@ class ArchiveIT {
             assertPublished(parent, ".pom");
         }
         for (String module : LIBRARY_MODULES) {
-            assertPublished("pagetwin-" + module, ".pom", ".jar", "-sources.jar", "-javadoc.jar");
+            assertPublished("pagetwin-" + module, ".pom", ".jar", "-sources.jar");
         }
+    }
+
+    @Test
+    void theLibraryHasModuleNamesAndOneJavadocOfItsSupportedTypes() throws IOException {
+        String stem = "repository/dev/pagetwin/pagetwin-%1$s/%2$s/pagetwin-%1$s-%2$s";
+        for (String module : LIBRARY_MODULES) {
+            Path jar = installed.resolve(stem.formatted(module, VERSION) + ".jar");
+            assertThat(ModuleFinder.of(jar).findAll())
+                    .singleElement()
+                    .matches(found -> found.descriptor().name().matches("dev\\.pagetwin\\.(checker\\.)?" + module));
+        }
+        Path javadoc = installed.resolve(stem.formatted("jqwik", VERSION) + "-javadoc.jar");
+        try (FileSystem pages = FileSystems.newFileSystem(javadoc)) {
+            assertThat(pages.getPath("allclasses-index.html"))
+                    .content()
+                    .contains("LockstepChains", "ArchHooks", "Machine")
+                    .doesNotContain("CounterexampleHook", "RandomCheck");
+            assertThat(pages.getPath("dev/pagetwin/checker/model/twin/Twin.html"))
+                    .content()
+                    .contains("implMachine")
+                    .doesNotContain("oracle()");
+        }
+    }
+
+    @Test
+    void theReplayCommandOfAFailureRunsAsPastedInAnotherDirectory() {
+        String design = "--design example.ByAddress --classpath 'my classes'";
+        String failure = sh(
+                1,
+                "mkdir -p loop && cd loop && \"$JAVA_HOME/bin/javac\" -cp \"$INSTALLED/lib/pagetwin.jar\" -d 'my classes'"
+                        + " \"$INSTALLED/checker/example/src/main/java/example/ByAddress.java\" && pagetwin check "
+                        + design);
+        String command = failure.split("to replay: ")[1].lines().findFirst().orElseThrow();
+        assertThat(sh(1, "cd / && " + command)).contains("leaked tag storage", "to open: ByAddress.java:");
     }
 
     @Test

@@ -6,6 +6,7 @@ import dev.pagetwin.checker.common.result.ExitCode;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -34,6 +35,7 @@ class EarlierVersionTest {
         "verdict  diverges, verdict  crashes",
         "= ok, = rejected no-such-mm"
     })
+    @Tag("slow")
     void anotherDivergenceOrResultFails(String recorded, String other, @TempDir Path temp) throws IOException {
         String text = Files.readString(FILES.resolve("tagstorage-split-frees-first.cex"));
         Path file = Files.writeString(temp.resolve("other.cex"), text.replaceFirst(recorded, other));

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.pagetwin.checker.common.result.ExitCode;
+import dev.pagetwin.checker.jqwik.Breakpoint;
 import dev.pagetwin.checker.jqwik.Jqwik;
 import dev.pagetwin.checker.jqwik.LockstepContract;
 import dev.pagetwin.checker.model.bug.input.CexFiles;
@@ -15,6 +16,7 @@ import java.net.URL;
 import java.net.URLClassLoader;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -63,14 +65,22 @@ class ExampleTest {
 
     private static void assertThatItsCommandReplays(String failure) {
         assertThat(failure).startsWith("ByAddress ").contains("State changes by step");
-        String command =
-                failure.split("to replay: pagetwin ")[1].lines().findFirst().orElseThrow();
-        CliRun replayed = CliRun.of(WORD.matcher(command)
+        assertThat(failure).containsPattern("to open: ByAddress.java:\\d+");
+        String command = failure.split("to replay: ")[1].lines().findFirst().orElseThrow();
+        // The launcher would build the jar. ArchiveIT pastes such a line into a shell.
+        String launcher = command.split(" replay ")[0];
+        assertThat(Path.of(launcher.replace("'", "")))
+                .isEqualTo(ROOT.toAbsolutePath().normalize().resolve("checker/pagetwin"));
+        List<String> words = new ArrayList<>();
+        WORD.matcher(command.substring(launcher.length()))
                 .results()
-                .map(word -> word.group().replace("'", ""))
-                .toArray());
+                .forEach(word -> words.add(word.group().replace("'", "")));
+        assertThat(Path.of(words.get(1)))
+                .as("a path that works in any directory")
+                .isAbsolute();
+        CliRun replayed = CliRun.of(words.toArray());
         assertThat(replayed.code()).as("%s", replayed).isEqualTo(ExitCode.FAIL);
-        assertThat(replayed.words()).contains(failure.replaceFirst("(?s).*?(at step \\d+).*", "$1:"));
+        assertThat(replayed.words()).contains(failure.replaceFirst("(?s).*?(at step \\d+).*", "$1:"), "to open: ");
     }
 
     @Test
@@ -105,6 +115,15 @@ class ExampleTest {
     }
 
     @Test
+    void aBreakpointInAHookIsFirstHitInTheStepsOfAReplayedFile() {
+        String classpath = System.getProperty("java.class.path");
+        assertThat(Breakpoint.firstStackIn(() -> CliRun.of(
+                        "replay", "unuse-forgets-restore", "--design=outside.Watched", "--classpath", classpath)))
+                .contains("Replays")
+                .doesNotContain("Inspector");
+    }
+
+    @Test
     void checkCountsTheLinesThatRan() {
         CliRun result = CliRun.of(
                 "check",
@@ -122,6 +141,7 @@ class ExampleTest {
     }
 
     @Test
+    @Tag("slow")
     void correctDesignPasses(@TempDir Path temp) {
         assertThat(Jqwik.run(Correct.class, "randomRunsAgree", temp).failure()).isNull();
         assertThat(Jqwik.run(Correct.class, "everyStateAgrees", temp).failure()).isNull();
@@ -200,6 +220,7 @@ class ExampleTest {
     }
 
     @Test
+    @Tag("slow")
     void anotherChoiceIsANoteUnlessStrict(@TempDir Path temp) {
         assertThat(CliRun.of("explore", "--design=mte-2020-fixed", "--preset=mprotect+split")
                         .words())
@@ -253,6 +274,7 @@ class ExampleTest {
     }
 
     @Test
+    @Tag("slow")
     void litmusTestsFailOnAClaimAndOnADivergence(@TempDir Path temp) throws IOException {
         class WithTests extends Correct {
             @Override
@@ -276,7 +298,10 @@ class ExampleTest {
         String calls = "mmap mte=yes\nstore data=1\nstg tag=7\nmadvise.pageout\nswapoff\nr: ldg\n";
         Files.writeString(test, calls + "require r:tag=7\n");
         new WithTests().litmusTestsPass();
-        assertThatThrownBy(forgetful::litmusTestsPass).hasMessageContainingAll("FAILED", "litmusTestsPass.cex");
+        assertThatThrownBy(forgetful::litmusTestsPass)
+                .hasMessageContaining("litmusTestsPass.cex")
+                .cause()
+                .hasMessageContaining("FAILED");
         Files.writeString(test, calls + "forbid r:tag=7\n");
         assertThatThrownBy(new WithTests()::litmusTestsPass).hasMessageContaining("forbid r:tag=7 does not hold");
 
@@ -296,6 +321,7 @@ class ExampleTest {
         String own = Files.readString(ROOT.resolve("pom.xml"));
         String example = Files.readString(EXAMPLE.resolve("pom.xml"));
         assertThat(example).contains("<pagetwin.version>" + elementText(own, "<version>") + "</");
+        assertThat(EXAMPLE.resolve("build.gradle")).content().contains("'" + elementText(own, "<version>") + "'");
         for (String pinned : List.of("compiler-plugin", "resources-plugin", "surefire-plugin")) {
             assertThat(example).contains("<version>" + elementText(own, "<" + pinned + ".version>") + "</version>");
         }

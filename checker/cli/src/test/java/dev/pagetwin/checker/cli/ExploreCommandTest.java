@@ -55,6 +55,7 @@ class ExploreCommandTest {
     }
 
     @Test
+    @Tag("slow")
     void aBugIsFoundWrittenAndReplayed() throws Exception {
         CliRun result = CliRun.of("explore", "--bug", "fork-keeps-write", "--out", temp);
         assertThat(result.code()).isEqualTo(ExitCode.FAIL);

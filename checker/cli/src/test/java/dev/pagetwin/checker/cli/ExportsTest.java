@@ -84,11 +84,12 @@ class ExportsTest {
         assertThat(Files.readString(hunted.resolve("pages/index.html")))
                 .contains("<a href=\"" + BUG + ".html\">", "PASS: 1 of 1 bug found");
         assertThat(Files.readString(hunted.resolve("pages").resolve(BUG + ".html")))
-                .contains("The run before shrinking", "It diverges at step 4");
+                .contains("The run before shrinking", "The implementation is wrong: it diverges at step 4");
         assertThat(CliRun.of("replay", file).code()).isEqualTo(ExitCode.PASS);
     }
 
     @Test
+    @Tag("slow")
     void reportsAreReproducible() throws IOException {
         hunt(temp);
         for (String name : List.of("junit.xml", "pages/" + BUG + ".html", "pages/" + BUG + ".cex")) {

@@ -10,6 +10,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -28,6 +29,7 @@ class KernelCommandTest {
     /** Nobody answers at port 9. */
     @Test
     @Needs({"apt-get", "bwrap", "cc", "patch", "make", "gcc", "flex", "bison", "bc", "perl"})
+    @Tag("slow")
     void withoutANetworkSetupSaysSoAndLeavesNothingHalfMade() throws IOException {
         CliRun result = CliRun.of("setup", "--cache", directory, "--mirror", "http://127.0.0.1:9/debian");
         refused(result, "trixie at http://127.0.0.1:9/debian: ");
@@ -45,6 +47,7 @@ class KernelCommandTest {
 
     @Test
     @Needs({"apt-get", "bwrap", "cc"})
+    @Tag("slow")
     void anOldQemuIsRefused() throws IOException {
         Path qemu = Files.writeString(directory.resolve("qemu"), "#!/bin/sh\necho QEMU emulator version 7.2.22\n");
         assertThat(qemu.toFile().setExecutable(true)).isTrue();

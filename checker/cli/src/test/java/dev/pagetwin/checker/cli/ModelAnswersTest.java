@@ -52,6 +52,7 @@ class ModelAnswersTest {
     }
 
     @Test
+    @Tag("slow")
     void choicesOfReadaheadThatLeaveNoTraceDoNotMultiply() throws IOException {
         String round = "madvise.pageout len=4; read len=4; ";
         assertThat(run("mmap len=4 map=shared; store len=4 data=1; " + round.repeat(6))
@@ -135,6 +136,7 @@ class ModelAnswersTest {
     }
 
     @Test
+    @Tag("slow")
     void twoAnyLinesCountEachCaseOnce() throws IOException {
         List<String> twice =
                 run("mmap prot=none; any; any").out().lines().limit(3).toList();

@@ -132,6 +132,7 @@ class OneVerdictTest {
         "example.CountedBlocks, tagstorage-v2-past-the-end, PASS",
         "outside.CacheDesigns$NeverCleansTags, tagstorage-v2-past-the-end, FAIL"
     })
+    @Tag("slow")
     void aUsersDesignOnACounterexample(String name, String bug, Verdict expected) throws Exception {
         CliRun.committed(temp, bug);
         Verdict ofContract = ofJunit(contract(name)::fixedCounterexamplesPass);

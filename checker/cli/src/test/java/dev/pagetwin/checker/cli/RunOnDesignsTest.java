@@ -8,6 +8,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -83,6 +84,7 @@ class RunOnDesignsTest {
     }
 
     @Test
+    @Tag("slow")
     void oneTestShowsWhereAdiLosesAndLeaksTags() {
         CliRun result = CliRun.of(
                 "run", EXAMPLES.resolve("swapped.litmus"), "--design=adi", "--design=adi-repaired", "--out", directory);

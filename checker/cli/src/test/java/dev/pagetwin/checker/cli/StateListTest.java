@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.pagetwin.checker.linux.guest.vm.FakeKernel;
 import dev.pagetwin.checker.linux.oracle.Runner;
 import dev.pagetwin.checker.linux.search.state.Dimension;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class StateListTest {
@@ -17,6 +18,7 @@ class StateListTest {
     }
 
     @Test
+    @Tag("slow")
     void countsTheValuesThatAKernelShows() {
         try (Runner runner = new Runner(FakeKernel.CORRECT)) {
             assertThat(StateList.observed(runner, (activity, done, total) -> {}).lines())

@@ -57,6 +57,7 @@ class TargetOptionsTest {
     /** The target does not exist, so a command that uses it must fail just as one that rejects it. */
     @TestFactory
     @Needs({"apt-get", "cc"})
+    @Tag("slow")
     List<DynamicTest> noCommandIgnoresATargetOption() {
         CommandLine root = Commands.parser(new Pagetwin(new Interrupt(new PrintWriter(Writer.nullWriter()))));
         List<DynamicTest> tests = new ArrayList<>();
@@ -116,6 +117,7 @@ class TargetOptionsTest {
     }
 
     @Test
+    @Tag("slow")
     void checkFindsByReplayWhatTheRandomSearchMisses() throws IOException {
         CliRun.committed(temp, UNUSE, "fork-keeps-write");
         CliRun result = CliRun.of(

@@ -28,6 +28,7 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Objects;
 import org.checkerframework.checker.nullness.qual.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -58,6 +59,7 @@ class UserDesignTest {
     }
 
     @Test
+    @Tag("slow")
     void exhaustiveSearchDetectsALeakedBuffer() throws DesignException, IOException {
         assertThat(failing(SlotTags.class)).isNull();
         assertThat(failing(LosingTags.class)).isNotNull();

@@ -16,6 +16,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -102,6 +103,7 @@ class ErrorPathsInCTest {
             __xa_erase                | xa_erase                                          | HooksReturn            | which it holds already
             xa_unlock(&by_slot);      | spin_lock(&stats_lock); spin_unlock(&stats_lock); xa_unlock(&by_slot); | LocksHaveOneOrder | by_slot at store.c:17 under stats_lock at store.c:16
             """)
+    @Tag("slow")
     void findsTheBug(String old, String replacement, String property, String message) throws Exception {
         Divergence failure = search(patched(old, Objects.toString(replacement, "")));
         assertThat(failure.broken()).contains(property);
@@ -109,6 +111,7 @@ class ErrorPathsInCTest {
     }
 
     @Test
+    @Tag("slow")
     void aTrylockInTheOtherOrderAndAWarningOfAnInjectedFailurePass() throws Exception {
         SourceDesign design = patched(
                 "xa_unlock(&by_slot);",
@@ -119,6 +122,7 @@ class ErrorPathsInCTest {
     }
 
     @Test
+    @Tag("slow")
     void aChangedBranchThatNeverRanIsNamed() throws Exception {
         SourceDesign design = patched("xa_lock(&by_slot);", """
                 if (WARN_ON(type < 0))

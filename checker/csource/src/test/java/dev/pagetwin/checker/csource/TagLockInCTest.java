@@ -12,6 +12,7 @@ import dev.pagetwin.checker.model.twin.Run;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -58,6 +59,7 @@ class TagLockInCTest {
     }
 
     @Test
+    @Tag("slow")
     void aSpinlockPreservesTags() throws Exception {
         assertThat(race("spin_lock(&init_lock)", "!page_mte_tagged", "spin_unlock(&init_lock)"))
                 .isNull();

@@ -10,6 +10,7 @@ import dev.pagetwin.spec.tagstorage.Blocks;
 import dev.pagetwin.spec.tagstorage.Region;
 import java.util.HashSet;
 import java.util.Set;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -21,6 +22,7 @@ class BlocksOfRangesTest {
     private static final Formula OURS = BlockReservation.FORMULAS.get(3);
 
     @Test
+    @Tag("slow")
     void blocksAndUsersOfAnyRangeMatchTheSpecification() {
         Set<Integer> starts = new HashSet<>();
         for (int block = 1; block <= SIZES; block++) {

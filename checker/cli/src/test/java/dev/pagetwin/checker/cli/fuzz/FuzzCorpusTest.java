@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DynamicTest;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
 
@@ -45,6 +46,7 @@ class FuzzCorpusTest {
     }
 
     @TestFactory
+    @Tag("slow")
     Stream<DynamicTest> mutatedInputsAreParsedOrRejected() {
         return FuzzTargets.ALL.stream()
                 .map(target -> DynamicTest.dynamicTest(target.name(), () -> {

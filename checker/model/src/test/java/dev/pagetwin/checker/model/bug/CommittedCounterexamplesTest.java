@@ -15,6 +15,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DynamicTest;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
 
@@ -26,7 +27,9 @@ class CommittedCounterexamplesTest {
         try (Stream<Path> tree = Files.walk(directory)) {
             Stream<Path> files = tree.filter(file -> file.toString().endsWith(Counterexamples.ENDING))
                     // KernelCexTest checks these.
-                    .filter(file -> !file.startsWith(directory.resolve("syscalls")));
+                    .filter(file -> !file.startsWith(directory.resolve("syscalls")))
+                    // ImplementationTest replays these.
+                    .filter(file -> !file.startsWith(directory.resolve("fixed")));
             assertThat(files)
                     .containsExactlyInAnyOrderElementsOf(
                             SeededBugs.ALL.stream().map(SeededBug::file).toList());
@@ -34,6 +37,7 @@ class CommittedCounterexamplesTest {
     }
 
     @TestFactory
+    @Tag("slow")
     Stream<DynamicTest> everyFileIsCanonicalAndReproduces() {
         return SeededBugs.ALL.stream()
                 .map(bug -> DynamicTest.dynamicTest(bug.id(), () -> {

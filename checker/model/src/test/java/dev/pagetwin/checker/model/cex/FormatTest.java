@@ -19,11 +19,13 @@ import java.util.List;
 import java.util.Random;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
+import net.jqwik.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Printing and parsing round-trip. */
 class FormatTest {
     @Property(tries = 500)
+    @Tag("slow")
     void printingAndParsingRoundTrip(@ForAll long seed) throws CexException {
         Counterexample cex = Samples.random(new Random(seed));
         String text = Counterexamples.print(cex);

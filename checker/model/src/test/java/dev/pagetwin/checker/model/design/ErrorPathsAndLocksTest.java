@@ -24,6 +24,7 @@ import dev.pagetwin.checker.model.twin.Run;
 import dev.pagetwin.spec.preset.Preset;
 import dev.pagetwin.spec.preset.Presets;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -67,6 +68,7 @@ class ErrorPathsAndLocksTest {
         "MonitorsInBothOrders, swap, LocksHaveOneOrder",
         "CycleOfThree, swap, LocksHaveOneOrder"
     })
+    @Tag("slow")
     void bothSearchesFindTheBug(String name, String preset, String property) throws Exception {
         Design design = design(name);
         assertThat(search(design, 150_000).divergence().broken()).contains(property);
@@ -76,13 +78,15 @@ class ErrorPathsAndLocksTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"TwoAllocations", "OneOrder", "TriesInnerLock", "UnderOuterLock", "UnderOuterWriteLock"})
+    @Tag("slow")
     void bothSearchesPassACorrectDesign(String name) throws Exception {
         Design design = design(name);
         assertThat(search(design, 5_000)).isNull();
-        assertThat(explore(design, "swap", /* symmetry= */ false).failing()).isNull();
+        assertThat(explore(design, "swap+zap", /* symmetry= */ false).failing()).isNull();
     }
 
     @Test
+    @Tag("slow")
     void lastingPressureEmptiesAReserve() throws Exception {
         RandomSearch.Found found = search(design("EmptyReserve"), 300_000);
         assertThat(found.divergence().broken()).contains("NoLostTags");
@@ -110,19 +114,21 @@ class ErrorPathsAndLocksTest {
     }
 
     @Test
+    @Tag("slow")
     void aDeclaredSymmetryGivesTheStatesOfTheReference() throws Exception {
-        long withSymmetry = states(explore(design("TwoAllocations"), "swap+migration", /* symmetry= */ true));
+        long withSymmetry = states(explore(design("TwoAllocations"), "swap+migration+swapoff", /* symmetry= */ true));
         assertThat(withSymmetry)
-                .isEqualTo(states(explore(Designs.reference(), "swap+migration", /* symmetry= */ true)));
+                .isEqualTo(states(explore(Designs.reference(), "swap+migration+swapoff", /* symmetry= */ true)));
         assertThat(withSymmetry)
-                .isLessThan(states(explore(design("TwoAllocations"), "swap+migration", /* symmetry= */ false)));
+                .isLessThan(states(explore(design("TwoAllocations"), "swap+migration+swapoff", /* symmetry= */ false)));
     }
 
     @Test
+    @Tag("slow")
     void idsThatADesignStoresAreKeptApart() throws Exception {
         Design design = design("RemembersFrame");
-        assertThat(2 * states(explore(design, "swap+migration", /* symmetry= */ true)))
-                .isGreaterThan(states(explore(design, "swap+migration", /* symmetry= */ false)));
+        assertThat(2 * states(explore(design, "swap+migration+swapoff", /* symmetry= */ true)))
+                .isGreaterThan(states(explore(design, "swap+migration+swapoff", /* symmetry= */ false)));
     }
 
     @Test

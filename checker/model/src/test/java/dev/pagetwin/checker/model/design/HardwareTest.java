@@ -97,6 +97,7 @@ class HardwareTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"PlainWithoutDbm", "FlushesBelowLevel3", "SequenceCount"})
+    @Tag("slow")
     void aCorrectDesignPasses(String name) throws Exception {
         assertThat(search(design(name), PRESETS, 3_000)).isNull();
     }

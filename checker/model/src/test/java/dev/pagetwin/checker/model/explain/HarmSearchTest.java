@@ -12,6 +12,7 @@ import dev.pagetwin.spec.preset.Preset;
 import dev.pagetwin.spec.preset.Presets;
 import java.io.IOException;
 import java.util.Objects;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -38,6 +39,7 @@ class HarmSearchTest {
     /** A premature VMA or a stale PTE in these bugs has no user-visible effect, however long the run. */
     @ParameterizedTest
     @ValueSource(strings = {"allocation-ignores-priority", "ptep-get-forgets-young", "reference-clears-one"})
+    @Tag("slow")
     void anInvisibleDifferenceDoesNoHarm(String id) throws IOException, CexException {
         assertThat(withHarm(id, 20_000).end()).isNull();
     }

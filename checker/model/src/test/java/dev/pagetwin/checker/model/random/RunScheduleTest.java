@@ -195,6 +195,7 @@ class RunScheduleTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"end-writeback-clears-dirty", "shmem-unuse-forgets-restore"})
+    @Tag("slow")
     void theExhaustiveRunsFindANarrowRaceWithoutASeed(String id) {
         SeededBug bug = SeededBugs.named(id);
         RunSchedule schedule = new RunSchedule(bug.design(), bug.compare(), Presets.forRandomTests(), List.of());
@@ -204,6 +205,7 @@ class RunScheduleTest {
     }
 
     @Test
+    @Tag("slow")
     void theExhaustiveRunsReachEachKindOfWindow() throws Exception {
         Set<String> steps = new HashSet<>();
         for (PlannedRun planned : runs(design("Frugal"), PlannedRun.Origin.EXHAUSTIVE)) {

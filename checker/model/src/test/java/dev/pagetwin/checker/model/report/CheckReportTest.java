@@ -62,7 +62,7 @@ class CheckReportTest {
         assertThat(report.verdict()).isEqualTo(Verdict.PASS);
         assertThat(report.sentence())
                 .isEqualTo("PASS: " + Ops.KINDS.size()
-                        + " random steps in 1 preset without a divergence, 1 seeded bug replayed");
+                        + " random steps in 1 small model without a divergence, 1 seeded bug replayed");
     }
 
     @Test

@@ -16,6 +16,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class ExploreReportTest {
@@ -36,6 +37,7 @@ class ExploreReportTest {
     }
 
     @Test
+    @Tag("slow")
     void anEnabledOperationThatNeverRunsIsInconclusive() throws IOException {
         ExploreReport report = report(boastful(), /* strict= */ true, Question.ANY);
         assertThat(report.verdict()).isEqualTo(Verdict.INCONCLUSIVE);
@@ -45,6 +47,7 @@ class ExploreReportTest {
     }
 
     @Test
+    @Tag("slow")
     void aBugHuntRequiresNoCoverage() throws IOException {
         assertThat(report(boastful(), /* strict= */ false, Question.ANY).verdict())
                 .isEqualTo(Verdict.PASS);
@@ -58,6 +61,7 @@ class ExploreReportTest {
     }
 
     @Test
+    @Tag("slow")
     void listsCoverageGaps() throws IOException {
         ExploreReport report = report(UNMAP, /* strict= */ true, Question.ANY);
         assertThat(report.verdict()).isEqualTo(Verdict.PASS);

@@ -6,7 +6,6 @@ import dev.pagetwin.checker.model.bug.SeededBugs;
 import dev.pagetwin.checker.model.cex.OpText;
 import dev.pagetwin.checker.model.design.Designs;
 import dev.pagetwin.spec.op.Op;
-import dev.pagetwin.spec.op.Ops;
 import dev.pagetwin.spec.preset.Preset;
 import dev.pagetwin.spec.preset.Presets;
 import java.lang.annotation.Retention;
@@ -42,7 +41,10 @@ class StatefulLockstepTest {
     private static final String SWAP_OUT = "mmap|fault|stg|reclaim.(add-to-swap|unmap|writeback|drop)";
     private static final Scenario SWAPOFF =
             new Scenario("fork+swapoff", SWAP_OUT + "|readahead|swapoff(.interrupt)?|unuse");
-    private static final Scenario ZAP = new Scenario("tiny-sync", SWAP_OUT + "|munmap|zap");
+
+    /** The design of ADI has another leak after a failed allocation. */
+    private static final Scenario ZAP = new Scenario("tiny-adi", "(?!.*=fails)(" + SWAP_OUT + "|munmap|zap)");
+
     private static final Scenario MREMAP = new Scenario("contpte+mremap", "mmap|large.fault|mremap.*");
 
     @Property(seed = "1", tries = 100)
@@ -70,12 +72,10 @@ class StatefulLockstepTest {
     @Property(seed = "1")
     @ShrinksTo(breaks = "NoLeakedTagStorage", trace = """
             mmap mm=A va=v0 len=1 prot=rw mte=yes
-            fault mm=A va=v0 write=no page=p1
-            reclaim.add-to-swap page=p1 slot=s1
-            reclaim.unmap mm=A va=v0 dup=ok tagalloc=ok
-            reclaim.writeback page=p1 tagalloc=ok
-            reclaim.drop page=p1 busy=no
+            fault mm=A va=v0 write=yes page=p0
             munmap mm=A va=v0 len=1
+            reclaim.add-to-swap page=p0 slot=s0
+            reclaim.unmap mm=A va=v0 dup=ok tagalloc=ok
             zap mm=A
             """)
     void findsTagStorageLeakedAfterZap(@ForAll("zapBug") ActionChain<Twin> chain) {
@@ -108,7 +108,7 @@ class StatefulLockstepTest {
 
     @Provide
     Arbitrary<ActionChain<Twin>> zapBug() {
-        return ZAP.chains(SeededBugs.named("swap-range-free-forgets-invalidate").design());
+        return ZAP.chains(SeededBugs.named("adi-zap-leaks-tags").design());
     }
 
     @Provide
@@ -116,13 +116,13 @@ class StatefulLockstepTest {
         return MREMAP.chains(SeededBugs.named("set-keeps-cont").design());
     }
 
-    /** A preset (a machine with a few pages and swap slots) and a regex for the names of the operations to use. */
+    /** A preset (a machine with a few pages and swap slots) and a regex for the start of the operations to use. */
     private record Scenario(String presetName, String opNames) {
         Arbitrary<ActionChain<Twin>> chains(Design design) {
             Preset preset = Presets.named(presetName);
             List<Transformer<Twin>> steps = preset.alphabet().stream()
                     .flatMap(List::stream)
-                    .filter(op -> Ops.kindOf(op).name().matches(opNames))
+                    .filter(op -> OpText.of(op).matches("(" + opNames + ")( .*)?"))
                     .filter(op -> !OpText.of(op).contains("mm=B")) // no scenario forks a second process
                     .map(StatefulLockstepTest::step)
                     .toList();

@@ -80,6 +80,7 @@ class MinimiserTest {
     }
 
     @Test
+    @Tag("slow")
     void stepsThatNeedEachOtherStayTogether() {
         assertShortest(
                 Case.of("tiny-swap", ALONE),
@@ -133,6 +134,7 @@ class MinimiserTest {
     }
 
     @Test
+    @Tag("slow")
     void neverSlipsToAnotherFailureClass() {
         Case testCase = Case.of("swap+fork", SHARED, CRASH);
         FailureIdentity crash = new FailureIdentity(FailureClass.CRASH, List.of());

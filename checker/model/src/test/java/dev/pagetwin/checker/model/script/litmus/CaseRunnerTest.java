@@ -13,6 +13,7 @@ import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.Run;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -126,6 +127,7 @@ class CaseRunnerTest {
             TAGGED; mmap race=1 delay=*; a: load | signal | none
             TAGGED; migrate node=1 race=1 delay=*; a: ldg | tag | 7
             """)
+    @Tag("slow")
     void givesEveryValueOfAFact(String lines, String fact, String values) {
         CaseResult result = run(lines + "; show a:" + fact);
 

@@ -47,6 +47,7 @@ class CommittedLitmusTest {
     }
 
     @Test
+    @Tag("slow")
     void testsHoldOnTheReference() throws IOException {
         assertThat(tests(false)).hasSizeGreaterThan(35).allSatisfy(CommittedLitmusTest::check);
     }
