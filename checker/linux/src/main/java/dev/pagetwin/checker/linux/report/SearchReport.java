@@ -27,7 +27,6 @@ import dev.pagetwin.spec.syscall.Call;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashSet;
-import java.util.IntSummaryStatistics;
 import java.util.List;
 import java.util.Locale;
 import java.util.Set;
@@ -198,7 +197,7 @@ public record SearchReport(
         if (leads.chains() > 0) {
             summary.line(
                     Topic.FOLLOWED,
-                    Phrases.count(leads.followed(), "state") + " in which the kernels differ, by "
+                    Phrases.count(leads.followed(), "state") + " that seemed to differ from the base, by "
                             + chains(leads.chains(), leads.longestChain()));
         }
     }
@@ -351,14 +350,19 @@ public record SearchReport(
     private static String followed(Change change, List<Transition> transitions) {
         Set<State> changed =
                 change.transitions().stream().map(Transition::after).collect(Collectors.toSet());
-        IntSummaryStatistics lengths = transitions.stream()
-                .filter(transition -> transition.result() == Result.PASSED || transition.result() == Result.COMPARED)
+        List<Transition> later = transitions.stream()
+                .filter(transition -> transition.judged() && callsSince(changed, transition.after()) > 0)
+                .toList();
+        if (later.isEmpty()) {
+            return "not followed by further calls";
+        }
+        int longest = later.stream()
                 .mapToInt(transition -> callsSince(changed, transition.after()))
-                .filter(calls -> calls > 0)
-                .summaryStatistics();
-        return lengths.getCount() == 0
-                ? "not followed by further calls"
-                : "followed without harm by " + chains(lengths.getCount(), lengths.getMax());
+                .max()
+                .orElseThrow();
+        // A failure may be the base's or private, so this says nothing about it.
+        String harm = later.stream().anyMatch(Transition::failed) ? "" : " without harm";
+        return "followed" + harm + " by " + chains(later.size(), longest);
     }
 
     /** The calls of a state since the first of some others, or 0 if it has passed through none. */

@@ -109,7 +109,7 @@ public final class Corpus {
         total.changedRaces().addAll(result.changedRaces());
         total.replayed().addAll(result.replayed());
         result.schedules().forEach(schedule -> racedStates.add(schedule.from()));
-        leads.learn(result);
+        leads.count(result);
         for (JobResult.PageDifference difference : result.pageDifferences()) {
             leads.add(difference);
             changesBehaviour |= difference.ranPatch();

@@ -1,6 +1,7 @@
 package dev.pagetwin.checker.linux.search;
 
 import dev.pagetwin.checker.linux.search.JobResult.PageDifference;
+import dev.pagetwin.checker.linux.search.Transition.Result;
 import dev.pagetwin.checker.linux.search.Visit.Checks;
 import dev.pagetwin.checker.linux.search.Visit.Plan;
 import dev.pagetwin.checker.linux.search.state.Move;
@@ -70,7 +71,7 @@ public final class Leads {
     private final List<Lead> causes = new ArrayList<>();
     private final Map<List<String>, Set<Move>> acting = new HashMap<>();
     private final Set<State> followed = new HashSet<>();
-    private long chains;
+    private final Set<State> chains = new HashSet<>();
     private int longestChain;
 
     /** Adds a state whose pages differ, unless an earlier one had the same pages on both kernels. */
@@ -82,8 +83,8 @@ public final class Leads {
                     .add(state.last());
         }
         int calls = earlier == null ? 0 : earlier.calls + 1;
-        Rank rank = rank(difference);
-        if (rank == null || calls >= MAX_CALLS) {
+        Rank rank = calls < MAX_CALLS ? rank(difference) : null;
+        if (rank == null) {
             return;
         }
         Lead lead = new Lead(state, difference.differing(), calls, rank == Rank.NEW_DIFFERENCE);
@@ -156,18 +157,23 @@ public final class Leads {
         return null;
     }
 
-    /** Ends the turns of a job, and counts the calls that have gone on from a lead. */
-    void learn(JobResult result) {
+    /** Lets the lead of a state wait for its next turn, if it has had one. */
+    public void endTurn(State state) {
+        Waiting ended = running.remove(state);
+        if (ended != null) {
+            waiting.add(ended);
+        }
+    }
+
+    /** Counts the calls of a job that have gone on from a lead, and have been read back. */
+    void count(JobResult result) {
         for (JobResult.Made tested : result.transitions()) {
             Transition transition = tested.transition();
-            Waiting ended = running.remove(transition.from());
-            if (ended != null) {
-                waiting.add(ended);
-            }
             Lead lead = byState.get(transition.from());
-            if (lead != null && transition.judged() && !transition.idle()) {
+            boolean isReadBack = transition.result() == Result.PASSED || transition.result() == Result.COMPARED;
+            if (lead != null && isReadBack && transition.plain() && !transition.idle()) {
                 followed.add(lead.state);
-                chains++;
+                chains.add(transition.after());
                 longestChain = Math.max(longestChain, lead.calls + 1);
             }
         }
@@ -185,7 +191,7 @@ public final class Leads {
 
     /** The number of calls that have gone on from a lead, each with its read-back. */
     public long chains() {
-        return chains;
+        return chains.size();
     }
 
     /** The most calls that a chain has made after the kernels first differed, without the read-back. */

@@ -1,8 +1,12 @@
 package dev.pagetwin.checker.linux.search.strategy;
 
+import dev.pagetwin.checker.linux.search.Job;
+import dev.pagetwin.checker.linux.search.JobResult;
 import dev.pagetwin.checker.linux.search.Leads;
 import dev.pagetwin.checker.linux.search.Leads.Lead;
+import dev.pagetwin.checker.linux.search.SearchBudget;
 import dev.pagetwin.checker.linux.search.TryCounts;
+import dev.pagetwin.checker.linux.search.Visit;
 import dev.pagetwin.checker.linux.search.Visit.Checks;
 import dev.pagetwin.checker.linux.search.Visit.Plan;
 import dev.pagetwin.checker.linux.search.state.Alphabet;
@@ -131,10 +135,18 @@ final class DifferenceChains extends VisitSource {
         return moves.stream().distinct().toList();
     }
 
-    /** A job makes all its calls, since entering a state on both kernels costs as much as several. */
+    @Override
+    public void learn(Job job, JobResult result) {
+        super.learn(job, result);
+        if (job instanceof Visit.Batch batch) {
+            batch.plans().forEach(plan -> leads.endTurn(plan.state()));
+        }
+    }
+
+    /** Enough for all calls of a turn, since entering a state on both kernels costs as much as several. A stall ends the job. */
     @Override
     long stepsPerJob() {
-        return Long.MAX_VALUE;
+        return 15 * SearchBudget.JOB;
     }
 
     @Override

@@ -73,6 +73,9 @@ public record Reproducers(ProgramBuilder builder, Path scratch, Stop stop) {
         } catch (NoShortForm e) {
             return longReproducer(cex, "There is no short one: ", e);
         } catch (BadInput | Unsupported | SetupException | GuestException | Runner.Crash e) {
+            // A guest may be beyond a reset, and the next failure needs both.
+            runner.close();
+            base.close();
             return longReproducer(cex, "A short one could not be tried: ", e);
         }
     }

@@ -124,6 +124,25 @@ class DifferenceChainsTest {
     }
 
     @Test
+    void aChangeWithAFailureAfterItIsNotCalledHarmless() {
+        FakeSearch search = differing(MARKS_DIRTY + "; lost-data on madvise.cold, pin, read", "");
+        Change change = search.comparison().changes().get(0);
+        follow(search, 3_000);
+        assertThat(SearchReport.details(change, search.corpus.transitions()))
+                .last()
+                .asString()
+                .startsWith("  followed by ");
+    }
+
+    @Test
+    void aStallEndsItsTurn() {
+        FakeSearch search = differing(MARKS_DIRTY + "; stall 250000000 made_up on madvise.cold, store", "");
+        assertThat(follow(search, 3_000).results)
+                .allMatch(result -> result.failures().size() <= 1);
+        assertThat(search.bugs()).isNotEmpty();
+    }
+
+    @Test
     void aHarmlessChangeSaysHowFarItWasFollowed() {
         FakeSearch search = differing(MARKS_DIRTY, "");
         Change change = search.comparison().changes().get(0);
