@@ -190,6 +190,14 @@ class ArchiveIT {
     }
 
     @Test
+    void theJvmThatWaitsForADebuggerIsTheOneThatRuns() {
+        String agent = "-agentlib:jdwp=transport=dt_socket,server=y,address=127.0.0.1:0";
+        // The launcher keeps the output of its probe to itself, so only the real JVM can print this.
+        assertThat(sh(0, "PAGETWIN_JAVA_OPTS=" + agent + " timeout 5 pagetwin --version >listening; cat listening"))
+                .contains("Listening for transport");
+    }
+
+    @Test
     void aJvmThatCannotStartIsNoFail() {
         assertThat(sh(ExitCode.INTERNAL, "JAVA_TOOL_OPTIONS=-XX:+UseG1GC pagetwin --version 2>&1"))
                 .startsWith("pagetwin: Java does not start")

@@ -15,11 +15,14 @@ import dev.pagetwin.checker.model.twin.Run;
 import dev.pagetwin.checker.model.verdict.ModelVerdicts;
 import dev.pagetwin.checker.model.verdict.SearchEvidence.Gaps;
 import dev.pagetwin.spec.op.Op;
+import java.lang.reflect.Method;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.Stream;
+import net.jqwik.api.Example;
 import net.jqwik.api.lifecycle.AroundPropertyHook;
 import net.jqwik.api.lifecycle.PropagationMode;
 import net.jqwik.api.lifecycle.PropertyExecutionResult;
@@ -41,8 +44,7 @@ public final class CounterexampleHook implements AroundPropertyHook {
         ChainStatistics statistics = new ChainStatistics();
         ChainStatistics.CURRENT.set(statistics);
         // The tests of a contract without a chain print their own verdicts.
-        AtomicBoolean reported = new AtomicBoolean(context.targetMethod().getDeclaringClass() == LockstepContract.class
-                && context.targetMethod().getParameterCount() == 0);
+        AtomicBoolean reported = new AtomicBoolean(isCheckOfContract(context.targetMethod()));
         boolean wantsTables = context.findAnnotation(StatisticsReport.class).isPresent()
                 || !context.findAnnotationsInContainer(StatisticsReport.class).isEmpty();
         // Only jqwik's report has the values of further parameters.
@@ -80,6 +82,13 @@ public final class CounterexampleHook implements AroundPropertyHook {
         // Without a counterexample, only jqwik's report has the steps.
         reported.set(finished.getCause() instanceof DetailedFailure);
         return result.mapToFailed(finished);
+    }
+
+    private static boolean isCheckOfContract(Method test) {
+        return LockstepContract.class.isAssignableFrom(test.getDeclaringClass())
+                && Stream.of(LockstepContract.class.getMethods())
+                        .anyMatch(own -> own.isAnnotationPresent(Example.class)
+                                && own.getName().equals(test.getName()));
     }
 
     private static @Nullable DivergenceError divergenceIn(@Nullable Throwable thrown) {

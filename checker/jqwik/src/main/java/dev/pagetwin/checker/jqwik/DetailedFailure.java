@@ -24,6 +24,6 @@ final class DetailedFailure extends Exception {
 
     @Override
     public String toString() {
-        return "these steps" + System.lineSeparator() + getMessage();
+        return "the following" + System.lineSeparator() + getMessage();
     }
 }

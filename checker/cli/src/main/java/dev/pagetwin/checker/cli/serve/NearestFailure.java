@@ -27,7 +27,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  */
 record NearestFailure(@Nullable ChosenRun failed, String message) {
     /** The search ends once its runs have so many PTEs, frames and slots together. */
-    static final long MOST_ENTRIES = 150_000;
+    static final long MOST_ENTRIES = 100_000;
 
     /**
      * Searches until a failure, a limit or the stop.
@@ -44,7 +44,8 @@ record NearestFailure(@Nullable ChosenRun failed, String message) {
             return new NearestFailure(
                     null,
                     search.howFar() + ", with the calls of 'any' at "
-                            + near.addresses().stream().map(Va::symbol).collect(Collectors.joining(", ")) + ".");
+                            + near.addresses().stream().map(Va::symbol).collect(Collectors.joining(", "))
+                            + ". Of the runs that leave the specification in one state, only the first went on.");
         }
         return new NearestFailure(
                 failed,
@@ -124,14 +125,16 @@ record NearestFailure(@Nullable ChosenRun failed, String message) {
             return calls;
         }
 
-        /** Judges a run. If its state is new, this also judges its ending, and adds it to a level. */
+        /** Judges a run and its ending. If the specification's state is new, the run is added to a level. */
         private void add(ChosenRun run, List<ChosenRun> level) {
             runs++;
             if (run.hasFailed()) {
                 failWith(run);
-            } else if (seen.add(run.machine())) {
+                return;
+            }
+            failWith(run.ended());
+            if (seen.add(run.machine())) {
                 level.add(run);
-                failWith(run.ended());
             }
         }
 

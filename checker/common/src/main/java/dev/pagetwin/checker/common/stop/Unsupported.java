@@ -1,9 +1,11 @@
 package dev.pagetwin.checker.common.stop;
 
 import java.util.List;
+import org.apiguardian.api.API;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** Input that may be valid but exceeds a limit of pagetwin: exit code 3. */
+@API(status = API.Status.MAINTAINED, since = "2.1")
 public final class Unsupported extends RuntimeException {
     private static final long serialVersionUID = 1;
 

@@ -43,7 +43,8 @@ public final class Pages {
         List<Counterexample> counterexamples = new ArrayList<>();
         try (Stream<Path> files = Files.walk(COMMITTED)) {
             for (Path file : files.filter(f -> f.toString().endsWith(Counterexamples.ENDING))
-                    .filter(f -> !f.startsWith(COMMITTED.resolve("syscalls")))
+                    .filter(f ->
+                            !f.startsWith(COMMITTED.resolve("syscalls")) && !f.startsWith(COMMITTED.resolve("fixed")))
                     .sorted()
                     .toList()) {
                 counterexamples.add(Counterexamples.load(file));
