@@ -91,7 +91,9 @@ class CommandsTest {
     void checkOfTheReferenceTestsTheOptimisedCode() {
         CliRun result = CliRun.of("check", "--steps", 100, "--counterexamples", smallCorpus, "--out", temp);
 
-        assertThat(result.words()).containsPattern("bulk calls \\([1-9]").contains("tag stores");
+        assertThat(result.words())
+                .containsPattern("calls on many pages \\([1-9]")
+                .contains("other stores of tags");
     }
 
     @Test
@@ -274,7 +276,9 @@ class CommandsTest {
                             file.getParent().endsWith("syscalls")
                                     ? List.of("Legend:")
                                     : List.of("Steps", "State changes"))
-                    .doesNotContain("\u001b", "On replay, ");
+                    .doesNotContain("\u001b");
+            assertThat(result.out().contains("On replay, "))
+                    .isEqualTo(file.getParent().endsWith("fixed"));
             assertThat(JsonParser.parseString(CliRun.of("show", file, "--json").out())
                             .isJsonObject())
                     .isTrue();

@@ -54,7 +54,7 @@ class SourceTest {
     void correctStorePasses() throws Exception {
         CliRun result = check(store("", ""));
         assertThat(result.err()).isEmpty();
-        assertThat(result.out()).contains("design tagstore.c").contains("PASS: 6,000 random steps in 2 presets");
+        assertThat(result.out()).contains("design tagstore.c").contains("PASS: 6,000 random steps in 2 small models");
     }
 
     @Test

@@ -47,14 +47,13 @@ record SuiteCheck(String summary, @Nullable PlannedRun failed, RandomSearch.@Nul
     /** What a part tests, for a reader who has not seen the implementation. */
     private static String subject(SuitePart part) {
         return switch (part) {
-            case TAG_STORES -> "other ways to save tags";
-            case TAG_STORAGE -> "dynamic tag storage";
+            case TAG_STORES -> "other stores of tags";
             case HOOK_ADAPTERS -> "users' designs";
-            case HOOK_CALLS -> "the arguments of their hooks";
-            case BULK_CALLS -> "calls on many pages at once";
-            case FAST_LOOPS -> "the optimised loops of those";
-            case SNAPSHOTS -> "saved and restored states";
-            case SIZE_THRESHOLDS -> "large data structures";
+            case HOOK_CALLS -> "their hooks";
+            case BULK_CALLS -> "calls on many pages";
+            case FAST_LOOPS -> "optimised loops";
+            case SNAPSHOTS -> "saved states";
+            case SIZE_THRESHOLDS -> "large tables";
             default -> part.text();
         };
     }
