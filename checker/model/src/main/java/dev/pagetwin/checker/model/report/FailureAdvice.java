@@ -7,7 +7,6 @@ import dev.pagetwin.checker.model.design.trace.TracedCall;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.spec.op.Bulk;
-import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.Raced;
 import java.io.File;
 import java.nio.file.Files;
@@ -47,15 +46,29 @@ public final class FailureAdvice {
         if (design instanceof UserDesign own) {
             return List.of("to open: " + lastHook(recording).orElse(own.fullName() + ", none of whose hooks ran"));
         }
-        if (cex.bug() != null || !Designs.ALL.contains(design)) {
+        if (cex.bug() != null || !Designs.ALL.contains(design) || cex.ops().isEmpty()) {
             return List.of();
         }
-        Op last = Raced.without(cex.ops().get(cex.ops().size() - 1));
-        String file = last.getClass().getNestHost().getSimpleName() + ".java";
+        Class<?> last = Raced.without(cex.ops().get(cex.ops().size() - 1)).getClass();
         return List.of(
-                "to open: impl/src/main/java/dev/pagetwin/impl/" + (last instanceof Bulk ? "bulk/" : "path/") + file
-                        + ", which runs step " + cex.ops().size(),
-                "its rule: spec/src/main/java/dev/pagetwin/spec/op/" + file);
+                "to open: " + implementationOf(last) + ", which runs step "
+                        + cex.ops().size(),
+                "its rule: " + ruleOf(last));
+    }
+
+    /** The file that implements an operation, relative to the top of a checkout. */
+    static String implementationOf(Class<?> operation) {
+        String directory = Bulk.class.isAssignableFrom(operation) ? "bulk/" : "path/";
+        return "impl/src/main/java/dev/pagetwin/impl/" + directory + fileOf(operation);
+    }
+
+    /** The file with the rule of an operation, relative to the top of a checkout. */
+    static String ruleOf(Class<?> operation) {
+        return "spec/src/main/java/dev/pagetwin/spec/op/" + fileOf(operation);
+    }
+
+    private static String fileOf(Class<?> operation) {
+        return operation.getNestHost().getSimpleName() + ".java";
     }
 
     private static Optional<String> lastHook(RecordedRun recording) {
