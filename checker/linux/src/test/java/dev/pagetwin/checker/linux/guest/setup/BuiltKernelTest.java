@@ -7,6 +7,7 @@ import dev.pagetwin.checker.common.host.Directories;
 import dev.pagetwin.checker.common.host.SetupException;
 import dev.pagetwin.checker.common.host.Subprocess;
 import dev.pagetwin.checker.common.result.Output;
+import dev.pagetwin.checker.model.fixture.Needs;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
@@ -94,6 +95,7 @@ class BuiltKernelTest {
     }
 
     @Test
+    @Needs("dpkg-deb")
     void takesTwoPackagesInEitherOrder() throws IOException {
         Path binary = binary("one");
         Path modules = modules("other");
@@ -105,6 +107,7 @@ class BuiltKernelTest {
     }
 
     @Test
+    @Needs("dpkg-deb")
     void findsTheOtherPackagesBesideOne() throws IOException {
         Path binary = binary("all");
         Path modules = modules("all");
@@ -118,6 +121,7 @@ class BuiltKernelTest {
     }
 
     @Test
+    @Needs("dpkg-deb")
     void unpacksADamagedImageAgain() throws IOException {
         Path binary = binary("all");
         modules("all");
@@ -126,6 +130,7 @@ class BuiltKernelTest {
     }
 
     @Test
+    @Needs("dpkg-deb")
     void namesAMissingOrSurplusPackage() throws IOException {
         Path binary = binary("one");
         String rest = "-6.12.0-rc1_1_arm64.deb beside it or as another --kernel";
