@@ -45,7 +45,9 @@ import dev.pagetwin.impl.arch.mte.MteSwapTags;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.preset.Preset;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.io.PrintStream;
 import java.net.URL;
 import java.net.URLClassLoader;
 import java.nio.file.Files;
@@ -187,9 +189,19 @@ class OneVerdictTest {
         assertThat(CliRun.of("replay", temp, "--design=example.FoldOnMap", "--classpath", classes)
                         .words())
                 .contains(report);
-        assertThatThrownBy(contract("example.FoldOnMap")::fixedCounterexamplesPass)
-                .isInstanceOf(TestAbortedException.class)
-                .hasMessageContainingAll(report);
+        ByteArrayOutputStream printed = new ByteArrayOutputStream();
+        PrintStream original = System.out;
+        System.setOut(new PrintStream(printed, /* autoFlush= */ true));
+        try {
+            assertThatThrownBy(contract("example.FoldOnMap")::fixedCounterexamplesPass)
+                    .isInstanceOf(TestAbortedException.class)
+                    .hasMessageContainingAll(report);
+        } finally {
+            System.setOut(original);
+        }
+        assertThat(printed.toString())
+                .as("Maven does not print the reason for a skip")
+                .contains(report);
     }
 
     @Test
