@@ -671,6 +671,7 @@
                     <!-- Needed at run time through other modules, even where only tests name them. -->
                     <dependency>dev.pagetwin:*</dependency>
                     <dependency>com.google.code.gson:gson</dependency>
+                    <dependency>org.apiguardian:apiguardian-api</dependency>
                   </ignoredNonTestScopedDependencies>
                   <ignoredUnusedDeclaredDependencies>
                     <!-- Annotations alone, and not in every module. -->

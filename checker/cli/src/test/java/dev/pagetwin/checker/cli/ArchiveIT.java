@@ -193,8 +193,9 @@ class ArchiveIT {
     void theJvmThatWaitsForADebuggerIsTheOneThatRuns() {
         String agent = "-agentlib:jdwp=transport=dt_socket,server=y,address=127.0.0.1:0";
         // The launcher keeps the output of its probe to itself, so only the real JVM can print this.
-        assertThat(sh(0, "PAGETWIN_JAVA_OPTS=" + agent + " timeout 5 pagetwin --version >listening; cat listening"))
-                .contains("Listening for transport");
+        String script = "PAGETWIN_JAVA_OPTS=" + agent + " pagetwin --version >listening &"
+                + " for i in $(seq 300); do [ -s listening ] || sleep 0.2; done; kill -9 $!; cat listening";
+        assertThat(sh(0, script)).contains("Listening for transport");
     }
 
     @Test
