@@ -89,10 +89,10 @@
 
     <!-- The JUnit tags that only a profile runs. CONTRIBUTING.md says what each needs. -->
     <excludedGroups>slow,nightly,qemu,tree,browser</excludedGroups>
-    <forkCount>2</forkCount>
-    <!-- The default tests end before the optimising compiler pays. Long searches need it, with little inlining. -->
+    <!-- The default tests end before the optimising compiler pays. Long searches need it, with the options of checker/pagetwin. -->
     <test.jit>-XX:TieredStopAtLevel=1</test.jit>
-    <test.jit.long>-XX:MaxInlineSize=20 -XX:FreqInlineSize=60 -XX:InlineSmallCode=500 -XX:MaxInlineLevel=6</test.jit.long>
+    <test.jit.long>-XX:MaxInlineSize=20 -XX:FreqInlineSize=60 -XX:InlineSmallCode=500 -XX:MaxInlineLevel=6
+      -XX:LoopOptsCount=5 -XX:LoopUnrollLimit=0 -XX:-RangeCheckElimination -XX:-LoopUnswitching -XX:-PartialPeelLoop</test.jit.long>
     <test.huge-pages/>
   </properties>
 
@@ -585,6 +585,18 @@
       </properties>
     </profile>
     <profile>
+      <!-- A class that -Dtest names runs its slow tests too. -->
+      <id>named-tests</id>
+      <activation>
+        <property>
+          <name>test</name>
+        </property>
+      </activation>
+      <properties>
+        <excludedGroups>nightly,qemu,tree,browser</excludedGroups>
+      </properties>
+    </profile>
+    <profile>
       <!-- Adds the slow tests, the Checker Framework, and the checks of format, style, javadoc and dependencies: mvn -B verify -Pfull -->
       <id>full</id>
       <activation>
@@ -596,6 +608,8 @@
       <properties>
         <excludedGroups>nightly,qemu,tree,browser</excludedGroups>
         <test.jit>${test.jit.long}</test.jit>
+        <!-- A second JVM pays for its warm-up only with the slow tests. -->
+        <forkCount>2</forkCount>
       </properties>
       <build>
         <pluginManagement>
@@ -762,6 +776,7 @@
       <id>nightly</id>
       <properties>
         <groups>nightly</groups>
+        <forkCount>2</forkCount>
         <test.jit>${test.jit.long}</test.jit>
         <excludedGroups/>
       </properties>
@@ -771,6 +786,7 @@
       <id>kernel</id>
       <properties>
         <groups>qemu,tree</groups>
+        <forkCount>2</forkCount>
         <excludedGroups/>
       </properties>
     </profile>
@@ -779,6 +795,7 @@
       <id>browser</id>
       <properties>
         <groups>browser</groups>
+        <forkCount>2</forkCount>
         <excludedGroups/>
       </properties>
     </profile>

@@ -105,7 +105,7 @@ jobs:
           distribution: temurin
           java-version: 17
           cache: maven
-      - run: mvn -B -ntp '-P!full' -pl checker/jqwik -am verify
+      - run: mvn -B -ntp '-P!full' -DexcludedGroups=nightly,qemu,tree,browser -pl checker/jqwik -am verify
         shell: bash
 
   nightly:

@@ -15,6 +15,8 @@
 
   <properties>
     <module.name>dev.pagetwin.checker.jqwik</module.name>
+    <!-- The suite of the implementation runs for half a minute. -->
+    <test.jit>${test.jit.long}</test.jit>
   </properties>
 
   <dependencies>
