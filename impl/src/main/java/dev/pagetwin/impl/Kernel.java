@@ -9,6 +9,8 @@ import dev.pagetwin.impl.path.Paths;
 import dev.pagetwin.impl.path.TagAccess;
 import dev.pagetwin.impl.rep.RepCheck;
 import dev.pagetwin.spec.id.RacingAccess;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.function.Consumer;
 import org.checkerframework.checker.nullness.qual.MonotonicNonNull;
 import org.checkerframework.checker.nullness.qual.Nullable;
@@ -74,6 +76,19 @@ public final class Kernel extends KernelPaths {
 
     public Geometry geometry() {
         return core.geometry;
+    }
+
+    /** The classes of the architecture's code: its hooks, and those of contpte and dynamic tag storage if the machine has them. */
+    public List<Class<?>> archClasses() {
+        List<Class<?>> classes = new ArrayList<>();
+        classes.add(core.arch.getClass());
+        if (core.geometry.cont() > 1) {
+            classes.add(core.mms.tables().getClass());
+        }
+        if (!core.geometry.regions().isEmpty()) {
+            classes.add(core.storage.getClass());
+        }
+        return classes;
     }
 
     /** The object that saves, loads and checks the design's state. */

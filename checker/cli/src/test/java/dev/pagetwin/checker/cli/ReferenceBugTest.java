@@ -8,6 +8,7 @@ import dev.pagetwin.checker.model.bug.input.CexFiles;
 import dev.pagetwin.checker.model.design.CompiledDesigns;
 import dev.pagetwin.checker.model.design.ReferenceBug;
 import dev.pagetwin.checker.model.design.StoreDesign;
+import dev.pagetwin.checker.model.design.hooks.TrackingHooks;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Profile;
 import dev.pagetwin.spec.id.Prot;
@@ -90,6 +91,19 @@ class ReferenceBugTest {
         assertThat(withBrokenReference("replay", file).code()).isEqualTo(ExitCode.FAIL);
         assertThat(withBrokenReference("replay", file, "--design=mte-slab").code())
                 .isEqualTo(ExitCode.INTERNAL);
+        assertThat(CliRun.of("replay", file).words()).endsWith("PASS: 1 PASS");
+    }
+
+    /** arm64 does not need this hook, so only a design of the suite shows that its call is missing. */
+    @Test
+    @Tag("slow")
+    void aFailureOfADesignOfTheSuiteIsKeptLikeOneOfTheReference() throws Exception {
+        breakPath("Zap", "k\\.arch\\.zapPte\\(.*", "");
+        CliRun found = withBrokenReference("check", "--design=" + TrackingHooks.class.getName(), "--out=" + temp);
+        assertThat(found.out()).contains("impl/path/Zap.java", "copy it to counterexamples/fixed");
+        String file = CexFiles.below(temp).get(0).toString();
+
+        assertThat(withBrokenReference("replay", file).code()).isEqualTo(ExitCode.FAIL);
         assertThat(CliRun.of("replay", file).words()).endsWith("PASS: 1 PASS");
     }
 

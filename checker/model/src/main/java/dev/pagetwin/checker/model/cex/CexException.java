@@ -1,6 +1,9 @@
 package dev.pagetwin.checker.model.cex;
 
+import org.apiguardian.api.API;
+
 /** A parse error in a counterexample file. The message is one line: {@code file:line:column: found X, expected Y}. */
+@API(status = API.Status.EXPERIMENTAL, since = "2.1")
 public final class CexException extends Exception {
     private static final long serialVersionUID = 1;
 

@@ -3,18 +3,42 @@ package dev.pagetwin.checker.model.cex;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.model.design.DesignParameters;
 import dev.pagetwin.checker.model.design.Designs;
+import dev.pagetwin.checker.model.design.SuiteDesigns;
 import dev.pagetwin.checker.model.design.UserDesign;
 import dev.pagetwin.checker.model.twin.Design;
+import dev.pagetwin.impl.arch.DesignHooks;
+import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** The {@code design} field of a counterexample: the design's name and its parameters, such as {@code tag-pool(8,true)}. */
 public final class DesignField {
     private DesignField() {}
 
-    /** The field for a failure of this design. A user's class never gets the name of a built-in design, on which its file would replay. */
+    /** The field for a failure of this design. A user's class never gets the name of a design of ours, on which its file would replay. */
     public static String of(Design design) {
         String field =
                 Texts.kebab(DesignParameters.strip(design.name()), Texts.NAME) + DesignParameters.in(design.name());
-        return design instanceof UserDesign && Designs.named(field) != null ? "my-" + field : field;
+        boolean isTaken = Designs.named(field) != null || suiteClass(field) != null && !SuiteDesigns.contains(design);
+        return design instanceof UserDesign && isTaken ? "my-" + field : field;
+    }
+
+    /**
+     * The design of ours that a field names: a built-in one, or one of the {@link SuiteDesigns}. Null for a user's.
+     *
+     * @throws BadInput if the design cannot take the field's parameters
+     */
+    public static @Nullable Design resolve(String field) {
+        Design builtIn = Designs.named(field);
+        Class<? extends DesignHooks> hooks = suiteClass(field);
+        return builtIn != null || hooks == null ? builtIn : SuiteDesigns.load(hooks, DesignParameters.in(field));
+    }
+
+    private static @Nullable Class<? extends DesignHooks> suiteClass(String field) {
+        for (Class<? extends DesignHooks> hooks : SuiteDesigns.CLASSES) {
+            if (Texts.kebab(hooks.getSimpleName(), Texts.NAME).equals(DesignParameters.strip(field))) {
+                return hooks;
+            }
+        }
+        return null;
     }
 
     /**

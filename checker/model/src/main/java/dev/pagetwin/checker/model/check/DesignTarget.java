@@ -12,7 +12,6 @@ import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.cex.DesignField;
 import dev.pagetwin.checker.model.cex.ReplayCost;
 import dev.pagetwin.checker.model.cex.shrink.FailureIdentity;
-import dev.pagetwin.checker.model.design.Designs;
 import dev.pagetwin.checker.model.explain.Hunt;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
@@ -88,7 +87,7 @@ public record DesignTarget(
             if (given != null) {
                 DesignField.requireSameParameters(cex, given);
             }
-            return given != null ? given : Designs.named(cex.design());
+            return given != null ? given : DesignField.resolve(cex.design());
         }
         if (given != null) {
             throw new BadInput(cex.id() + ": found a counterexample of the seeded bug " + id

@@ -210,8 +210,13 @@ public final class UserDesign implements Design {
         return className() + call.text();
     }
 
+    /** The design's class, as it was loaded for the run. */
+    public Class<? extends DesignHooks> type() {
+        return sample.getClass();
+    }
+
     private String className() {
-        return sample.getClass().getName();
+        return type().getName();
     }
 
     /** The class path on which another process can repeat what has run. A test's many jars are left out if none was needed. */

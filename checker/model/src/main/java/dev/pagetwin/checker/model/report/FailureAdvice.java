@@ -1,19 +1,25 @@
 package dev.pagetwin.checker.model.report;
 
+import dev.pagetwin.checker.model.bug.SeededBugs;
 import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.design.Designs;
+import dev.pagetwin.checker.model.design.SuiteDesigns;
 import dev.pagetwin.checker.model.design.UserDesign;
 import dev.pagetwin.checker.model.design.trace.TracedCall;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
+import dev.pagetwin.impl.Kernel;
+import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.op.Bulk;
 import dev.pagetwin.spec.op.Raced;
 import java.io.File;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 
@@ -28,13 +34,13 @@ public final class FailureAdvice {
         List<String> lines = new ArrayList<>(source(cex, recording, design));
         String replay = "to replay: " + launcher() + " replay "
                 + quoted(file.toAbsolutePath().normalize());
-        if (design instanceof UserDesign own) {
+        if (design instanceof UserDesign own && !SuiteDesigns.contains(own)) {
             lines.add(replay + (cex.compare() == Compare.STATE ? " --strict" : "") + " --design "
                     + quoted(own.fullName()) + classpath(own));
             lines.add("to keep it as a test: copy it to src/test/counterexamples, and extend LockstepContract");
-        } else if (cex.bug() != null) {
+        } else if (cex.bug() != null || hasKnownBug(design)) {
             lines.add(replay);
-        } else if (Designs.ALL.contains(design)) {
+        } else if (isOurs(design)) {
             lines.add(replay);
             lines.add("to keep it as a test: copy it to counterexamples/fixed");
         }
@@ -43,17 +49,46 @@ public final class FailureAdvice {
 
     /** Names the code that ran last, or nothing if the design is C source, whose own notes have that. */
     public static List<String> source(Counterexample cex, RecordedRun recording, Design design) {
-        if (design instanceof UserDesign own) {
+        if (design instanceof UserDesign own && !SuiteDesigns.contains(own)) {
             return List.of("to open: " + lastHook(recording).orElse(own.fullName() + ", none of whose hooks ran"));
         }
-        if (cex.bug() != null || !Designs.ALL.contains(design) || cex.ops().isEmpty()) {
+        if (cex.bug() != null || !isOurs(design) || cex.ops().isEmpty()) {
             return List.of();
         }
         Class<?> last = Raced.without(cex.ops().get(cex.ops().size() - 1)).getClass();
-        return List.of(
-                "to open: " + implementationOf(last) + ", which runs step "
-                        + cex.ops().size(),
-                "its rule: " + ruleOf(last));
+        List<String> lines = new ArrayList<>();
+        lines.add("to open: " + implementationOf(last) + ", which runs step "
+                + cex.ops().size());
+        lines.add("its rule: " + ruleOf(last));
+        archCode(design, cex.bounds()).forEach(file -> lines.add("arch code: " + file));
+        if (hasKnownBug(design)) {
+            lines.add(design.name() + " models a published design with known bugs; see pagetwin list bugs");
+        }
+        return lines;
+    }
+
+    private static boolean isOurs(Design design) {
+        return Designs.ALL.contains(design) || SuiteDesigns.contains(design);
+    }
+
+    /** Such a design is meant to fail, so its counterexample is no regression test. */
+    private static boolean hasKnownBug(Design design) {
+        return Designs.ALL.contains(design) && SeededBugs.ALL.stream().anyMatch(bug -> bug.design() == design);
+    }
+
+    /** The files of one of our designs that run on a machine, relative to the top of a checkout. */
+    static List<String> archCode(Design design, Bounds bounds) {
+        Set<Class<?>> classes = new LinkedHashSet<>();
+        if (design instanceof UserDesign loaded) {
+            classes.add(loaded.type());
+        }
+        design.boot(bounds).archClasses().forEach(type -> classes.add(type.getNestHost()));
+        return classes.stream().map(FailureAdvice::sourceOf).toList();
+    }
+
+    private static String sourceOf(Class<?> type) {
+        String module = type.getName().startsWith(Kernel.class.getPackageName()) ? "impl" : "checker/model";
+        return module + "/src/main/java/" + type.getName().replace('.', '/') + ".java";
     }
 
     /** The file that implements an operation, relative to the top of a checkout. */

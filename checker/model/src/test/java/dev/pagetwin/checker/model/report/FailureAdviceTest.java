@@ -2,14 +2,31 @@ package dev.pagetwin.checker.model.report;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.pagetwin.checker.model.bug.SeededBug;
+import dev.pagetwin.checker.model.bug.SeededBugs;
 import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.cex.Counterexamples;
+import dev.pagetwin.checker.model.cex.DesignField;
+import dev.pagetwin.checker.model.design.CompiledDesigns;
 import dev.pagetwin.checker.model.design.Designs;
+import dev.pagetwin.checker.model.design.SuiteDesigns;
+import dev.pagetwin.checker.model.design.UserDesign;
+import dev.pagetwin.checker.model.design.hooks.FoldingHooks;
+import dev.pagetwin.checker.model.design.hooks.LazyBlockHooks;
+import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
+import dev.pagetwin.impl.arch.mte.MteSpilled;
+import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.op.OpKind;
 import dev.pagetwin.spec.op.Ops;
+import dev.pagetwin.spec.preset.Presets;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 class FailureAdviceTest {
     private static final Path ROOT = Path.of(System.getProperty("pagetwin.root"));
@@ -35,6 +52,48 @@ class FailureAdviceTest {
                                 .toAbsolutePath()
                                 .normalize()
                                 .toString(),
+                        "arch code: impl/src/main/java/dev/pagetwin/impl/arch/mte/MteCached.java",
                         "copy it to counterexamples/fixed");
+    }
+
+    @Test
+    void aPublishedBugIsNoRegressionTest() throws Exception {
+        SeededBug bug = SeededBugs.named("adi-zap-leaks-tags");
+        Counterexample cex = CompiledDesigns.run(
+                bug.design(),
+                Compare.STATE,
+                "mmap mte=yes; fault; stg tag=7; reclaim.add-to-swap; reclaim.unmap; munmap; zap");
+        assertThat(String.join(
+                        "\n", FailureAdvice.lines(cex, RecordedRun.of(cex, bug.design()), bug.design(), bug.file())))
+                .contains("arch/adi/Adi.java", "known bugs", "to replay: ")
+                .doesNotContain("to keep it");
+    }
+
+    @Test
+    void theArchCodeOfEachOfOurDesignsExists() {
+        List<Design> designs = new ArrayList<>(Designs.ALL);
+        designs.add(SuiteDesigns.load(FoldingHooks.class, ""));
+        designs.add(SuiteDesigns.load(LazyBlockHooks.class, ""));
+        for (Design design : designs) {
+            for (String preset : List.of("tiny-swap", "contpte+fork", "tag-storage+zap")) {
+                Bounds bounds = Presets.get(preset).bounds();
+                if (design.skipReason(bounds) == null) {
+                    assertThat(FailureAdvice.archCode(design, bounds.withProfile(design.profile(bounds.profile()))))
+                            .isNotEmpty()
+                            .allSatisfy(file -> assertThat(ROOT.resolve(file)).isRegularFile());
+                }
+            }
+        }
+    }
+
+    @Test
+    @Tag("slow")
+    void theFileOfAUsersDesignNeverReplaysOnOursOfTheSameName(@TempDir Path temp) throws Exception {
+        CompiledDesigns.compile(
+                temp, Map.of("BufferHooks", CompiledDesigns.example("BySlot").replace("BySlot", "BufferHooks")));
+        assertThat(DesignField.resolve(DesignField.of(UserDesign.load("example.BufferHooks", List.of(temp)))))
+                .isNull();
+        Design ours = SuiteDesigns.load(MteSpilled.class, "(3)");
+        assertThat(DesignField.resolve(DesignField.of(ours)).name()).isEqualTo("MteSpilled(3)");
     }
 }

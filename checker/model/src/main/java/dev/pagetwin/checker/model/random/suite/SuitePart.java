@@ -3,11 +3,15 @@ package dev.pagetwin.checker.model.random.suite;
 import dev.pagetwin.checker.common.result.Output;
 import dev.pagetwin.checker.model.design.AdiDesign;
 import dev.pagetwin.checker.model.design.ContpteDesign;
-import dev.pagetwin.checker.model.design.DesignException;
 import dev.pagetwin.checker.model.design.Mte2020Design;
 import dev.pagetwin.checker.model.design.Reference;
 import dev.pagetwin.checker.model.design.StoreDesign;
-import dev.pagetwin.checker.model.design.UserDesign;
+import dev.pagetwin.checker.model.design.SuiteDesigns;
+import dev.pagetwin.checker.model.design.hooks.BufferHooks;
+import dev.pagetwin.checker.model.design.hooks.EagerBlockHooks;
+import dev.pagetwin.checker.model.design.hooks.FoldingHooks;
+import dev.pagetwin.checker.model.design.hooks.LazyBlockHooks;
+import dev.pagetwin.checker.model.design.hooks.TrackingHooks;
 import dev.pagetwin.checker.model.random.KnownScenario;
 import dev.pagetwin.checker.model.random.PlannedRun;
 import dev.pagetwin.checker.model.random.RunSchedule;
@@ -191,7 +195,7 @@ public enum SuitePart {
     private static void sizeThresholds(SuiteRuns runs) {
         // The spill store keeps its pages in memory in a queue, which grows at 16.
         for (int pagesInMemory : List.of(0, 3, 24)) {
-            Design store = loaded(MteSpilled.class, "(" + pagesInMemory + ")");
+            Design store = SuiteDesigns.load(MteSpilled.class, "(" + pagesInMemory + ")");
             runs.scripted("bulk-wave", store, 2, BulkWave.machine(80, 4), BulkWave::run);
             runs.scripted("bulk-mix", store, 10, BulkMix::machine, BulkMix::run);
         }
@@ -211,14 +215,6 @@ public enum SuitePart {
     }
 
     private static Design loaded(Class<? extends DesignHooks> hooks) {
-        return loaded(hooks, "");
-    }
-
-    private static Design loaded(Class<? extends DesignHooks> hooks, String parameters) {
-        try {
-            return UserDesign.load(hooks.getName() + parameters, List.of());
-        } catch (DesignException e) {
-            throw new IllegalStateException(e);
-        }
+        return SuiteDesigns.load(hooks, "");
     }
 }

@@ -1,4 +1,4 @@
-package dev.pagetwin.checker.model.random.suite;
+package dev.pagetwin.checker.model.design.hooks;
 
 import dev.pagetwin.impl.arch.Always;
 import dev.pagetwin.impl.arch.PageTableEnv;

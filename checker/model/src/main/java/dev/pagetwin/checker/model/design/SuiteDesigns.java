@@ -1,0 +1,54 @@
+package dev.pagetwin.checker.model.design;
+
+import dev.pagetwin.checker.common.result.BadInput;
+import dev.pagetwin.checker.model.design.hooks.BufferHooks;
+import dev.pagetwin.checker.model.design.hooks.EagerBlockHooks;
+import dev.pagetwin.checker.model.design.hooks.FoldingHooks;
+import dev.pagetwin.checker.model.design.hooks.LazyBlockHooks;
+import dev.pagetwin.checker.model.design.hooks.TrackingHooks;
+import dev.pagetwin.checker.model.twin.Design;
+import dev.pagetwin.impl.arch.DesignHooks;
+import dev.pagetwin.impl.arch.mte.MteScrubbing;
+import dev.pagetwin.impl.arch.mte.MteSpilled;
+import java.util.List;
+
+/**
+ * Our own classes that the implementation's suite loads as it would a user's. They are correct, so a failure of one is a bug of the
+ * implementation, and its file replays without {@code --design}.
+ */
+public final class SuiteDesigns {
+    /** All of these classes. */
+    public static final List<Class<? extends DesignHooks>> CLASSES = List.of(
+            BufferHooks.class,
+            EagerBlockHooks.class,
+            FoldingHooks.class,
+            LazyBlockHooks.class,
+            MteScrubbing.class,
+            MteSpilled.class,
+            TrackingHooks.class);
+
+    private SuiteDesigns() {}
+
+    /**
+     * Loads one of {@link #CLASSES}.
+     *
+     * @param parameters the arguments of its constructor, such as {@code (3)}, or empty
+     * @throws BadInput if no constructor takes them
+     * @throws IllegalArgumentException if the class is not listed
+     */
+    public static Design load(Class<? extends DesignHooks> hooks, String parameters) {
+        if (!CLASSES.contains(hooks)) {
+            throw new IllegalArgumentException(hooks + " is missing from SuiteDesigns.CLASSES");
+        }
+        try {
+            return UserDesign.load(hooks.getName() + parameters, List.of());
+        } catch (DesignException e) {
+            throw new BadInput(String.valueOf(e.getMessage()));
+        }
+    }
+
+    /** Whether a design was loaded from one of {@link #CLASSES}. */
+    public static boolean contains(Design design) {
+        return design instanceof UserDesign loaded && CLASSES.contains(loaded.type());
+    }
+}
