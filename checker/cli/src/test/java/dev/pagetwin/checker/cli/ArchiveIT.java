@@ -6,9 +6,13 @@ import dev.pagetwin.checker.common.host.Directories;
 import dev.pagetwin.checker.common.host.Subprocess;
 import dev.pagetwin.checker.common.result.ExitCode;
 import dev.pagetwin.checker.common.result.Output;
+import dev.pagetwin.checker.jqwik.Jqwik;
+import dev.pagetwin.checker.model.design.CompiledDesigns;
 import dev.pagetwin.checker.model.fixture.Needs;
 import java.io.IOException;
 import java.lang.module.ModuleFinder;
+import java.net.URL;
+import java.net.URLClassLoader;
 import java.nio.file.FileSystem;
 import java.nio.file.FileSystems;
 import java.nio.file.Files;
@@ -16,6 +20,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterAll;
@@ -136,6 +141,38 @@ class ArchiveIT {
                         + design);
         String command = failure.split("to replay: ")[1].lines().findFirst().orElseThrow();
         assertThat(sh(1, "cd / && " + command)).contains("leaked tag storage", "to open: ByAddress.java:");
+    }
+
+    @Test
+    void theReplayCommandOfAPropertyRunsAsPastedIfTheDesignUsesALibrary() throws Exception {
+        Path classes = Files.createDirectory(root.resolve("property's classes"));
+        String design = CompiledDesigns.example("ByAddress")
+                .replaceFirst("class ByAddress[^{]*\\{", "$0 { new library.Needed(); }");
+        String property =
+                Files.readString(installed.resolve("checker/example/src/test/java/example/ByAddressPropertyTest.java"));
+        CompiledDesigns.compile(
+                classes,
+                Map.of(
+                        "ByAddress",
+                        design,
+                        "ByAddressPropertyTest",
+                        property,
+                        "Needed",
+                        "package library; public class Needed {}"));
+        Path library = CompiledDesigns.moveToJar(classes, "library", root.resolve("a library.jar"));
+        URL[] classpath = {classes.toUri().toURL(), library.toUri().toURL()};
+        try (URLClassLoader loader = new URLClassLoader(classpath, getClass().getClassLoader())) {
+            String failure = Jqwik.run(
+                            loader.loadClass("example.ByAddressPropertyTest"), "followsTheSpecification", classes)
+                    .message();
+            // The line names the launcher of the checkout, which would build.
+            String command = failure.split("to replay: ")[1]
+                    .lines()
+                    .findFirst()
+                    .orElseThrow()
+                    .replaceFirst(".*? replay ", "pagetwin replay ");
+            assertThat(sh(1, "cd / && " + command)).contains("leaked tag storage", "to open: ByAddress.java:");
+        }
     }
 
     @Test

@@ -18,6 +18,8 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import net.jqwik.api.lifecycle.Lifespan;
+import net.jqwik.api.lifecycle.Store;
 import net.jqwik.api.statistics.Statistics;
 import net.jqwik.api.statistics.StatisticsCollector;
 import net.jqwik.api.statistics.StatisticsCoverage;
@@ -44,6 +46,12 @@ final class ChainStatistics implements Observer {
     private final Map<List<Object>, Tries> tries = new LinkedHashMap<>();
     private boolean started;
     private @Nullable StatisticsCollector steps;
+
+    /** The statistics of the running property, which its hooks share. */
+    static ChainStatistics ofProperty() {
+        return Store.getOrCreate(ChainStatistics.class, Lifespan.PROPERTY, ChainStatistics::new)
+                .get();
+    }
 
     /** Requires a chain in each preset, and an effect of each kind of operation. */
     void require(List<Preset> requiredPresets, List<OpKind> kinds) {

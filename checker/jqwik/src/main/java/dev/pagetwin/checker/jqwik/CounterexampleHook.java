@@ -15,20 +15,15 @@ import dev.pagetwin.checker.model.twin.Run;
 import dev.pagetwin.checker.model.verdict.ModelVerdicts;
 import dev.pagetwin.checker.model.verdict.SearchEvidence.Gaps;
 import dev.pagetwin.spec.op.Op;
-import java.lang.reflect.Method;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
-import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.stream.Stream;
-import net.jqwik.api.Example;
 import net.jqwik.api.lifecycle.AroundPropertyHook;
 import net.jqwik.api.lifecycle.PropagationMode;
 import net.jqwik.api.lifecycle.PropertyExecutionResult;
 import net.jqwik.api.lifecycle.PropertyExecutor;
 import net.jqwik.api.lifecycle.PropertyLifecycleContext;
-import net.jqwik.api.statistics.StatisticsReport;
 import org.apiguardian.api.API;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
@@ -41,16 +36,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 public final class CounterexampleHook implements AroundPropertyHook {
     @Override
     public PropertyExecutionResult aroundProperty(PropertyLifecycleContext context, PropertyExecutor property) {
-        ChainStatistics statistics = new ChainStatistics();
+        ChainStatistics statistics = ChainStatistics.ofProperty();
         ChainStatistics.CURRENT.set(statistics);
-        // The tests of a contract without a chain print their own verdicts.
-        AtomicBoolean reported = new AtomicBoolean(isCheckOfContract(context.targetMethod()));
-        boolean wantsTables = context.findAnnotation(StatisticsReport.class).isPresent()
-                || !context.findAnnotationsInContainer(StatisticsReport.class).isEmpty();
-        // Only jqwik's report has the values of further parameters.
-        boolean hasOnlyChain = context.targetMethod().getParameterCount() <= 1;
-        context.wrapReporter(shown -> new QuietReporter(
-                shown, () -> statistics.hasStarted() && !wantsTables, () -> reported.get() && hasOnlyChain));
         PropertyExecutionResult result = property.executeAndFinally(ChainStatistics.CURRENT::remove);
         if (result.status() == PropertyExecutionResult.Status.SUCCESSFUL && statistics.ranNoChain()) {
             return result.mapToFailed("no step ran; call run() on the chain, in the property's thread");
@@ -60,12 +47,6 @@ public final class CounterexampleHook implements AroundPropertyHook {
             if (coverage.isInconclusive()) {
                 return result.mapToFailed(coverage.text());
             }
-            if (statistics.hasStarted()) {
-                System.out.println("pagetwin: PASS: " + context.label() + ", seed "
-                        + result.seed().orElse("unknown"));
-                reported.set(true);
-            }
-            statistics.notes().forEach(note -> System.out.println("pagetwin: " + note));
         }
         Throwable thrown = result.throwable().orElse(null);
         DivergenceError error = divergenceIn(thrown);
@@ -79,16 +60,7 @@ public final class CounterexampleHook implements AroundPropertyHook {
         if (thrown != error) {
             finished.addSuppressed(thrown);
         }
-        // Without a counterexample, only jqwik's report has the steps.
-        reported.set(finished.getCause() instanceof DetailedFailure);
         return result.mapToFailed(finished);
-    }
-
-    private static boolean isCheckOfContract(Method test) {
-        return LockstepContract.class.isAssignableFrom(test.getDeclaringClass())
-                && Stream.of(LockstepContract.class.getMethods())
-                        .anyMatch(own -> own.isAnnotationPresent(Example.class)
-                                && own.getName().equals(test.getName()));
     }
 
     private static @Nullable DivergenceError divergenceIn(@Nullable Throwable thrown) {

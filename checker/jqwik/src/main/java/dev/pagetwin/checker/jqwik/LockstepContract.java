@@ -5,6 +5,7 @@ import dev.pagetwin.checker.common.result.RunContext;
 import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.litmus.Litmus;
 import dev.pagetwin.checker.model.bug.input.LitmusFiles;
+import dev.pagetwin.checker.model.cex.CexException;
 import dev.pagetwin.checker.model.cex.Counterexamples;
 import dev.pagetwin.checker.model.check.ExhaustiveCheck;
 import dev.pagetwin.checker.model.check.FileCheck;
@@ -125,9 +126,10 @@ public abstract class LockstepContract {
      * @throws TestAbortedException if the default directory does not exist, or all files are skipped
      * @throws IOException if the directory cannot be read
      * @throws BadInput if a file cannot be read, or is malformed
+     * @throws CexException only from an override. Version 2.0 declared it, and overrides of that version must still compile
      */
     @Example
-    public void fixedCounterexamplesPass() throws IOException {
+    public void fixedCounterexamplesPass() throws IOException, CexException {
         List<Path> files = files(counterexamples(), DEFAULT_COUNTEREXAMPLES, Counterexamples.ENDING);
         Rehearsal.of(() -> UserDesign.uninspected(design(), parameters()), files);
         Design design = LockstepChains.load(design(), parameters());

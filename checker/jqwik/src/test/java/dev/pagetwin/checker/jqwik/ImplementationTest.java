@@ -2,6 +2,8 @@ package dev.pagetwin.checker.jqwik;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.pagetwin.checker.common.result.RunResult;
+import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.model.bug.SeededBug;
 import dev.pagetwin.checker.model.bug.SeededBugs;
 import dev.pagetwin.checker.model.bug.input.CexFiles;
@@ -126,8 +128,14 @@ class ImplementationTest {
     void fixedCounterexamplesPass() {
         Path directory = Counterexamples.directory().resolve("fixed");
         JunitCheck check = new JunitCheck("fixedCounterexamplesPass", FailureReport.DEFAULT_DIRECTORY);
-        check.conclude(new FileCheck(null, Compare.STATE, check.start("replaying " + directory))
-                .run(CexFiles.below(directory)));
+        RunResult result = new FileCheck(null, Compare.STATE, check.start("replaying " + directory))
+                .run(CexFiles.below(directory));
+        check.conclude(result);
+        assertThat(result.tests())
+                .filteredOn(TestResult::isSkipped)
+                .map(test -> test.name() + ": " + test.text())
+                .as("files whose steps the specification no longer takes, and which so test nothing")
+                .isEmpty();
     }
 
     @Example

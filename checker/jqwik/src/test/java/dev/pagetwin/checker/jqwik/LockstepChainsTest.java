@@ -107,9 +107,7 @@ class LockstepChainsTest {
         Jqwik.Result result = run(buggy(PRESET + "@linux-6.12"));
         assertThat(result.report()).as("jqwik does not print the failure again").isEmpty();
         assertThat(result.failure()).contains("State changes by step", "seed = \"-7000000000000000001\"");
-        assertThat(result.message())
-                .contains("pagetwin replay '" + file() + "'")
-                .doesNotContain("State changes");
+        assertThat(result.message()).contains(" replay '" + file() + "'").doesNotContain("State changes");
         CexFile file = Counterexamples.read(file());
         assertThat(file.counterexample().bug()).isEqualTo(BUG);
         assertThat(file.counterexample().steps()).hasSize(SeededBugs.named(BUG).shortest());
@@ -123,8 +121,17 @@ class LockstepChainsTest {
     void theNextRunStartsWithTheShrunkChain() {
         Jqwik.Result first = run("randomSeed", buggy(PRESET), ActionChain::run);
         List<List<String>> triedFirst = List.copyOf(tried);
-        Jqwik.Result second = run("randomSeed", buggy(PRESET), ActionChain::run);
-        assertThat(tried.get(0)).isIn(triedFirst).hasSizeLessThan(20);
+        List<Integer> failedTries = new ArrayList<>();
+        Jqwik.Result second = run("randomSeed", buggy(PRESET), chain -> {
+            failedTries.add(tried.size());
+            chain.run();
+            failedTries.remove(failedTries.size() - 1);
+        });
+        assertThat(failedTries).startsWith(1);
+        assertThat(tried.get(0))
+                .isIn(triedFirst)
+                .isNotEqualTo(triedFirst.get(0))
+                .hasSizeLessThan(20);
         assertThat(second.failure()).isNotNull().isEqualTo(first.failure());
         assertThat(run("randomSeed", LockstepChains.of("mte", PRESET), ActionChain::run)
                         .failure())
@@ -235,6 +242,23 @@ class LockstepChainsTest {
                 scenario, candidate, new AtomicReference<>(new FailureIdentity(FailureClass.CRASH, List.of())));
         afterCrash.run();
         assertThat(afterCrash.running()).isEqualTo(ActionChain.RunningState.FAILED);
+    }
+
+    @Test
+    void aPropertyThatFailsItsCoverageCheckKeepsTheReportOfJqwik() {
+        Jqwik.Result result = run(LockstepChains.of("mte", "fork+swapoff")
+                .only("mmap", "unuse")
+                .withMaxSteps(4)
+                .withFullCoverage());
+        assertThat(result.failure()).contains("never took effect");
+        assertThat(result.report()).contains("seed = -7000000000000000001");
+    }
+
+    @Test
+    void aMailIsRefusedInOneLineWithoutItsParser() throws IOException {
+        Path mail = Files.writeString(temp.resolve("mail.cex"), "Subject: a failure\n\ncex 2\n");
+        assertThatThrownBy(() -> Counterexamples.load(mail))
+                .hasMessageEndingWith("found a mail, expected a plain counterexample, or mime4j on the class path");
     }
 
     @Test

@@ -3,6 +3,8 @@ package dev.pagetwin.checker.cli.serve;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.stop.Unsupported;
 import dev.pagetwin.checker.litmus.Litmus;
+import dev.pagetwin.checker.model.bug.SeededBug;
+import dev.pagetwin.checker.model.bug.SeededBugs;
 import dev.pagetwin.checker.model.bug.input.CexFiles;
 import dev.pagetwin.checker.model.bug.input.LitmusFiles;
 import dev.pagetwin.checker.model.cex.CexException;
@@ -181,8 +183,10 @@ public record Opening(Design design, @Nullable String bug, Compare compare, Boun
 
     /** The rule that the design's seeded bug breaks, from its committed file; empty without such a bug. */
     String why() {
-        String id = bug;
-        return id == null ? "" : CexFiles.read(Path.of(id)).counterexample().why();
+        SeededBug seeded = bug == null ? null : SeededBugs.named(bug);
+        return seeded == null
+                ? ""
+                : CexFiles.read(seeded.file()).counterexample().why();
     }
 
     String designName() {

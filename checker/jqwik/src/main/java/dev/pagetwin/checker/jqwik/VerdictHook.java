@@ -1,0 +1,71 @@
+package dev.pagetwin.checker.jqwik;
+
+import java.lang.reflect.Method;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.Stream;
+import net.jqwik.api.Example;
+import net.jqwik.api.lifecycle.AroundPropertyHook;
+import net.jqwik.api.lifecycle.PropagationMode;
+import net.jqwik.api.lifecycle.PropertyExecutionResult;
+import net.jqwik.api.lifecycle.PropertyExecutor;
+import net.jqwik.api.lifecycle.PropertyLifecycleContext;
+import net.jqwik.api.state.ActionChain;
+import net.jqwik.api.statistics.StatisticsReport;
+import org.apiguardian.api.API;
+
+/**
+ * Prints the PASS of a property that ran chains, and leaves out the reports of jqwik that would repeat a verdict. jqwik loads this class as
+ * a service, so a test need not name it.
+ */
+@API(status = API.Status.INTERNAL, since = "2.1")
+public final class VerdictHook implements AroundPropertyHook {
+    @Override
+    public PropertyExecutionResult aroundProperty(PropertyLifecycleContext context, PropertyExecutor property) {
+        ChainStatistics statistics = ChainStatistics.ofProperty();
+        // The tests of a contract without a chain print their own verdicts.
+        AtomicBoolean reported = new AtomicBoolean(isCheckOfContract(context.targetMethod()));
+        boolean wantsTables = context.findAnnotation(StatisticsReport.class).isPresent()
+                || !context.findAnnotationsInContainer(StatisticsReport.class).isEmpty();
+        boolean hasOnlyChain = takesAtMostAChain(context.targetMethod());
+        context.wrapReporter(shown -> new QuietReporter(
+                shown, () -> statistics.hasStarted() && !wantsTables, () -> reported.get() && hasOnlyChain));
+
+        PropertyExecutionResult result = property.execute();
+        if (result.status() == PropertyExecutionResult.Status.SUCCESSFUL) {
+            if (statistics.hasStarted()) {
+                System.out.println("pagetwin: PASS: " + context.label() + ", seed "
+                        + result.seed().orElse("unknown"));
+                reported.set(true);
+            }
+            statistics.notes().forEach(note -> System.out.println("pagetwin: " + note));
+        } else if (result.throwable().map(Throwable::getCause).orElse(null) instanceof DetailedFailure) {
+            // Without a counterexample, only jqwik's report has the steps.
+            reported.set(true);
+        }
+        return result;
+    }
+
+    /** Only jqwik's report has the values of other parameters. */
+    private static boolean takesAtMostAChain(Method test) {
+        Class<?>[] parameters = test.getParameterTypes();
+        return parameters.length == 0 || parameters.length == 1 && parameters[0] == ActionChain.class;
+    }
+
+    private static boolean isCheckOfContract(Method test) {
+        return LockstepContract.class.isAssignableFrom(test.getDeclaringClass())
+                && Stream.of(LockstepContract.class.getMethods())
+                        .anyMatch(own -> own.isAnnotationPresent(Example.class)
+                                && own.getName().equals(test.getName()));
+    }
+
+    @Override
+    public PropagationMode propagateTo() {
+        return PropagationMode.ALL_DESCENDANTS;
+    }
+
+    /** Runs outside all other hooks, since a coverage check or a user's hook can still fail the property. */
+    @Override
+    public int aroundPropertyProximity() {
+        return -1000;
+    }
+}
