@@ -184,7 +184,7 @@ class KernelTest {
     private static Snapshot snapshotAfterUnmap(Kernel k) {
         k.munmap.munmap(0, 0, 1);
         k.zap.zap(0);
-        assertThat(k.view().free(0)).isTrue();
+        assertThat(k.view().free(0)).as("page frame 0 is free").isTrue();
         return k.snapshot();
     }
 
@@ -245,7 +245,7 @@ class KernelTest {
     void snapshotRejectsAHugeKernel() {
         Geometry large = new Geometry(1, 1, 1 << 20, 1, 256);
         Kernel k = new Kernel(large, new Tuning(/* slotCache= */ false, /* syncDevice= */ false), new MteSwapTags());
-        assertThat(k.canSnapshot()).isFalse();
+        assertThat(k.canSnapshot()).as("the kernel can be saved").isFalse();
         assertThatThrownBy(k::snapshot)
                 .isInstanceOf(UnsupportedOperationException.class)
                 .hasMessageContaining("large");

@@ -47,9 +47,9 @@ class SparseIntArrayTest {
         SparseIntArray sparse = new SparseIntArray(N, DEFAULT, /* sparse= */ true);
         sparse.set(0, DEFAULT + 1);
         dense.load(new Snapshot.Reader(saved(sparse)));
-        assertThat(dense.none()).isFalse();
+        assertThat(dense.none()).as("the array is empty").isFalse();
         dense.load(new Snapshot.Reader(saved(new SparseIntArray(N, DEFAULT, /* sparse= */ true))));
-        assertThat(dense.none()).isTrue();
+        assertThat(dense.none()).as("the array is empty").isTrue();
     }
 
     private static Snapshot saved(SparseIntArray ints) {

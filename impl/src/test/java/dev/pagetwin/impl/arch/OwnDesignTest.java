@@ -93,7 +93,7 @@ class OwnDesignTest {
                 new Geometry(1, 1, 1, 1, 2),
                 new Tuning(/* slotCache= */ false, /* syncDevice= */ true),
                 new OwnStore());
-        assertThat(k.canSnapshot()).isFalse();
+        assertThat(k.canSnapshot()).as("the kernel can be saved").isFalse();
         assertThatThrownBy(k::snapshot)
                 .isInstanceOf(UnsupportedOperationException.class)
                 .hasMessageContaining("OwnStore")

@@ -32,8 +32,8 @@ class PteCodecTest {
     @Test
     void everyFieldOfAPresentPteRoundTrips() {
         everyPresent((pte, pfn, prot, tagged, dirty) -> {
-            assertThat(PteCodec.isPresent(pte)).isTrue();
-            assertThat(PteCodec.isSwap(pte)).isFalse();
+            assertThat(PteCodec.isPresent(pte)).as("the PTE is present").isTrue();
+            assertThat(PteCodec.isSwap(pte)).as("the PTE is a swap entry").isFalse();
             assertThat(PteCodec.pfn(pte)).isEqualTo(pfn);
             assertThat(PteCodec.prot(pte)).isEqualTo(prot);
             assertThat(PteCodec.isTagged(pte)).isEqualTo(tagged);
@@ -49,8 +49,8 @@ class PteCodecTest {
             for (boolean exclusive : BOTH) {
                 int type = slot % PteCodec.FIRST_RESERVED_TYPE;
                 long pte = PteCodec.swap(type, slot, exclusive);
-                assertThat(PteCodec.isSwap(pte)).isTrue();
-                assertThat(PteCodec.isPresent(pte)).isFalse();
+                assertThat(PteCodec.isSwap(pte)).as("the PTE is a swap entry").isTrue();
+                assertThat(PteCodec.isPresent(pte)).as("the PTE is present").isFalse();
                 assertThat(PteCodec.swapOffset(pte)).isEqualTo(slot);
                 assertThat(PteCodec.swapType(pte)).isEqualTo(type);
                 assertThat(PteCodec.swapExclusive(pte)).isEqualTo(exclusive);
@@ -62,8 +62,8 @@ class PteCodecTest {
 
     @Test
     void theEmptyPteIsNeitherPresentNorSwap() {
-        assertThat(PteCodec.isPresent(PteCodec.NONE)).isFalse();
-        assertThat(PteCodec.isSwap(PteCodec.NONE)).isFalse();
+        assertThat(PteCodec.isPresent(PteCodec.NONE)).as("the PTE is present").isFalse();
+        assertThat(PteCodec.isSwap(PteCodec.NONE)).as("the PTE is a swap entry").isFalse();
         assertThat(PteCodec.malformed(PteCodec.NONE)).isEmpty();
     }
 
@@ -99,8 +99,8 @@ class PteCodecTest {
     void unrelatedUpdatesPreserveTheAccessFlag() {
         everyPresent((pte, pfn, prot, tagged, dirty) -> {
             long old = PteCodec.mkOld(pte);
-            assertThat(PteCodec.isYoung(pte)).isTrue();
-            assertThat(PteCodec.isYoung(old)).isFalse();
+            assertThat(PteCodec.isYoung(pte)).as("the PTE is young").isTrue();
+            assertThat(PteCodec.isYoung(old)).as("the PTE is young").isFalse();
             assertThat(PteCodec.mkYoung(old)).isEqualTo(pte);
             assertThat(PteCodec.malformed(old)).isEmpty();
             assertThat(PteCodec.mkDirty(old)).isEqualTo(PteCodec.mkOld(PteCodec.mkDirty(pte)));
@@ -117,9 +117,13 @@ class PteCodecTest {
             for (int type : MIGRATIONS) {
                 for (boolean dirty : BOTH) {
                     long pte = PteCodec.migration(pfn, type, dirty);
-                    assertThat(PteCodec.isMigration(pte)).isTrue();
-                    assertThat(PteCodec.isSwap(pte)).isFalse();
-                    assertThat(PteCodec.isPresent(pte)).isFalse();
+                    assertThat(PteCodec.isMigration(pte))
+                            .as("the PTE is a migration entry")
+                            .isTrue();
+                    assertThat(PteCodec.isSwap(pte))
+                            .as("the PTE is a swap entry")
+                            .isFalse();
+                    assertThat(PteCodec.isPresent(pte)).as("the PTE is present").isFalse();
                     assertThat(PteCodec.migrationPfn(pte)).isEqualTo(pfn);
                     assertThat(PteCodec.swapType(pte)).isEqualTo(type);
                     assertThat(PteCodec.migrationWritable(pte)).isEqualTo(type == PteCodec.MIGRATION_WRITE);
@@ -140,11 +144,15 @@ class PteCodecTest {
         for (boolean readable : BOTH) {
             for (boolean tagged : BOTH) {
                 long pte = PteCodec.zero(readable, tagged);
-                assertThat(PteCodec.isZero(pte)).isTrue();
-                assertThat(PteCodec.isMapped(pte)).isTrue();
-                assertThat(PteCodec.isPresent(pte)).isFalse();
-                assertThat(PteCodec.isSwap(pte)).isFalse();
-                assertThat(PteCodec.isMigration(pte)).isFalse();
+                assertThat(PteCodec.isZero(pte))
+                        .as("the PTE maps the zero page")
+                        .isTrue();
+                assertThat(PteCodec.isMapped(pte)).as("the PTE maps a page").isTrue();
+                assertThat(PteCodec.isPresent(pte)).as("the PTE is present").isFalse();
+                assertThat(PteCodec.isSwap(pte)).as("the PTE is a swap entry").isFalse();
+                assertThat(PteCodec.isMigration(pte))
+                        .as("the PTE is a migration entry")
+                        .isFalse();
                 assertThat(PteCodec.prot(pte)).isEqualTo(readable ? Prot.RO : Prot.NONE);
                 assertThat(PteCodec.isTagged(pte)).isEqualTo(tagged);
                 assertThat(PteCodec.malformed(pte)).isEmpty();
@@ -152,17 +160,22 @@ class PteCodecTest {
                 assertThat(PteCodec.malformed(pte | 1L << 55)).as("dirty").isNotEmpty();
             }
         }
-        everyPresent((pte, pfn, prot, tagged, dirty) ->
-                assertThat(PteCodec.isZero(pte)).isFalse());
+        everyPresent((pte, pfn, prot, tagged, dirty) -> assertThat(PteCodec.isZero(pte))
+                .as("the PTE maps the zero page")
+                .isFalse());
     }
 
     @Test
     void nothingElseIsAMigrationEntry() {
-        assertThat(PteCodec.isMigration(PteCodec.NONE)).isFalse();
-        assertThat(PteCodec.isMigration(PteCodec.swap(0, 3, /* exclusive= */ true)))
+        assertThat(PteCodec.isMigration(PteCodec.NONE))
+                .as("the PTE is a migration entry")
                 .isFalse();
-        everyPresent((pte, pfn, prot, tagged, dirty) ->
-                assertThat(PteCodec.isMigration(pte)).isFalse());
+        assertThat(PteCodec.isMigration(PteCodec.swap(0, 3, /* exclusive= */ true)))
+                .as("the PTE is a migration entry")
+                .isFalse();
+        everyPresent((pte, pfn, prot, tagged, dirty) -> assertThat(PteCodec.isMigration(pte))
+                .as("the PTE is a migration entry")
+                .isFalse());
     }
 
     @Test
@@ -176,17 +189,23 @@ class PteCodecTest {
         everyPresent((pte, pfn, prot, tagged, dirty) -> {
             for (boolean young : BOTH) {
                 long waits = PteCodec.waiting(young ? PteCodec.mkYoung(pte) : PteCodec.mkOld(pte));
-                assertThat(PteCodec.isWaiting(waits)).isTrue();
-                assertThat(PteCodec.isPresent(waits)).isTrue();
+                assertThat(PteCodec.isWaiting(waits))
+                        .as("the PTE waits for tag storage")
+                        .isTrue();
+                assertThat(PteCodec.isPresent(waits)).as("the PTE is present").isTrue();
                 assertThat(PteCodec.prot(waits)).isEqualTo(Prot.NONE);
                 assertThat(PteCodec.pfn(waits)).isEqualTo(pfn);
                 assertThat(PteCodec.isTagged(waits)).isEqualTo(tagged);
                 assertThat(PteCodec.isDirty(waits)).isEqualTo(dirty);
                 assertThat(PteCodec.isYoung(waits)).isEqualTo(young);
-                assertThat(PteCodec.isWaiting(PteCodec.clean(waits))).isTrue();
+                assertThat(PteCodec.isWaiting(PteCodec.clean(waits)))
+                        .as("the PTE waits for tag storage")
+                        .isTrue();
                 assertThat(PteCodec.malformed(waits)).isEmpty();
             }
-            assertThat(PteCodec.isWaiting(pte)).isFalse();
+            assertThat(PteCodec.isWaiting(pte))
+                    .as("the PTE waits for tag storage")
+                    .isFalse();
         });
     }
 
@@ -203,6 +222,7 @@ class PteCodecTest {
         assertThat(PteCodec.malformed(PteCodec.zero(/* readable= */ true, /* tagged= */ true) | bit))
                 .isNotEmpty();
         assertThat(PteCodec.isWaiting(PteCodec.swap(0, 3, /* exclusive= */ true)))
+                .as("the PTE waits for tag storage")
                 .isFalse();
     }
 
@@ -224,11 +244,11 @@ class PteCodecTest {
         for (Prot prot : PROTS) {
             for (boolean mte : BOTH) {
                 byte flags = VmaFlags.of(prot, mte);
-                assertThat(VmaFlags.mapped(flags)).isTrue();
+                assertThat(VmaFlags.mapped(flags)).as("a VMA is there").isTrue();
                 assertThat(VmaFlags.prot(flags)).isEqualTo(prot);
                 assertThat(VmaFlags.mte(flags)).isEqualTo(mte);
             }
         }
-        assertThat(VmaFlags.mapped(VmaFlags.NONE)).isFalse();
+        assertThat(VmaFlags.mapped(VmaFlags.NONE)).as("a VMA is there").isFalse();
     }
 }

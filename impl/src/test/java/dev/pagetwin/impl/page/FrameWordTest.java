@@ -42,7 +42,7 @@ class FrameWordTest {
             boolean exposes = random.nextBoolean();
             frames.words()[PFN] = word;
             if (FrameWord.canShare(word, FrameWord.shareMask(exposes))) {
-                assertThat(frames.large(PFN)).isFalse();
+                assertThat(frames.large(PFN)).as("the folio is large").isFalse();
                 assertThat(!exposes || frames.tagged(PFN)).isTrue();
                 assertThat(frames.duplicate(PFN)).isTrue();
                 assertThat(frames.words()[PFN]).isEqualTo(FrameWord.shared(word));
@@ -67,14 +67,18 @@ class FrameWordTest {
             boolean dirty = random.nextBoolean();
             frames.words()[PFN] = word;
             if (FrameWord.isSole(word)) {
-                assertThat(frames.isSmallAndUncached(PFN)).isTrue();
+                assertThat(frames.isSmallAndUncached(PFN))
+                        .as("the folio is small and in no cache")
+                        .isTrue();
                 assertThat(frames.drop(PFN, dirty)).isTrue();
                 frames.clearTagFlags(PFN);
                 frames.release(PFN);
                 assertThat(frames.words()[PFN]).isEqualTo(FrameWord.UNUSED);
                 sole++;
             } else if (FrameWord.isShared(word)) {
-                assertThat(frames.isSmallAndUncached(PFN)).isTrue();
+                assertThat(frames.isSmallAndUncached(PFN))
+                        .as("the folio is small and in no cache")
+                        .isTrue();
                 assertThat(frames.drop(PFN, /* dirty= */ false)).isFalse();
                 assertThat(frames.words()[PFN]).isEqualTo(FrameWord.unshared(word));
                 shared++;
@@ -99,28 +103,32 @@ class FrameWordTest {
             assertThat(frames.words()[PFN]).isEqualTo(word);
             assertThat(FrameWord.isExclusive(word)).isEqualTo(exclusive);
             assertThat(FrameWord.data(word)).isEqualTo(i >> 2);
-            assertThat(FrameWord.isFree(word)).isFalse();
-            assertThat(FrameWord.isTagged(word)).isFalse();
+            assertThat(FrameWord.isFree(word)).as("the page frame is free").isFalse();
+            assertThat(FrameWord.isTagged(word)).as("the page is tagged").isFalse();
             frames.setTagged(PFN);
             assertThat(frames.words()[PFN]).isEqualTo(FrameWord.tagged(word));
-            assertThat(FrameWord.isTagged(FrameWord.tagged(word))).isTrue();
+            assertThat(FrameWord.isTagged(FrameWord.tagged(word)))
+                    .as("the page is tagged")
+                    .isTrue();
         }
-        assertThat(FrameWord.isFree(FrameWord.UNUSED)).isTrue();
+        assertThat(FrameWord.isFree(FrameWord.UNUSED))
+                .as("the page frame is free")
+                .isTrue();
     }
 
     @Test
     void noLargeFolioRemainsAfterAllAreSplitOrFreed() {
-        assertThat(frames.noneLarge()).isTrue();
+        assertThat(frames.noneLarge()).as("no folio is large").isTrue();
         frames.allocate(Ids.pfn(0));
         frames.allocate(Ids.pfn(1));
         frames.prepCompound(Ids.pfn(0), 1);
-        assertThat(frames.noneLarge()).isFalse();
+        assertThat(frames.noneLarge()).as("no folio is large").isFalse();
         frames.split(Ids.pfn(0), 0);
-        assertThat(frames.noneLarge()).isTrue();
+        assertThat(frames.noneLarge()).as("no folio is large").isTrue();
         frames.prepCompound(Ids.pfn(0), 1);
         frames.release(Ids.pfn(0));
-        assertThat(frames.noneLarge()).isFalse();
+        assertThat(frames.noneLarge()).as("no folio is large").isFalse();
         frames.release(Ids.pfn(1));
-        assertThat(frames.noneLarge()).isTrue();
+        assertThat(frames.noneLarge()).as("no folio is large").isTrue();
     }
 }

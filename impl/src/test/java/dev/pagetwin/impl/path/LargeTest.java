@@ -103,7 +103,7 @@ class LargeTest {
         Kernel k = unmapped();
         assertThatResult(k.reclaim.writeback(5, new FailNth(3, /* lasting= */ false)))
                 .isEqualTo(ResultCode.failed(Errno.ENOMEM));
-        assertThat(k.view().dirty(4)).isTrue();
+        assertThat(k.view().dirty(4)).as("page frame 4 is dirty").isTrue();
         for (int slot = 0; slot < 4; slot++) {
             assertThat(hasSavedTags(k, slot)).as("slot %d", slot).isFalse();
         }
@@ -114,8 +114,8 @@ class LargeTest {
     void thePagesAreSwappedInOneByOne() {
         Kernel k = unmapped();
         ok(k.reclaim.writeback(7, FailNth.NEVER));
-        assertThat(hasSavedTags(k, 0)).isFalse();
-        assertThat(hasSavedTags(k, 3)).isTrue();
+        assertThat(hasSavedTags(k, 0)).as("slot 0 has saved tags").isFalse();
+        assertThat(hasSavedTags(k, 3)).as("slot 3 has saved tags").isTrue();
         ok(k.reclaim.drop(5, /* busy= */ false));
         k.checkRep();
         for (int va = 0; va < 4; va++) {

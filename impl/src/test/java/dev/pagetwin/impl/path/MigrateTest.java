@@ -64,27 +64,37 @@ class MigrateTest {
         k.checkRep();
         assertThatResult(k.load.load(0, 0)).isEqualTo(ResultCode.value(3));
         assertThatResult(k.ldg.ldg(0, 0, 2)).isEqualTo(ResultCode.value(7));
-        assertThat(k.view().free(0)).isTrue();
+        assertThat(k.view().free(0)).as("page frame 0 is free").isTrue();
         assertThat(PteCodec.pfn(k.view().pte(0, 0))).isEqualTo(1);
-        assertThat(k.view().dirty(1)).isTrue();
+        assertThat(k.view().dirty(1)).as("page frame 1 is dirty").isTrue();
     }
 
     @Test
     void theViewShowsTheMigrationStage() {
         Kernel k = unmapped();
         KernelView view = k.view();
-        assertThat(PteCodec.isMigration(view.pte(0, 0))).isTrue();
-        assertThat(view.pteSwap(0, 0)).isFalse();
+        assertThat(PteCodec.isMigration(view.pte(0, 0)))
+                .as("the PTE is a migration entry")
+                .isTrue();
+        assertThat(view.pteSwap(0, 0)).as("the PTE at va 0 is a swap entry").isFalse();
         assertThat(PteCodec.migrationPfn(view.pte(0, 0))).isZero();
-        assertThat(PteCodec.migrationWritable(view.pte(0, 0))).isTrue();
-        assertThat(PteCodec.migrationDirty(view.pte(0, 0))).isTrue();
+        assertThat(PteCodec.migrationWritable(view.pte(0, 0)))
+                .as("the migration entry is writable")
+                .isTrue();
+        assertThat(PteCodec.migrationDirty(view.pte(0, 0)))
+                .as("the migration entry is dirty")
+                .isTrue();
         assertThat(view.lock(0)).isEqualTo(FolioLock.MIGRATION);
         ok(k.migrate.copy(0, 1));
         assertThat(view.lock(1)).isEqualTo(FolioLock.DESTINATION);
         assertThat(view.migrationTo(0)).isEqualTo(1);
-        assertThat(view.moved(0)).isFalse();
+        assertThat(view.moved(0))
+                .as("the migration of page frame 0 has moved it")
+                .isFalse();
         ok(k.migrate.move(0, /* busy= */ false));
-        assertThat(view.moved(0)).isTrue();
+        assertThat(view.moved(0))
+                .as("the migration of page frame 0 has moved it")
+                .isTrue();
     }
 
     @Test
@@ -96,7 +106,7 @@ class MigrateTest {
         refused(k.migrate.remap(0, 0), Rejection.NOT_MOVED);
         ok(k.migrate.undo(0));
         k.checkRep();
-        assertThat(k.view().free(1)).isTrue();
+        assertThat(k.view().free(1)).as("page frame 1 is free").isTrue();
         assertThat(k.view().tagState(1)).isEqualTo(TagState.UNTAGGED);
         ok(k.migrate.remap(0, 0));
         ok(k.migrate.finish(0));
@@ -146,8 +156,8 @@ class MigrateTest {
         k.checkRep();
         ok(k.migrate.finish(0));
         k.checkRep();
-        assertThat(k.view().free(0)).isTrue();
-        assertThat(k.view().free(1)).isTrue();
+        assertThat(k.view().free(0)).as("page frame 0 is free").isTrue();
+        assertThat(k.view().free(1)).as("page frame 1 is free").isTrue();
     }
 
     @Test

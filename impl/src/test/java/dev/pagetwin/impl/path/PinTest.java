@@ -52,7 +52,7 @@ class PinTest {
         k.checkRep();
         assertThat(k.view().pte(0, 0)).isEqualTo(before);
         assertThat(k.view().users(0)).isZero();
-        assertThat(k.view().anonExclusive(0)).isTrue();
+        assertThat(k.view().anonExclusive(0)).as("page frame 0 is exclusive").isTrue();
         assertThat(reverted).containsExactly("mm 0 va 0 pfn 0");
     }
 
@@ -64,7 +64,9 @@ class PinTest {
         assertThatResult(k.migrate.unmap(0, 0)).isEqualTo(ResultCode.failed(Errno.EBUSY));
         assertThat(reverted).containsExactly("mm 0 va 0 pfn 0");
         ok(k.migrate.finish(0));
-        assertThat(PteCodec.isPresent(k.view().pte(0, 0))).isTrue();
+        assertThat(PteCodec.isPresent(k.view().pte(0, 0)))
+                .as("the PTE is present")
+                .isTrue();
     }
 
     @Test
@@ -73,7 +75,9 @@ class PinTest {
         ok(k.reclaim.addToSwap(0, 0));
         ok(k.reclaim.unmap(0, 0, /* dupFails= */ false, FailNth.NEVER));
         assertThat(reverted).isEmpty();
-        assertThat(PteCodec.swapExclusive(k.view().pte(0, 0))).isTrue();
+        assertThat(PteCodec.swapExclusive(k.view().pte(0, 0)))
+                .as("the swap entry is exclusive")
+                .isTrue();
     }
 
     @Test
@@ -86,8 +90,12 @@ class PinTest {
         ok(k.forkCopy.forkCopy(0, 1));
         assertThatResult(k.load.load(1, 0)).isEqualTo(ResultCode.value(5));
         assertThatResult(k.ldg.ldg(1, 0, 1)).isEqualTo(ResultCode.value(7));
-        assertThat(k.tagAccess().has(0, PageFlag.PINNED)).isTrue();
-        assertThat(k.tagAccess().has(1, PageFlag.PINNED)).isFalse();
+        assertThat(k.tagAccess().has(0, PageFlag.PINNED))
+                .as("the page is pinned")
+                .isTrue();
+        assertThat(k.tagAccess().has(1, PageFlag.PINNED))
+                .as("the page is pinned")
+                .isFalse();
     }
 
     @Test
@@ -98,10 +106,10 @@ class PinTest {
         ok(k.pin.pin(1, 0, /* write= */ true));
         ok(k.munmap.munmap(1, 0, 1));
         ok(k.zap.zap(1));
-        assertThat(k.view().free(2)).isFalse();
-        assertThat(k.view().pinPlaced(1, 0)).isFalse();
+        assertThat(k.view().free(2)).as("page frame 2 is free").isFalse();
+        assertThat(k.view().pinPlaced(1, 0)).as("the pin is placed").isFalse();
         ok(k.exit.exit(1));
-        assertThat(k.view().free(2)).isTrue();
+        assertThat(k.view().free(2)).as("page frame 2 is free").isTrue();
     }
 
     @Test

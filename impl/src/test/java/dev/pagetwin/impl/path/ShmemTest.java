@@ -83,7 +83,9 @@ class ShmemTest {
     @Test
     void adiAsPostedSavesNothingOfASharedPage() {
         Kernel k = swapped(new Adi());
-        assertThat(k.view().expectedFileTags(0, 0, new byte[3])).isFalse();
+        assertThat(k.view().expectedFileTags(0, 0, new byte[3]))
+                .as("the file's page has saved tags")
+                .isFalse();
     }
 
     @Test
@@ -98,7 +100,7 @@ class ShmemTest {
         assertThat(view.filePage(0)).isEqualTo(1);
         assertThat(view.fileSlot(0)).isEqualTo(-1);
         assertThat(view.refcount(1)).isEqualTo(2);
-        assertThat(view.dirty(1)).isTrue();
+        assertThat(view.dirty(1)).as("page frame 1 is dirty").isTrue();
     }
 
     @Test
@@ -144,7 +146,7 @@ class ShmemTest {
         ok(k.shmem.fault(1, 0, /* write= */ false));
         ok(k.punch.punch(0));
         k.checkRep();
-        assertThat(k.view().free(0)).isTrue();
+        assertThat(k.view().free(0)).as("page frame 0 is free").isTrue();
         assertThatResult(k.load.load(1, 0)).isEqualTo(ResultCode.rejected(Rejection.NOT_PRESENT));
     }
 
@@ -172,7 +174,7 @@ class ShmemTest {
         ok(k.migrate.remap(0, 0));
         ok(k.migrate.finish(0));
         k.checkRep();
-        assertThat(k.view().free(0)).isTrue();
+        assertThat(k.view().free(0)).as("page frame 0 is free").isTrue();
         assertThatResult(k.ldg.ldg(0, 0, 2)).isEqualTo(ResultCode.value(7));
     }
 }

@@ -36,9 +36,9 @@ class TagStoreTest {
     @Test
     void allocationFailsWhenAllDescriptorsAreInUse() {
         store.use(store.claim(0, LAST), 1);
-        assertThat(store.hasFree()).isTrue();
+        assertThat(store.hasFree()).as("a block is free").isTrue();
         store.use(store.claim(4, LAST), 1);
-        assertThat(store.hasFree()).isFalse();
+        assertThat(store.hasFree()).as("a block is free").isFalse();
         assertThatThrownBy(() -> store.claim(8, LAST)).hasMessage("no descriptor is free");
     }
 

@@ -60,7 +60,7 @@ class ContpteAgeTest {
     void reclaimClearsTheFlagInAllPtesAndUnfoldsNone() {
         old();
         assertThat(raw()).isEqualTo("c-c-c-c-");
-        assertThat(k.view().pteDirty(0, 0)).isTrue();
+        assertThat(k.view().pteDirty(0, 0)).as("the PTE at va 0 is dirty").isTrue();
     }
 
     @Test
@@ -116,17 +116,19 @@ class ContpteAgeTest {
         old();
         ok(k.batch.free(0, 0));
         ok(k.age.touch(0, 1));
-        assertThat(k.view().pteDirty(0, 2)).isFalse();
+        assertThat(k.view().pteDirty(0, 2)).as("the PTE at va 2 is dirty").isFalse();
         ok(k.age.cold(0, 0, /* races= */ true));
         assertThat(raw()).isEqualTo("c-c-c-c-");
-        assertThat(k.view().pteDirty(0, 0)).isTrue();
-        assertThat(k.view().pteDirty(0, 2)).isFalse();
+        assertThat(k.view().pteDirty(0, 0)).as("the PTE at va 0 is dirty").isTrue();
+        assertThat(k.view().pteDirty(0, 2)).as("the PTE at va 2 is dirty").isFalse();
     }
 
     @Test
     void aBatchIsYoungIfOnePteIs() {
         old();
         ok(k.age.touch(0, 3));
-        assertThat(PteCodec.isYoung(tables.getAndClearAll(0, 0, 4))).isTrue();
+        assertThat(PteCodec.isYoung(tables.getAndClearAll(0, 0, 4)))
+                .as("the PTE is young")
+                .isTrue();
     }
 }

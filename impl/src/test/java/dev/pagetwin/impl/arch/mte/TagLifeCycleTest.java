@@ -68,7 +68,7 @@ class TagLifeCycleTest {
         assertThatResult(k.load.load(mm, 0)).isEqualTo(ResultCode.value(data));
     }
 
-    private static boolean hasRecord(Kernel k, int slot) {
+    private static boolean hasSavedTags(Kernel k, int slot) {
         return k.view().expectedTags(-1, -1, slot, new byte[SMALL.granules()]);
     }
 
@@ -80,7 +80,7 @@ class TagLifeCycleTest {
         for (boolean bypass : new boolean[] {false, true}) {
             Kernel k = tagged(store.get(), DIRECT);
             swapOut(k, 0, 0);
-            assertThat(k.view().free(0)).isTrue();
+            assertThat(k.view().free(0)).as("page frame 0 is free").isTrue();
             swapIn(k, 0, 1, bypass);
             reads(k, 0, 7, 3);
         }
@@ -98,7 +98,7 @@ class TagLifeCycleTest {
         ok(k.freeSwap.freeSwap(2));
         ok(k.swapoff.finish(0));
         reads(k, 0, 7, 3);
-        assertThat(hasRecord(k, 0)).isFalse();
+        assertThat(hasSavedTags(k, 0)).as("slot 0 has saved tags").isFalse();
     }
 
     @ParameterizedTest
@@ -110,7 +110,7 @@ class TagLifeCycleTest {
         ok(k.fork.copyPte(0, /* dupFails= */ false));
         assertThat(k.view().users(0)).isEqualTo(2);
         swapIn(k, 0, 1, /* bypass= */ false);
-        assertThat(hasRecord(k, 0)).isTrue();
+        assertThat(hasSavedTags(k, 0)).as("slot 0 has saved tags").isTrue();
         ok(k.swapIn.lookup(1, 0));
         ok(k.swapIn.map(1));
         reads(k, 0, 7, 3);
@@ -123,7 +123,7 @@ class TagLifeCycleTest {
         Kernel k = tagged(store.get(), DIRECT);
         ok(k.stg.stg(0, 0, 2, 0));
         swapOut(k, 0, 0);
-        assertThat(hasRecord(k, 0)).isTrue();
+        assertThat(hasSavedTags(k, 0)).as("slot 0 has saved tags").isTrue();
     }
 
     // ---- saved tags and their slot
@@ -136,10 +136,10 @@ class TagLifeCycleTest {
         swapIn(k, 0, 1, /* bypass= */ false);
         ok(k.freeSwap.freeSwap(1));
         assertThat(k.view().slotState(0)).isEqualTo(SlotState.IN_SLOT_CACHE);
-        assertThat(hasRecord(k, 0)).isTrue();
+        assertThat(hasSavedTags(k, 0)).as("slot 0 has saved tags").isTrue();
         ok(k.flushSlot.flushSlot(0));
         assertThat(k.view().slotState(0)).isEqualTo(SlotState.FREE);
-        assertThat(hasRecord(k, 0)).isFalse();
+        assertThat(hasSavedTags(k, 0)).as("slot 0 has saved tags").isFalse();
     }
 
     @ParameterizedTest
@@ -150,7 +150,7 @@ class TagLifeCycleTest {
         ok(k.munmap.munmap(0, 0, 1));
         ok(k.zap.zap(0));
         assertThat(k.view().slotState(0)).isEqualTo(SlotState.FREE);
-        assertThat(hasRecord(k, 0)).isFalse();
+        assertThat(hasSavedTags(k, 0)).as("slot 0 has saved tags").isFalse();
     }
 
     @ParameterizedTest
@@ -159,10 +159,10 @@ class TagLifeCycleTest {
         Kernel k = tagged(store.get(), CACHED);
         swapOut(k, 0, 0);
         swapIn(k, 0, 1, /* bypass= */ true);
-        assertThat(hasRecord(k, 0)).isTrue();
+        assertThat(hasSavedTags(k, 0)).as("slot 0 has saved tags").isTrue();
         ok(k.swapoff.swapoff(0));
         assertThat(k.view().slotState(0)).isEqualTo(SlotState.FREE);
-        assertThat(hasRecord(k, 0)).isFalse();
+        assertThat(hasSavedTags(k, 0)).as("slot 0 has saved tags").isFalse();
     }
 
     @ParameterizedTest
@@ -211,9 +211,9 @@ class TagLifeCycleTest {
         ok(k.reclaim.addToSwap(0, 0));
         ok(k.reclaim.unmap(0, 0, /* dupFails= */ false, FailNth.NEVER));
         assertThatResult(k.reclaim.writeback(0, FailNth.ALWAYS)).isEqualTo(ResultCode.failed(Errno.ENOMEM));
-        assertThat(k.view().dirty(0)).isTrue();
+        assertThat(k.view().dirty(0)).as("page frame 0 is dirty").isTrue();
         assertThat(k.view().folioSlot(0)).isZero();
-        assertThat(hasRecord(k, 0)).isFalse();
+        assertThat(hasSavedTags(k, 0)).as("slot 0 has saved tags").isFalse();
         ok(k.swapIn.lookup(0, 0));
         ok(k.swapIn.map(0));
         reads(k, 0, 7, 3);
@@ -225,9 +225,11 @@ class TagLifeCycleTest {
         ok(k.reclaim.addToSwap(0, 0));
         assertThatResult(k.reclaim.unmap(0, 0, /* dupFails= */ false, FailNth.ALWAYS))
                 .isEqualTo(ResultCode.failed(Errno.ENOMEM));
-        assertThat(PteCodec.isPresent(k.view().pte(0, 0))).isTrue();
+        assertThat(PteCodec.isPresent(k.view().pte(0, 0)))
+                .as("the PTE is present")
+                .isTrue();
         assertThat(k.view().users(0)).isZero();
-        assertThat(hasRecord(k, 0)).isFalse();
+        assertThat(hasSavedTags(k, 0)).as("slot 0 has saved tags").isFalse();
         reads(k, 0, 7, 3);
         k.checkRep();
     }

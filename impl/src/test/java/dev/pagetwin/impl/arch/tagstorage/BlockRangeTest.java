@@ -36,17 +36,21 @@ class BlockRangeTest {
     @Test
     void theLastBlockMustLieInTheRegion() {
         TagRegion less = new TagRegion(0, 256, 256, 6, 2, 32);
-        assertThat(new BlockRange(less).fits(128, 64)).isTrue();
-        assertThat(new BlockRange(less).fits(128, 65)).isFalse();
+        assertThat(new BlockRange(less).fits(128, 64)).as("the range fits").isTrue();
+        assertThat(new BlockRange(less).fits(128, 65)).as("the range fits").isFalse();
         assertThat(new RfcBlockRange.V2(less).fits(128, 128))
                 .as("only the first block is looked at")
                 .isTrue();
-        assertThat(new RfcBlockRange.V2(less).fits(192, 64)).isFalse();
-        assertThat(new BlockRange(TWO).fits(2047, 1)).isTrue();
+        assertThat(new RfcBlockRange.V2(less).fits(192, 64))
+                .as("the range fits")
+                .isFalse();
+        assertThat(new BlockRange(TWO).fits(2047, 1)).as("the range fits").isTrue();
         assertThat(new BlockRange(TWO).fits(2047, 2))
                 .as("pages of another region")
                 .isFalse();
-        assertThat(new BlockRange(TWO).fits(Integer.MAX_VALUE, 2)).isFalse();
+        assertThat(new BlockRange(TWO).fits(Integer.MAX_VALUE, 2))
+                .as("the range fits")
+                .isFalse();
         assertThat(new BlockRange(new TagRegion(64, 64, 0, 2, 1, 32)).fits(63, 2))
                 .isFalse();
     }
@@ -58,6 +62,6 @@ class BlockRangeTest {
         assertThat(range.count(start + 1024, 1023)).isEqualTo(2);
         assertThat(range.users(start + 1024, 1023, 0)).isEqualTo(32);
         assertThat(range.users(start + 1024, 1023, 1)).isEqualTo(991);
-        assertThat(range.fits(start + 1024, 1023)).isTrue();
+        assertThat(range.fits(start + 1024, 1023)).as("the range fits").isTrue();
     }
 }

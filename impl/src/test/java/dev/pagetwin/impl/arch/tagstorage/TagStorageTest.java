@@ -249,9 +249,9 @@ class TagStorageTest {
         Frames otherFrames = new Frames(PLAIN);
         load(other, otherFrames, before);
         assertThat(other.users(Ids.pfn(8))).isEqualTo(1);
-        assertThat(other.anyClaimed()).isTrue();
+        assertThat(other.anyClaimed()).as("a block is claimed").isTrue();
         assertThat(other.savedTags(Ids.pfn(1))).containsExactly(0x35, 4);
-        assertThat(other.isParked(Ids.pfn(5))).isFalse();
+        assertThat(other.isParked(Ids.pfn(5))).as("the page's tags are parked").isFalse();
         assertThat(save(other, otherFrames)).isEqualTo(before);
         original.saveTags(Ids.pfn(1), new byte[] {0x35, 5});
         assertThat(save(original, frames)).as("parked tags are in it").isNotEqualTo(before);
@@ -283,14 +283,16 @@ class TagStorageTest {
         TagStorage storage = storage(PLAIN, Claim.ON_DEMAND, frames);
         allocate(frames, 2);
         storage.saveTags(Ids.pfn(2), new byte[] {0x21, 3});
-        assertThat(storage.tagged(Ids.pfn(2))).isTrue();
-        assertThat(frames.tagged(Ids.pfn(2))).isFalse();
+        assertThat(storage.tagged(Ids.pfn(2))).as("the page is tagged").isTrue();
+        assertThat(frames.tagged(Ids.pfn(2))).as("the page is tagged").isFalse();
         assertThat(storage.savedTags(Ids.pfn(2))).containsExactly(0x21, 3);
         assertThat(frames.tag(Ids.pfn(2), 0)).isZero();
         storage.claim(Ids.pfn(2));
         storage.finish(Ids.pfn(2));
-        assertThat(storage.isParked(Ids.pfn(2))).isFalse();
-        assertThat(frames.tagged(Ids.pfn(2))).isTrue();
+        assertThat(storage.isParked(Ids.pfn(2)))
+                .as("the page's tags are parked")
+                .isFalse();
+        assertThat(frames.tagged(Ids.pfn(2))).as("the page is tagged").isTrue();
         assertThat(IntStream.range(0, 3).map(i -> frames.tag(Ids.pfn(2), i)).toArray())
                 .containsExactly(1, 2, 3);
     }
@@ -303,7 +305,9 @@ class TagStorageTest {
         storage.saveTags(Ids.pfn(2), new byte[] {1, 1});
         storage.leakedTags(hasLeakedTags -> assertThat(hasLeakedTags).isNull());
         storage.free(Ids.pfn(2), 1);
-        assertThat(storage.isParked(Ids.pfn(2))).isFalse();
+        assertThat(storage.isParked(Ids.pfn(2)))
+                .as("the page's tags are parked")
+                .isFalse();
     }
 
     @Test
@@ -323,8 +327,10 @@ class TagStorageTest {
         TagStorage storage = storage(PLAIN, Claim.ALWAYS, frames);
         allocate(frames, 0);
         storage.tryReserve(Ids.pfn(0));
-        assertThat(frames.reserved(Ids.pfn(0))).isFalse();
-        assertThat(storage.hasStorage(Ids.pfn(0))).isTrue();
+        assertThat(frames.reserved(Ids.pfn(0))).as("the page frame is reserved").isFalse();
+        assertThat(storage.hasStorage(Ids.pfn(0)))
+                .as("the page has tag storage")
+                .isTrue();
         assertThat(storage.users(Ids.pfn(8))).isZero();
         assertThat(storage.unavailableForData(Ids.pfn(8), /* anyTaggedVma= */ false))
                 .isTrue();
@@ -345,11 +351,15 @@ class TagStorageTest {
     void withoutRegionsEveryPageHasStorage() {
         Geometry withoutRegions = geometry(8);
         TagStorage storage = storage(withoutRegions, Claim.ON_DEMAND, new Frames(withoutRegions));
-        assertThat(storage.managed()).isFalse();
-        assertThat(storage.hasStorage(Ids.pfn(3))).isTrue();
+        assertThat(storage.managed()).as("tag storage is dynamic").isFalse();
+        assertThat(storage.hasStorage(Ids.pfn(3)))
+                .as("the page has tag storage")
+                .isTrue();
         assertThat(storage.unavailableForData(Ids.pfn(3), /* anyTaggedVma= */ true))
                 .isFalse();
-        assertThat(storage.needsTaggableDestination(Ids.pfn(3))).isFalse();
+        assertThat(storage.needsTaggableDestination(Ids.pfn(3)))
+                .as("the page must migrate to taggable memory")
+                .isFalse();
     }
 
     private static HardwareListener listener(List<String> heard) {

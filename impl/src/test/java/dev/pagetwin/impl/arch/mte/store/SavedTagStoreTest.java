@@ -64,7 +64,9 @@ class SavedTagStoreTest {
                 switch (random.nextInt(5)) {
                     case 0, 1 -> {
                         byte[] packed = tags(random, size);
-                        assertThat(tagStore.put(key, packed)).isTrue();
+                        assertThat(tagStore.put(key, packed))
+                                .as("the save succeeds")
+                                .isTrue();
                         expected.put(key, packed);
                     }
                     case 2 -> {
@@ -81,7 +83,9 @@ class SavedTagStoreTest {
                 }
                 if (step % 5000 == 4999) {
                     expected.forEach((k, want) -> {
-                        assertThat(tagStore.read(k, out)).isTrue();
+                        assertThat(tagStore.read(k, out))
+                                .as("the store has the tags")
+                                .isTrue();
                         assertThat(out).isEqualTo(want);
                     });
                     assertThat(tagStore.size()).isEqualTo(expected.size()).isEqualTo(tagStore.allocated());
@@ -90,7 +94,7 @@ class SavedTagStoreTest {
             tagStore.clear();
             assertThat(tagStore.size()).isZero();
             assertThat(tagStore.allocated()).isZero();
-            assertThat(tagStore.read(0, out)).isFalse();
+            assertThat(tagStore.read(0, out)).as("the store has the tags").isFalse();
         }
     }
 

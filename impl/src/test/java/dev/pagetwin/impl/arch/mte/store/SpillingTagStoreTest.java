@@ -52,7 +52,7 @@ class SpillingTagStoreTest {
 
     private static void save(SpillingTagStore tagStore, int... keys) {
         for (int key : keys) {
-            assertThat(tagStore.put(key, tags(key))).isTrue();
+            assertThat(tagStore.put(key, tags(key))).as("the save succeeds").isTrue();
         }
     }
 
@@ -94,7 +94,7 @@ class SpillingTagStoreTest {
     void aRestoreNeverReadsTheFileAndFindsWhatWasStaged() {
         SpillingTagStore tagStore = limited(0);
         save(tagStore, 1, 2);
-        assertThat(tagStore.get(1, out)).isFalse();
+        assertThat(tagStore.get(1, out)).as("the store has the tags").isFalse();
         assertThat(file.reads).isZero();
         tagStore.stage(1);
         assertThat(file.reads).isEqualTo(1);
@@ -104,7 +104,7 @@ class SpillingTagStoreTest {
         assertThat(inMemory(tagStore)).containsExactly(1);
         assertThat(tagStore.unstage(key -> false)).isZero();
         assertThat(inMemory(tagStore)).isEmpty();
-        assertThat(tagStore.read(1, out)).isTrue();
+        assertThat(tagStore.read(1, out)).as("the store has the tags").isTrue();
         assertThat(out).isEqualTo(tags(1));
     }
 
@@ -137,8 +137,8 @@ class SpillingTagStoreTest {
             SpillingTagStore tagStore = limited(limit);
             save(tagStore, 1, 2);
             tagStore.stage(1);
-            assertThat(tagStore.put(1, tags(77))).isTrue();
-            assertThat(tagStore.read(1, out)).isTrue();
+            assertThat(tagStore.put(1, tags(77))).as("the save succeeds").isTrue();
+            assertThat(tagStore.read(1, out)).as("the store has the tags").isTrue();
             assertThat(out).isEqualTo(tags(77));
             assertThat(tagStore.unstage(key -> true)).isZero();
         }
@@ -151,17 +151,17 @@ class SpillingTagStoreTest {
             file.full = false;
             save(tagStore, 1, 2, 3);
             file.full = true;
-            assertThat(tagStore.put(4, tags(4))).isFalse();
+            assertThat(tagStore.put(4, tags(4))).as("the save succeeds").isFalse();
             assertThat(tagStore.put(1, tags(9))).as("over an old one").isFalse();
             assertThat(tagStore.size()).isEqualTo(3);
             for (int key = 1; key <= 3; key++) {
-                assertThat(tagStore.read(key, out)).isTrue();
+                assertThat(tagStore.read(key, out)).as("the store has the tags").isTrue();
                 assertThat(out).isEqualTo(tags(key));
             }
-            assertThat(tagStore.read(4, out)).isFalse();
+            assertThat(tagStore.read(4, out)).as("the store has the tags").isFalse();
             file.full = false;
             save(tagStore, 4);
-            assertThat(tagStore.read(4, out)).isTrue();
+            assertThat(tagStore.read(4, out)).as("the store has the tags").isTrue();
         }
     }
 
