@@ -11,6 +11,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -22,6 +23,7 @@ class SnapshotReadTest {
     private Path index;
 
     @Test
+    @Tag("slow")
     void anEditAfterTheListingIsRefusedEvenIfItKeepsSizeAndModificationTime() throws IOException, InterruptedException {
         Path file = Files.writeString(tree.resolve("Makefile"), "old");
         FileTime modified = Files.getLastModifiedTime(file);
