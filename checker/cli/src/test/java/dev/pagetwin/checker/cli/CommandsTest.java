@@ -165,7 +165,7 @@ class CommandsTest {
     void correctUserDesignPasses() {
         CliRun result = CliRun.of("check", "--design", OwnDesign.class.getName(), "--steps", 20_000);
         assertThat(result.code()).isIn(ExitCode.PASS, ExitCode.INCONCLUSIVE);
-        assertThat(result.out()).contains("tags are saved and zeroed where the design");
+        assertThat(result.out()).contains("had to follow the design");
     }
 
     @ParameterizedTest

@@ -65,7 +65,9 @@ class ExampleTest {
 
     private static void assertThatItsCommandReplays(String failure) {
         assertThat(failure).startsWith("ByAddress ").contains("State changes by step");
-        assertThat(failure).containsPattern("to open: ByAddress.java:\\d+");
+        assertThat(failure)
+                .containsPattern("to open: ByAddress.java:\\d+, unmapOne")
+                .containsPattern("without an effect: .*zapPte\\(\\) not implemented");
         String command = failure.split("to replay: ")[1].lines().findFirst().orElseThrow();
         // The launcher would build the jar. ArchiveIT pastes such a line into a shell.
         String launcher = command.split(" replay ")[0];

@@ -78,6 +78,10 @@ class ReferenceBugTest {
         CliRun run = withBrokenReference("run", steps().toString(), "--design=mte-slab", "--out=" + temp);
         assertThat(run.out()).contains("a bug of pagetwin, and not of mte-slab").doesNotContain("FAIL");
         assertThat(run.code()).isEqualTo(ExitCode.INTERNAL);
+
+        CliRun onReference = withBrokenReference("run", steps().toString(), "--out=" + temp);
+        assertThat(onReference.words())
+                .containsPattern("LargeSwapIn.java:\\d+.*: \\w*IndexOutOfBoundsException: Index");
     }
 
     @Test
@@ -92,6 +96,15 @@ class ReferenceBugTest {
         assertThat(withBrokenReference("replay", file, "--design=mte-slab").code())
                 .isEqualTo(ExitCode.INTERNAL);
         assertThat(CliRun.of("replay", file).words()).endsWith("PASS: 1 PASS");
+    }
+
+    @Test
+    @Tag("slow")
+    void seededBugsThatFailForTheSameCauseAreOnlyCounted() throws Exception {
+        breakPath("Release", "[\\w.]+\\.swapInvalidatePage\\(.*", "");
+        assertThat(withBrokenReference("check", "--out=" + temp).words())
+                .containsPattern("FAIL: mte in .* \\d+ counterexamples do not reproduce$")
+                .doesNotContain("the file says");
     }
 
     /** arm64 does not need this hook, so only a design of the suite shows that its call is missing. */
@@ -117,6 +130,7 @@ class ReferenceBugTest {
         List<String> command = new ArrayList<>(List.of(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                 "-XX:TieredStopAtLevel=1",
+                "-Dpagetwin.root=" + ROOT,
                 "-cp",
                 temp + File.pathSeparator + System.getProperty("java.class.path"),
                 Main.class.getName()));

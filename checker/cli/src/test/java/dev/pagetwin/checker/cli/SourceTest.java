@@ -74,7 +74,9 @@ class SourceTest {
     void reportsALeakedAllocationWithItsLine() throws Exception {
         CliRun result = check(store("kfree\\(tags\\);", ""));
         assertThat(result.code()).isEqualTo(ExitCode.FAIL);
-        assertThat(result.out()).containsPattern("tagstore.c:[0-9]+: a block of 128 bytes is leaked");
+        assertThat(result.words())
+                .containsPattern("tagstore.c:[0-9]+: a block of 128 bytes is leaked")
+                .doesNotContain("Reclaim.java");
         Path file = temp.resolve(result.words().replaceFirst(".*; see ", ""));
         assertThat(Files.readString(file)).contains("tagstore.c:");
         assertThat(CliRun.of("replay", file, "--source", temp.resolve("tagstore.c"))

@@ -69,11 +69,18 @@ final class JunitCheck implements FailureWriter {
         if (result.hasFailed()
                 || result.tests().stream().anyMatch(test -> test.isInconclusive() && !test.isBeyondModel())) {
             List<String> message = new ArrayList<>(List.of(result.lastLine()));
-            result.tests().stream()
+            List<String> headlines = result.tests().stream()
                     .filter(test -> test.isNewFailure() || test.isInconclusive())
-                    .forEach(test -> message.add(test.name() + ": " + test.text()));
+                    .map(JunitCheck::headline)
+                    .toList();
+            message.addAll(headlines);
             message.addAll(advice);
-            throw DetailedFailure.error(message, details(result));
+            List<String> details = details(result);
+            // Only several failures need their headlines again, above their steps.
+            if (headlines.size() == 1 && details.indexOf(headlines.get(0)) == 0) {
+                details.remove(0);
+            }
+            throw DetailedFailure.error(message, details);
         }
         String report = result.lastLine()
                 + details(result).stream()
@@ -86,11 +93,15 @@ final class JunitCheck implements FailureWriter {
         }
     }
 
+    private static String headline(TestResult test) {
+        return test.name() + ": " + test.text();
+    }
+
     private static List<String> details(RunResult result) {
         List<String> lines = new ArrayList<>();
         for (TestResult test : result.tests()) {
             if (test.verdict() != Verdict.PASS || !test.detail().isEmpty()) {
-                lines.add(test.name() + ": " + test.text());
+                lines.add(headline(test));
                 test.detail().lines().forEach(lines::add);
             }
         }

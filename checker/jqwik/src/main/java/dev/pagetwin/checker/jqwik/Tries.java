@@ -71,7 +71,7 @@ final class Tries {
                 + schedule.describeReplays(ran.nextClearBit(0)) + "; real sizes: "
                 + schedule.describeWaves(ran.nextClearBit(0)));
         if (presets.equals(Presets.forRandomTests())) {
-            notes.add("in full: " + schedule.describeExhausted(ran.nextClearBit(0)));
+            notes.add("exhaustive: " + schedule.describeExhausted(ran.nextClearBit(0)));
         }
         notes.addAll(DesignPresets.notes(presets, design));
         notes.addAll(design.notes());

@@ -50,7 +50,7 @@ record NearestFailure(@Nullable ChosenRun failed, String message) {
         return new NearestFailure(
                 failed,
                 "Near " + near.name() + ", the nearest failure from step "
-                        + run.ops().size() + " is at step " + failed.ops().size() + ".");
+                        + run.ops().size() + " is at step " + failed.ops().size() + ". Distance is counted in calls.");
     }
 
     /** The state of one search. */

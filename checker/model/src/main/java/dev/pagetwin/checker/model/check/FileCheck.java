@@ -41,7 +41,9 @@ public record FileCheck(@Nullable Design selected, Compare compare, RunContext c
         replays.showDesignOutput();
         replays.unreadable().forEach(context.errors());
         boolean failed = tests.stream().anyMatch(TestResult::isNewFailure);
-        tests.addAll(DesignCoverage.gaps(design));
+        if (!failed) {
+            tests.addAll(DesignCoverage.gaps(design));
+        }
         return new RunResult(tests, DesignCoverage.notes(design, failed));
     }
 }

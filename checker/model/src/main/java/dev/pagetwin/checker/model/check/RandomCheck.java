@@ -102,7 +102,8 @@ public final class RandomCheck {
     public RunResult run() {
         List<Preset> asked = PresetSelection.of("--preset", settings.presets());
         RunSchedule schedule = new RunSchedule(design, compare, asked, KnownScenario.committed());
-        Replayed files = replayFiles();
+        Replays replays = replayFiles();
+        Replayed files = replays.summary();
         RandomSearch search = new RandomSearch(schedule, workers());
         boolean hasSuite = given == null && settings.presets().isEmpty();
         RunContext searching = part(PERCENT_AFTER_FILES, hasSuite ? PERCENT_BEFORE_SUITE : 100);
@@ -114,6 +115,11 @@ public final class RandomCheck {
         if (hasSuite && found == null) {
             suite = SuiteCheck.run(budgeted.shareOfDefault(), budgeted::isNew, part(PERCENT_BEFORE_SUITE, 100));
             diverged = shrink(suite);
+        }
+        if (diverged != null) {
+            // A seeded bug is the implementation with one change, so its file fails for the same cause. The last line
+            // counts these.
+            tests.removeAll(replays.notReproduced());
         }
         budgeted.knownFailures()
                 .forEach(signature -> tests.add(ModelVerdicts.judge(new KnownFailure("random test", signature))));
@@ -160,7 +166,7 @@ public final class RandomCheck {
     }
 
     /** Replays the user's files. Without a design, the committed ones must reproduce their seeded bugs. */
-    private Replayed replayFiles() {
+    private Replays replayFiles() {
         Path directory = settings.counterexamples();
         if (directory == null && given == null) {
             directory = Counterexamples.directory();
@@ -174,7 +180,7 @@ public final class RandomCheck {
             throw new BadInput(replays.unreadable());
         }
         tests.addAll(replays.tests());
-        return replays.summary();
+        return replays;
     }
 
     /** Adds the committed scenarios, which are the first runs of the search. */

@@ -40,6 +40,7 @@ final class Replays {
     private final Compare compare;
     private final Replay replay = new Replay(Run::of);
     private final List<TestResult> tests = new ArrayList<>();
+    private final List<TestResult> notReproduced = new ArrayList<>();
     private final List<String> unreadable = new ArrayList<>();
     private final List<Counterexample> ranOnTarget = new ArrayList<>();
     private final Set<String> reproduced = new HashSet<>();
@@ -103,9 +104,11 @@ final class Replays {
         List<String> findings = replay.findings(file, design, Designs.reference());
         String message = String.join("; ", findings).replace(file.name() + ": ", "");
         if (!findings.isEmpty() && !replay.reproduces(cex, design, Designs.reference())) {
-            return ModelVerdicts.judge(new RecordedFailure(file.name(), /* reproduces= */ false, message))
+            TestResult result = ModelVerdicts.judge(new RecordedFailure(file.name(), /* reproduces= */ false, message))
                     .withSignature(cex.id() + ": " + message)
                     .withLocation(Locations.stale(file.name()));
+            notReproduced.add(result);
+            return result;
         }
         reproduced.add(bug);
         String outdated = findings.isEmpty() ? "" : ". The file is out of date: " + message;
@@ -143,6 +146,11 @@ final class Replays {
 
     List<TestResult> tests() {
         return tests;
+    }
+
+    /** The results of the files whose seeded bugs did not show as recorded. */
+    List<TestResult> notReproduced() {
+        return notReproduced;
     }
 
     /** One error message per file that could not be read. */

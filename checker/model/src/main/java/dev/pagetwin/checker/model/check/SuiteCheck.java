@@ -48,12 +48,12 @@ record SuiteCheck(String summary, @Nullable PlannedRun failed, RandomSearch.@Nul
     private static String subject(SuitePart part) {
         return switch (part) {
             case TAG_STORES -> "other stores of tags";
-            case HOOK_ADAPTERS -> "users' designs";
-            case HOOK_CALLS -> "their hooks";
+            case HOOK_ADAPTERS -> "sample designs";
+            case HOOK_CALLS -> "hook calls";
             case BULK_CALLS -> "calls on many pages";
             case FAST_LOOPS -> "optimised loops";
-            case SNAPSHOTS -> "saved states";
-            case SIZE_THRESHOLDS -> "large tables";
+            case SNAPSHOTS -> "snapshots";
+            case SIZE_THRESHOLDS -> "large machines";
             default -> part.text();
         };
     }

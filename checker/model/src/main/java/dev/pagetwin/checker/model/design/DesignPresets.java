@@ -65,8 +65,8 @@ public final class DesignPresets {
                             : "at break-before-make level 0, the strictest; the design never asks for the level"));
         }
         if (changed > 0) {
-            notes.add("in " + Phrases.count(changed, "preset")
-                    + ", tags are saved and zeroed where the design does it, not where the preset says");
+            notes.add(Phrases.count(changed, "small model")
+                    + " had to follow the design in when tags are saved and zeroed");
         }
         return notes;
     }

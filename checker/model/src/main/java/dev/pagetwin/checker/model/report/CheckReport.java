@@ -113,7 +113,6 @@ public record CheckReport(
         if (!replayed.findings().isEmpty()) {
             int lost = replayed.findings().size();
             reasons.add(
-                    0,
                     replayed.onTarget()
                             ? design + " fails " + Phrases.count(lost, "replayed counterexample")
                             : Phrases.count(lost, "counterexample")

@@ -4,6 +4,7 @@ import dev.pagetwin.checker.common.report.Colours;
 import dev.pagetwin.checker.common.report.Table;
 import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.common.text.Wrap;
+import dev.pagetwin.checker.model.design.Designs;
 import dev.pagetwin.checker.model.twin.coverage.Coverage;
 import dev.pagetwin.checker.model.twin.coverage.RaceCoverage;
 import dev.pagetwin.spec.monitor.BlockChange;
@@ -56,12 +57,16 @@ public final class CheckText {
     }
 
     private void compared() {
-
+        String subject = report.design().equals(Designs.reference().name())
+                        && !report.replayed().onTarget()
+                ? "the reference implementation"
+                : "the design " + report.design();
         addSection(
                 "compared",
-                "the design " + report.design() + " with the specification, step by step: "
+                subject + " with the specification, step by step: "
                         + Phrases.count(report.coverage().steps(), "random step") + " in "
-                        + Phrases.count(report.presetsRun(), "small model") + " (presets), seed " + report.seed()
+                        + Phrases.count(report.presetsRun(), "small model") + " (presets)"
+                        + (report.divergence() == null ? "" : " before the failure") + ", seed " + report.seed()
                         + String.format(Locale.ROOT, ", %.0f s", report.nanos() / 1e9));
         if (report.divergence() == null) {
             addSection(
@@ -69,7 +74,7 @@ public final class CheckText {
                     "on both sides: data, tags, pages, PTEs, slots, and "
                             + CheckReport.properties().count() + " properties");
             addSection("real sizes", report.realSizes());
-            addSection("in full", report.exhausted());
+            addSection("exhaustive", report.exhausted());
             String suite = report.suite();
             if (suite != null) {
                 addSection("also tested", suite);
@@ -93,7 +98,7 @@ public final class CheckText {
         addSection("your file", "pagetwin replay FILE.cex [--kernel 6.12]");
         addSection("your class", "pagetwin check --design org.example.MyTags --classpath mytags.jar");
         addSection("your C", "pagetwin check --source mteswap.c");
-        addSection("all tables", "pagetwin check --verbose, or --html DIR");
+        addSection("details", "pagetwin check --verbose, or --html DIR");
     }
 
     private void presets() {

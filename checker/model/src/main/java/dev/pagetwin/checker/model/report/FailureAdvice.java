@@ -8,6 +8,7 @@ import dev.pagetwin.checker.model.design.UserDesign;
 import dev.pagetwin.checker.model.design.trace.TracedCall;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
+import dev.pagetwin.checker.model.twin.Thrown;
 import dev.pagetwin.impl.Kernel;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.op.Bulk;
@@ -18,7 +19,6 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
@@ -50,7 +50,7 @@ public final class FailureAdvice {
     /** Names the code that ran last, or nothing if the design is C source, whose own notes have that. */
     public static List<String> source(Counterexample cex, RecordedRun recording, Design design) {
         if (design instanceof UserDesign own && !SuiteDesigns.contains(own)) {
-            return List.of("to open: " + lastHook(recording).orElse(own.fullName() + ", none of whose hooks ran"));
+            return usersSource(cex, recording, own);
         }
         if (cex.bug() != null || !isOurs(design) || cex.ops().isEmpty()) {
             return List.of();
@@ -58,7 +58,7 @@ public final class FailureAdvice {
         Class<?> last = Raced.without(cex.ops().get(cex.ops().size() - 1)).getClass();
         List<String> lines = new ArrayList<>();
         lines.add("to open: " + implementationOf(last) + ", which runs step "
-                + cex.ops().size());
+                + cex.ops().size() + ", and the code that it calls");
         lines.add("its rule: " + ruleOf(last));
         archCode(design, cex.bounds()).forEach(file -> lines.add("arch code: " + file));
         if (hasKnownBug(design)) {
@@ -102,21 +102,33 @@ public final class FailureAdvice {
         return "spec/src/main/java/dev/pagetwin/spec/op/" + fileOf(operation);
     }
 
-    private static String fileOf(Class<?> operation) {
-        return operation.getNestHost().getSimpleName() + ".java";
+    private static String fileOf(Class<?> type) {
+        return type.getNestHost().getSimpleName() + ".java";
     }
 
-    private static Optional<String> lastHook(RecordedRun recording) {
-        String last = null;
+    /** Names the line that threw, or else the last hook with an effect. A hook that was called after it may have had to do more. */
+    private static List<String> usersSource(Counterexample cex, RecordedRun recording, UserDesign design) {
+        String thrown = Thrown.where(cex.divergence());
+        if (thrown != null) {
+            return List.of("to open: " + thrown.replaceFirst(": .*", ""));
+        }
+        String designFile = fileOf(design.type());
+        String start = designFile + ", none of whose hooks had an effect";
+        Set<String> idle = new LinkedHashSet<>();
         for (var step : new TreeMap<>(recording.calls()).entrySet()) {
             for (TracedCall hook : step.getValue().hooks()) {
-                if (hook.byUser()) {
-                    last = hook.place() + ", " + hook.name() + "(), the last of its hooks to run, in step "
-                            + step.getKey();
+                if (hook.byUser() && hook.hasEffect()) {
+                    start = hook.place() + ", " + hook.name() + "(), the last of its hooks with an effect, in step "
+                            + step.getKey() + (hook.place().startsWith(designFile) ? "" : "; see also " + designFile);
+                    idle.clear();
+                } else if (hook.byUser() || hook.isMissing()) {
+                    idle.add(hook.name() + "() " + hook.place());
                 }
             }
         }
-        return Optional.ofNullable(last);
+        return idle.isEmpty()
+                ? List.of("to open: " + start)
+                : List.of("to open: " + start, "called later, without an effect: " + String.join(", ", idle));
     }
 
     /** The launcher of this checkout or archive. The one on the PATH may be missing, or lack the bug. */

@@ -33,7 +33,7 @@ public final class HangDetector {
     private HangDetector() {}
 
     /** Aborts a hook that does not return. */
-    static final class Hang extends AssertionError {
+    public static final class Hang extends AssertionError {
         private static final long serialVersionUID = 1L;
 
         private Hang(String message) {

@@ -2,6 +2,7 @@ package dev.pagetwin.checker.model.twin;
 
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.stop.Unsupported;
+import dev.pagetwin.impl.Kernel;
 import java.lang.reflect.InvocationTargetException;
 import java.util.Collections;
 import java.util.Comparator;
@@ -9,6 +10,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
@@ -28,6 +30,8 @@ public final class Thrown {
 
     /** A line that is on the stack this often is part of a recursion. */
     private static final int RECURSIVE = 8;
+
+    private static final int IMPLEMENTATION_FRAMES = 4;
 
     private static final Map<String, String> PLACES = new ConcurrentHashMap<>();
 
@@ -91,10 +95,28 @@ public final class Thrown {
     }
 
     private static void rememberPlace(Throwable e) {
-        String place = place(e);
+        String inDesign = place(e);
+        String place = inDesign != null ? inDesign : placeInImplementation(e);
         if (place != null) {
             PLACES.put(text(e), place);
         }
+    }
+
+    /**
+     * The innermost frames, if the reference implementation has thrown; else null. The first is often in a helper that got a wrong argument.
+     */
+    private static @Nullable String placeInImplementation(Throwable e) {
+        List<StackTraceElement> frames = Stream.of(e.getStackTrace())
+                .filter(frame -> frame.getClassName().startsWith("dev.pagetwin."))
+                .takeWhile(frame -> frame.getClassName().startsWith(Kernel.class.getPackageName()))
+                .limit(IMPLEMENTATION_FRAMES)
+                .toList();
+        if (frames.isEmpty()) {
+            return null;
+        }
+        String callers =
+                frames.stream().skip(1).map(frame -> ", from " + line(frame)).collect(Collectors.joining());
+        return line(frames.get(0)) + ", in " + frames.get(0).getMethodName() + callers + ": " + typeAndMessage(e);
     }
 
     /** The source location of a crash, such as {@code MyTags.java:31, in swapRestore: ...}, or null. */

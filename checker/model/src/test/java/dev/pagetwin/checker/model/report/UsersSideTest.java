@@ -152,7 +152,8 @@ class UsersSideTest {
         assertThat(allocateAndFree("EarlyRelease").text())
                 .contains(
                         "users[16]: 0 -> 2",
-                        "env.releaseBlock(block=p16) does not return " + lineOf("EarlyRelease", "releaseBlock"),
+                        "env.releaseBlock(block=p16) throws IllegalStateException "
+                                + lineOf("EarlyRelease", "releaseBlock"),
                         "p16 tag block 2: holds the tags of 2 pages");
     }
 

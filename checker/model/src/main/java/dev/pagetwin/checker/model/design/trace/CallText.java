@@ -1,6 +1,7 @@
 package dev.pagetwin.checker.model.design.trace;
 
 import dev.pagetwin.checker.model.design.inspect.ObjectText;
+import dev.pagetwin.checker.model.twin.HangDetector;
 import dev.pagetwin.checker.model.twin.LockRules;
 import dev.pagetwin.checker.model.twin.RunLengths;
 import dev.pagetwin.checker.model.twin.ValueText;
@@ -38,12 +39,21 @@ final class CallText {
         }
         Throwable thrown = ending.thrown();
         if (thrown != null) {
-            return text + (LockRules.Violation.in(thrown) == null ? " does not return" : " is stopped for its locks");
+            return text + " " + abortBy(thrown);
         }
         return text
                 + (method.getReturnType() == void.class
                         ? ""
                         : " = " + value("", method.getAnnotatedReturnType(), ending.result()));
+    }
+
+    private static String abortBy(Throwable thrown) {
+        if (LockRules.Violation.in(thrown) != null) {
+            return "is stopped for its locks";
+        }
+        return thrown instanceof HangDetector.Hang
+                ? "does not return"
+                : "throws " + thrown.getClass().getSimpleName();
     }
 
     private String value(String name, AnnotatedType type, @Nullable Object value) {

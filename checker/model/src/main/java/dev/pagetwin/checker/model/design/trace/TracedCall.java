@@ -30,6 +30,16 @@ public record TracedCall(
                 "", text, "another CPU", /* byUser= */ false, /* threw= */ false, List.of(), 0, List.of());
     }
 
+    /** Whether the hook called a service or changed a field. */
+    public boolean hasEffect() {
+        return !services.isEmpty() || !changes.isEmpty();
+    }
+
+    /** Whether the design lacks this optional hook. */
+    public boolean isMissing() {
+        return place.equals(CodePlace.NOT_IMPLEMENTED.text());
+    }
+
     /** Whether this is no call, but an event on another CPU. */
     public boolean isOfOtherCpu() {
         return name.isEmpty();

@@ -81,7 +81,8 @@ final class BulkReach {
         long batched = impl.batchedPtes(loop) - before;
         if (batched != ptes && !run.isOver()) {
             throw new Unsupported(OpText.of(call) + ": found " + batched + " PTEs in the fast loop " + loop
-                    + ", expected " + ptes + "; a loop that is skipped is not tested");
+                    + ", expected " + ptes + "; a loop that is skipped is not tested. The loops are in "
+                    + FastLoop.class.getPackageName());
         }
     }
 }
