@@ -90,12 +90,9 @@ public final class Pageout {
 
         @Override
         public @Nullable Rejection guard(Machine m) {
-            Rejection rejection = isolated(m, page);
+            Rejection rejection = isolatedAndUnmapped(m, page);
             if (rejection != null) {
                 return rejection;
-            }
-            if (m.mappings(page) > 0) {
-                return STILL_MAPPED;
             }
             rejection = Guards.canAllocSlot(m, slot);
             if (rejection != null) {
@@ -130,12 +127,9 @@ public final class Pageout {
     public record Drop(Pfn page) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
-            Rejection rejection = isolated(m, page);
+            Rejection rejection = isolatedAndUnmapped(m, page);
             if (rejection != null) {
                 return rejection;
-            }
-            if (m.mappings(page) > 0) {
-                return STILL_MAPPED;
             }
             return m.folio(page).dirty() ? DIRTY : null;
         }
@@ -166,6 +160,14 @@ public final class Pageout {
 
     private static @Nullable Rejection isolated(Machine m, Pfn page) {
         return Guards.isolated(m, page, FolioLock.PAGEOUT);
+    }
+
+    private static @Nullable Rejection isolatedAndUnmapped(Machine m, Pfn page) {
+        Rejection rejection = isolated(m, page);
+        if (rejection != null) {
+            return rejection;
+        }
+        return m.mappings(page) > 0 ? STILL_MAPPED : null;
     }
 
     private static Machine unlocked(Machine m, Pfn page) {
