@@ -67,7 +67,7 @@ class ExampleTest {
         assertThat(failure).startsWith("ByAddress ").contains("State changes by step");
         assertThat(failure)
                 .containsPattern("to open: ByAddress.java:\\d+, unmapOne")
-                .containsPattern("without an effect: .*zapPte\\(\\) not implemented");
+                .containsPattern("did nothing: .*zapPte\\(\\) not implemented");
         String command = failure.split("to replay: ")[1].lines().findFirst().orElseThrow();
         // The launcher would build the jar. ArchiveIT pastes such a line into a shell.
         String launcher = command.split(" replay ")[0];

@@ -4,11 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 
 import dev.pagetwin.checker.common.result.ExitCode;
+import dev.pagetwin.checker.model.bug.SeededBugs;
 import dev.pagetwin.checker.model.bug.input.CexFiles;
 import dev.pagetwin.checker.model.design.CompiledDesigns;
 import dev.pagetwin.checker.model.design.ReferenceBug;
 import dev.pagetwin.checker.model.design.StoreDesign;
 import dev.pagetwin.checker.model.design.hooks.TrackingHooks;
+import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Profile;
 import dev.pagetwin.spec.id.Prot;
@@ -81,7 +83,8 @@ class ReferenceBugTest {
 
         CliRun onReference = withBrokenReference("run", steps().toString(), "--out=" + temp);
         assertThat(onReference.words())
-                .containsPattern("LargeSwapIn.java:\\d+.*: \\w*IndexOutOfBoundsException: Index");
+                .containsPattern("LargeSwapIn.java:\\d+.*: \\w*IndexOutOfBoundsException: Index")
+                .containsPattern("to open: \\w+.java:\\d+, in ");
     }
 
     @Test
@@ -107,6 +110,21 @@ class ReferenceBugTest {
                 .doesNotContain("the file says");
     }
 
+    /** The progress check restores a snapshot after each step. */
+    @Test
+    @Tag("slow")
+    void aCrashInTheProgressCheckIsAFailure() throws Exception {
+        breakClass("", "Kernel", "public void restore\\(.*", "$0 int[] empty = {}; empty[0]++;");
+        Path file = SeededBugs.ALL.stream()
+                .filter(bug -> bug.compare() == Compare.PROGRESS)
+                .findFirst()
+                .orElseThrow()
+                .file();
+        CliRun run = withBrokenReference("replay", file.toString());
+        assertThat(run.words()).contains("ArrayIndexOutOfBoundsException");
+        assertThat(run.code()).as("%s", run).isEqualTo(ExitCode.FAIL);
+    }
+
     /** arm64 does not need this hook, so only a design of the suite shows that its call is missing. */
     @Test
     @Tag("slow")
@@ -121,7 +139,12 @@ class ReferenceBugTest {
     }
 
     private void breakPath(String name, String regex, String replacement) throws IOException {
-        String source = Files.readString(ROOT.resolve("impl/src/main/java/dev/pagetwin/impl/path/" + name + ".java"));
+        breakClass("path/", name, regex, replacement);
+    }
+
+    private void breakClass(String directory, String name, String regex, String replacement) throws IOException {
+        String source =
+                Files.readString(ROOT.resolve("impl/src/main/java/dev/pagetwin/impl/" + directory + name + ".java"));
         assertThat(source).containsPattern(regex);
         CompiledDesigns.compile(temp, Map.of(name, source.replaceAll(regex, replacement)), "-parameters");
     }

@@ -28,13 +28,11 @@ import net.jqwik.api.GenerationMode;
 import net.jqwik.api.Property;
 import net.jqwik.api.Provide;
 import net.jqwik.api.state.ActionChain;
-import net.jqwik.api.statistics.StatisticsReport;
 
 /**
  * Verifies the reference implementation against the specification. Each property runs the chains of one {@link SuitePart}. jqwik shrinks a
  * failure, and its message names a counterexample file.
  */
-@StatisticsReport(onFailureOnly = true)
 class ImplementationTest {
     /** Every operation, in every preset and on machines of real size. */
     @Property

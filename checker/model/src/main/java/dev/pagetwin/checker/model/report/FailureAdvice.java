@@ -8,6 +8,8 @@ import dev.pagetwin.checker.model.design.UserDesign;
 import dev.pagetwin.checker.model.design.trace.TracedCall;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
+import dev.pagetwin.checker.model.twin.Divergence;
+import dev.pagetwin.checker.model.twin.FailureClass;
 import dev.pagetwin.checker.model.twin.Thrown;
 import dev.pagetwin.impl.Kernel;
 import dev.pagetwin.spec.Bounds;
@@ -22,6 +24,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
+import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** The lines of a failure that say what to do next: the source to open, the command that replays it, and how to keep it. */
 public final class FailureAdvice {
@@ -47,24 +50,38 @@ public final class FailureAdvice {
         return lines;
     }
 
-    /** Names the code that ran last, or nothing if the design is C source, whose own notes have that. */
+    /** Names the code that most likely has the bug, or nothing if the design is C source, whose own notes have that. */
     public static List<String> source(Counterexample cex, RecordedRun recording, Design design) {
         if (design instanceof UserDesign own && !SuiteDesigns.contains(own)) {
-            return usersSource(cex, recording, own);
+            return usersSource(cex.divergence(), recording, own);
         }
         if (cex.bug() != null || !isOurs(design) || cex.ops().isEmpty()) {
             return List.of();
         }
         Class<?> last = Raced.without(cex.ops().get(cex.ops().size() - 1)).getClass();
+        String step = implementationOf(last) + ", which runs step " + cex.ops().size();
+        String thrown = thrownAt(cex.divergence());
         List<String> lines = new ArrayList<>();
-        lines.add("to open: " + implementationOf(last) + ", which runs step "
-                + cex.ops().size() + ", and the code that it calls");
+        if (thrown == null) {
+            lines.add("to open: " + step + ", and the code that it calls");
+        } else {
+            lines.add("to open: " + thrown);
+            lines.add("then: " + step);
+        }
         lines.add("its rule: " + ruleOf(last));
         archCode(design, cex.bounds()).forEach(file -> lines.add("arch code: " + file));
         if (hasKnownBug(design)) {
             lines.add(design.name() + " models a published design with known bugs; see pagetwin list bugs");
+        } else if (SuiteDesigns.contains(design)) {
+            lines.add(design.name() + " is a design with which pagetwin tests impl, so look there first");
         }
         return lines;
+    }
+
+    /** The file, line and method of the exception that has ended a run, without its message; null if there is none. */
+    private static @Nullable String thrownAt(Divergence divergence) {
+        String where = Thrown.where(divergence);
+        return where == null ? null : where.replaceFirst(": .*", "");
     }
 
     private static boolean isOurs(Design design) {
@@ -93,6 +110,9 @@ public final class FailureAdvice {
 
     /** The file that implements an operation, relative to the top of a checkout. */
     static String implementationOf(Class<?> operation) {
+        if (operation == Bulk.Snapshot.class) {
+            return sourceOf(Kernel.class);
+        }
         String directory = Bulk.class.isAssignableFrom(operation) ? "bulk/" : "path/";
         return "impl/src/main/java/dev/pagetwin/impl/" + directory + fileOf(operation);
     }
@@ -106,29 +126,38 @@ public final class FailureAdvice {
         return type.getNestHost().getSimpleName() + ".java";
     }
 
-    /** Names the line that threw, or else the last hook with an effect. A hook that was called after it may have had to do more. */
-    private static List<String> usersSource(Counterexample cex, RecordedRun recording, UserDesign design) {
-        String thrown = Thrown.where(cex.divergence());
-        if (thrown != null) {
-            return List.of("to open: " + thrown.replaceFirst(": .*", ""));
+    /** Names the line that threw, or else the last hook that acted. A hook that did nothing may have had to. */
+    private static List<String> usersSource(Divergence divergence, RecordedRun recording, UserDesign design) {
+        if (Thrown.isInDesign(divergence)) {
+            return List.of("to open: " + thrownAt(divergence));
         }
         String designFile = fileOf(design.type());
-        String start = designFile + ", none of whose hooks had an effect";
+        String start = designFile + ", none of whose hooks acted";
         Set<String> idle = new LinkedHashSet<>();
+        // Most hooks are optional, so one that is missing counts only if no other has acted since.
+        Set<String> missing = new LinkedHashSet<>();
         for (var step : new TreeMap<>(recording.calls()).entrySet()) {
             for (TracedCall hook : step.getValue().hooks()) {
-                if (hook.byUser() && hook.hasEffect()) {
-                    start = hook.place() + ", " + hook.name() + "(), the last of its hooks with an effect, in step "
+                if (hook.isMissing()) {
+                    missing.add(hook.name() + "() " + hook.place());
+                } else if (hook.byUser() && !hook.acted()) {
+                    idle.add(hook.name() + "() at " + hook.place());
+                } else if (hook.byUser()) {
+                    start = hook.place() + ", " + hook.name() + "(), the last of its hooks to act, in step "
                             + step.getKey() + (hook.place().startsWith(designFile) ? "" : "; see also " + designFile);
-                    idle.clear();
-                } else if (hook.byUser() || hook.isMissing()) {
-                    idle.add(hook.name() + "() " + hook.place());
+                    missing.clear();
                 }
             }
         }
-        return idle.isEmpty()
-                ? List.of("to open: " + start)
-                : List.of("to open: " + start, "called later, without an effect: " + String.join(", ", idle));
+        List<String> lines = new ArrayList<>(List.of("to open: " + start));
+        idle.addAll(missing);
+        if (!idle.isEmpty()) {
+            lines.add("did nothing: " + String.join(", ", idle));
+        }
+        if (divergence.failure() == FailureClass.CRASH) {
+            lines.add("no line of the design has thrown: also check what its hooks return");
+        }
+        return lines;
     }
 
     /** The launcher of this checkout or archive. The one on the PATH may be missing, or lack the bug. */

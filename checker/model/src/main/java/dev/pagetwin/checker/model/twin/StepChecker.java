@@ -50,15 +50,14 @@ public final class StepChecker {
      * @throws Unsupported if the design or the progress check meets a limit of pagetwin
      */
     public JudgedStep step(Op op, Machine before, int number) {
-        JudgedStep judged;
         try {
-            judged = compare == Compare.STATE
+            JudgedStep judged = compare == Compare.STATE
                     ? stepStrictly(op, before, number)
                     : judge(op, before, impl.run(op), number);
+            return compare == Compare.PROGRESS && judged.divergence() == null ? checkProgress(judged, number) : judged;
         } catch (Throwable e) {
             return crashed(op.apply(before), e, number);
         }
-        return compare == Compare.PROGRESS && judged.divergence() == null ? checkProgress(judged, number) : judged;
     }
 
     /** Judges a step that the implementation has just run, with the result {@code answer}. The caller catches what the design throws. */

@@ -33,7 +33,10 @@ public final class Thrown {
 
     private static final int IMPLEMENTATION_FRAMES = 4;
 
-    private static final Map<String, String> PLACES = new ConcurrentHashMap<>();
+    private static final Map<String, Place> PLACES = new ConcurrentHashMap<>();
+
+    /** Where an exception was thrown, with its message. */
+    private record Place(String text, boolean inDesign) {}
 
     private Thrown() {}
 
@@ -98,7 +101,7 @@ public final class Thrown {
         String inDesign = place(e);
         String place = inDesign != null ? inDesign : placeInImplementation(e);
         if (place != null) {
-            PLACES.put(text(e), place);
+            PLACES.put(text(e), new Place(place, inDesign != null));
         }
     }
 
@@ -121,6 +124,17 @@ public final class Thrown {
 
     /** The source location of a crash, such as {@code MyTags.java:31, in swapRestore: ...}, or null. */
     public static @Nullable String where(Divergence divergence) {
+        Place place = placeOf(divergence);
+        return place == null ? null : place.text();
+    }
+
+    /** Whether {@link #where} names a line of a user's design. */
+    public static boolean isInDesign(Divergence divergence) {
+        Place place = placeOf(divergence);
+        return place != null && place.inDesign();
+    }
+
+    private static @Nullable Place placeOf(Divergence divergence) {
         if (divergence.differences().isEmpty()) {
             return null;
         }

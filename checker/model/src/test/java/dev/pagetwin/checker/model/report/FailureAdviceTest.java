@@ -15,6 +15,7 @@ import dev.pagetwin.checker.model.design.hooks.FoldingHooks;
 import dev.pagetwin.checker.model.design.hooks.LazyBlockHooks;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
+import dev.pagetwin.checker.model.twin.Thrown;
 import dev.pagetwin.impl.arch.mte.MteSpilled;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.op.OpKind;
@@ -67,6 +68,31 @@ class FailureAdviceTest {
                         "\n", FailureAdvice.lines(cex, RecordedRun.of(cex, bug.design()), bug.design(), bug.file())))
                 .contains("arch/adi/Adi.java", "known bugs", "to replay: ")
                 .doesNotContain("to keep it");
+    }
+
+    @Test
+    @Tag("slow")
+    void aUsersDesignIsSentToTheLineThatThrewOnlyIfThatIsItsOwn(@TempDir Path temp) throws Exception {
+        String design = """
+                package example;
+                public class Throws extends dev.pagetwin.impl.arch.mte.MteSwapTags {
+                    @Override public void zapPte(int mm, int va, long oldPte) { int[] empty = {}; empty[mm]++; }
+                }
+                """;
+        CompiledDesigns.compile(temp, Map.of("Throws", design));
+        Design throwing = UserDesign.load("example.Throws", List.of(temp));
+        Counterexample cex = CompiledDesigns.run(throwing, Compare.REFINEMENT, "mmap; fault; munmap; zap");
+        RecordedRun recording = RecordedRun.of(cex, throwing);
+        assertThat(FailureAdvice.source(cex, recording, throwing)).containsExactly("to open: Throws.java:3, in zapPte");
+
+        // As if core mm had thrown the same, on a value that a hook returned.
+        Throwable inCoreMm = new ArrayIndexOutOfBoundsException();
+        inCoreMm.setStackTrace(
+                new StackTraceElement[] {new StackTraceElement("dev.pagetwin.impl.path.Zap", "zap", "Zap.java", 1)});
+        Thrown.caught(inCoreMm);
+        assertThat(String.join("\n", FailureAdvice.source(cex, recording, throwing)))
+                .contains("also check what its hooks return")
+                .doesNotContain("Zap.java");
     }
 
     @Test

@@ -31,7 +31,7 @@ public record TracedCall(
     }
 
     /** Whether the hook called a service or changed a field. */
-    public boolean hasEffect() {
+    public boolean acted() {
         return !services.isEmpty() || !changes.isEmpty();
     }
 
