@@ -118,15 +118,24 @@ class LockstepChainsTest {
 
     @Test
     @Tag("slow")
-    void theNextRunStartsWithTheShrunkChain() {
-        Jqwik.Result first = run("randomSeed", buggy(PRESET), ActionChain::run);
-        List<List<String>> triedFirst = List.copyOf(tried);
+    void theNextRunStartsWithTheShrunkChain() throws IOException {
         List<Integer> failedTries = new ArrayList<>();
-        Jqwik.Result second = run("randomSeed", buggy(PRESET), chain -> {
+        Consumer<ActionChain<Twin>> notingFailures = chain -> {
             failedTries.add(tried.size());
             chain.run();
             failedTries.remove(failedTries.size() - 1);
-        });
+        };
+        // If the first chain of a seed fails, a run that only repeats the seed would pass this test.
+        Jqwik.Result first;
+        do {
+            Files.deleteIfExists(temp.resolve("jqwik-database"));
+            failedTries.clear();
+            first = run("randomSeed", buggy(PRESET), notingFailures);
+        } while (failedTries.contains(1));
+        List<List<String>> triedFirst = List.copyOf(tried);
+
+        failedTries.clear();
+        Jqwik.Result second = run("randomSeed", buggy(PRESET), notingFailures);
         assertThat(failedTries).startsWith(1);
         assertThat(tried.get(0))
                 .isIn(triedFirst)
