@@ -1,5 +1,7 @@
 package dev.pagetwin.checker.model.design;
 
+import dev.pagetwin.checker.common.host.Digest;
+import dev.pagetwin.checker.common.host.Directories;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.result.Output;
 import java.io.ByteArrayInputStream;
@@ -13,6 +15,7 @@ import java.net.URLClassLoader;
 import java.nio.file.FileVisitOption;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.CodeSource;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -20,6 +23,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.stream.Stream;
 import java.util.zip.ZipEntry;
+import java.util.zip.ZipFile;
 import java.util.zip.ZipInputStream;
 import java.util.zip.ZipOutputStream;
 import org.checkerframework.checker.nullness.qual.Nullable;
@@ -93,6 +97,60 @@ public final class ClassPath {
         }
     }
 
+    /** The jars or directories that hold these classes. */
+    public static List<Path> ofClasses(Class<?>... classes) {
+        Set<Path> entries = new LinkedHashSet<>();
+        for (Class<?> type : classes) {
+            CodeSource source = type.getProtectionDomain().getCodeSource();
+            URL place = source == null ? null : source.getLocation();
+            if (place != null) {
+                entries.add(pathOf(place));
+            }
+        }
+        return List.copyOf(entries);
+    }
+
+    /**
+     * A digest of the class files in the directories, and of the contents of the jars. What our jar has only for the browsable
+     * specification is left out, since that includes the table which a search writes.
+     *
+     * @throws BadInput if an entry cannot be read
+     */
+    public static String digest(List<Path> entries) {
+        List<String> parts = new ArrayList<>();
+        for (Path entry : entries) {
+            if (Files.isDirectory(entry)) {
+                filesIn(entry, ".class").forEach(file -> parts.add(Digest.of(Directories.bytes(file))));
+                continue;
+            }
+            try (ZipFile jar = new ZipFile(entry.toFile())) {
+                jar.stream()
+                        .filter(file -> !file.getName().startsWith("spec-site/"))
+                        .map(file -> file.getName() + " " + file.getCrc())
+                        .sorted()
+                        .forEach(parts::add);
+            } catch (IOException e) {
+                throw new BadInput("class path " + entry + ": " + Output.reason(e));
+            }
+        }
+        return Digest.of(parts.toArray(String[]::new));
+    }
+
+    /**
+     * The files of one kind below a directory, sorted.
+     *
+     * @throws BadInput if the directory cannot be read
+     */
+    static List<Path> filesIn(Path directory, String ending) {
+        try (Stream<Path> files = Files.walk(directory, FileVisitOption.FOLLOW_LINKS)) {
+            return files.filter(file -> file.toString().endsWith(ending) && Files.isRegularFile(file))
+                    .sorted()
+                    .toList();
+        } catch (IOException | UncheckedIOException e) {
+            throw new BadInput("class path " + directory + ": cannot be read, " + e.getMessage());
+        }
+    }
+
     /**
      * Packs the jars and the class files of the directories into one archive, each under its position. A directory may be the
      * user's home, so its other files stay here.
@@ -117,13 +175,11 @@ public final class ClassPath {
     }
 
     private static void packClasses(Path root, String prefix, ZipOutputStream archive) throws IOException {
-        try (Stream<Path> files = Files.walk(root, FileVisitOption.FOLLOW_LINKS)) {
-            for (Path file : files.filter(Files::isRegularFile).toList()) {
-                String name = root.relativize(file).toString().replace(File.separatorChar, '/');
-                if (name.endsWith(".class") && !DesignLoader.isShared(name.replace('/', '.'))) {
-                    archive.putNextEntry(new ZipEntry(prefix + name));
-                    Files.copy(file, archive);
-                }
+        for (Path file : filesIn(root, ".class")) {
+            String name = root.relativize(file).toString().replace(File.separatorChar, '/');
+            if (!DesignLoader.isShared(name.replace('/', '.'))) {
+                archive.putNextEntry(new ZipEntry(prefix + name));
+                Files.copy(file, archive);
             }
         }
     }

@@ -129,8 +129,7 @@ public final class UserDesign implements Design {
             HangDetector.begin();
             type = Class.forName(className, true, loader);
         } catch (ClassNotFoundException e) {
-            throw new DesignException("design " + name + ": no such class on the class path " + classpath
-                    + (classpath.isEmpty() ? "; see --classpath" : ""));
+            throw new DesignException("design " + name + ": " + MissingClass.explain(className, classpath));
         } catch (Error e) {
             throw unloadable(name, e);
         }
