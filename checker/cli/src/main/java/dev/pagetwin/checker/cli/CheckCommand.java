@@ -60,7 +60,7 @@ final class CheckCommand extends Command {
             names = "--threads",
             paramLabel = "N",
             converter = Converters.Count.class,
-            description = "Search threads. Default: 1, or one per CPU with --kernel or --linux. "
+            description = "Search threads; results do not depend on them. Default: one per CPU. "
                     + "For a kernel on Spark: the number of guests.")
     private @Nullable Integer threads;
 

@@ -94,7 +94,8 @@ final class ExploreCommand extends Command {
     @Option(
             names = "--table",
             paramLabel = "FILE",
-            description = "Write the bounds, states and result of each preset as tab-separated values.")
+            description = "Write the bounds, states and result of each preset as tab-separated values. "
+                    + "After an interrupt or a kill, the same command continues from the finished rows.")
     private @Nullable Path table;
 
     @Mixin

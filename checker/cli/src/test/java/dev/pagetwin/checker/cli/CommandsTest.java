@@ -142,7 +142,7 @@ class CommandsTest {
         assertThat(result.out()).contains(" counterexamples replayed, ", "State changes by step", "[spec ");
         Path file = onlyFile(temp);
         String name = String.valueOf(file.getFileName());
-        assertThat(name).matches("forgetful-design-[a-z]+-[a-z]+-seed1\\.cex");
+        assertThat(name).matches("forgetful-design-[a-z-]+-\\p{XDigit}{8}\\.cex");
         assertThat(result.out().strip().replaceAll("\\s+", " ")).endsWith("; see " + name);
         String text = Files.readString(file);
         CliRun.of(args);

@@ -7,6 +7,7 @@ import dev.pagetwin.checker.common.result.ExitCode;
 import dev.pagetwin.checker.jqwik.Jqwik;
 import dev.pagetwin.checker.jqwik.LockstepChains;
 import dev.pagetwin.checker.jqwik.LockstepContract;
+import dev.pagetwin.checker.model.bug.input.CexFiles;
 import dev.pagetwin.checker.model.design.CompiledDesigns;
 import dev.pagetwin.impl.arch.DesignHooks;
 import java.net.URL;
@@ -84,7 +85,7 @@ class DesignParametersTest {
         ClassLoader loader = new URLClassLoader(new URL[] {temp.toUri().toURL()}, Leaking.class.getClassLoader());
         pool = loader.loadClass("example.Pool").asSubclass(DesignHooks.class);
         failure = Jqwik.run(Leaking.class, "randomRunsAgree", temp).failure();
-        file = temp.resolve(Leaking.class.getName() + ".randomRunsAgree.cex");
+        file = CexFiles.below(temp).get(0);
     }
 
     private static CliRun run(String command, String parameters) {

@@ -106,11 +106,9 @@ class ExampleTest {
         Path steps = Files.writeString(
                 temp.resolve("leak.steps"),
                 "profile device=sync slotcache=off\nmmap mte=yes\nfault\nreclaim.add-to-swap\nreclaim.unmap\nlazy-free.mark\nreclaim.writeback\n");
-        Path file = temp.resolve("by-address-leak-steps.cex");
-        List<CliRun> reports = List.of(
-                CliRun.of("run", steps, "--design", "example.ByAddress", "--classpath", classes, "--out", temp),
-                CliRun.of("replay", file, "--design", "example.ByAddress", "--classpath", classes));
-        assertThat(reports)
+        CliRun run = CliRun.of("run", steps, "--design", "example.ByAddress", "--classpath", classes, "--out", temp);
+        Path file = CexFiles.below(temp).get(0);
+        assertThat(List.of(run, CliRun.of("replay", file, "--design", "example.ByAddress", "--classpath", classes)))
                 .allSatisfy(report -> assertThat(report.words())
                         .containsOnlyOnce("at step 6")
                         .contains("ByAddress.java:", "oldPte=[swap s0 exclusive]) not implemented"));
@@ -301,7 +299,7 @@ class ExampleTest {
         Files.writeString(test, calls + "require r:tag=7\n");
         new WithTests().litmusTestsPass();
         assertThatThrownBy(forgetful::litmusTestsPass)
-                .hasMessageContaining("litmusTestsPass.cex")
+                .hasMessageMatching("(?s).*written to \\S+-unuse-\\p{XDigit}{8}\\.cex.*")
                 .cause()
                 .hasMessageContaining("FAILED");
         Files.writeString(test, calls + "forbid r:tag=7\n");

@@ -8,9 +8,11 @@ import com.google.gson.JsonParser;
 import dev.pagetwin.checker.common.result.ExitCode;
 import dev.pagetwin.checker.common.result.Output;
 import dev.pagetwin.checker.model.bug.SeededBugs;
+import dev.pagetwin.checker.model.bug.input.CexFiles;
 import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.cex.Counterexamples;
 import dev.pagetwin.checker.model.cex.Minimal;
+import dev.pagetwin.checker.model.design.hooks.EagerBlockHooks;
 import dev.pagetwin.checker.model.twin.Run;
 import dev.pagetwin.spec.op.Bulk;
 import dev.pagetwin.spec.op.Op;
@@ -125,7 +127,8 @@ class ExploreCommandTest {
         String design = ForgetfulDesign.class.getName();
         CliRun result = CliRun.of("explore", "--design", design, "--preset", "fork+swapoff", "--out", temp, "--quiet");
         assertThat(result.code()).as(result.toString()).isEqualTo(ExitCode.FAIL);
-        Path file = temp.resolve("forgetful-design-fork-swapoff-explored.cex");
+        Path file = CexFiles.below(temp).get(0);
+        assertThat(file.getFileName().toString()).matches("forgetful-design-[a-z-]+-\\p{XDigit}{8}\\.cex");
         assertThat(CliRun.of("replay", file, "--design", design).code()).isEqualTo(ExitCode.FAIL);
     }
 
@@ -172,6 +175,68 @@ class ExploreCommandTest {
         assertThat(tables.get(0)).hasSize(3).isEqualTo(tables.get(1));
         assertThat(tables.get(0).get(1)).startsWith("fork+swapoff\tmms=2 ").endsWith("more than 500 states");
         assertThat(tables.get(0).get(2)).startsWith("zap+mlock\t").endsWith("\texhausted");
+    }
+
+    @Test
+    @Tag("slow")
+    void aTableKeepsItsRowsThroughAKillAndContinuesFromThem() throws Exception {
+        Path table = temp.resolve("results.tsv");
+        killAfterTheFirstRow(table);
+        assertThat(Files.readAllLines(table))
+                .satisfiesExactly(
+                        heading -> assertThat(heading).startsWith("features"),
+                        first -> assertThat(first).startsWith("zap+mlock\t").endsWith("exhausted"),
+                        second -> assertThat(second).startsWith("tiny-three\t").endsWith("interrupted"));
+
+        Object[] again = {"explore", "--preset=zap+mlock", "--preset=zap+aging", "--table", table};
+        assertThat(CliRun.interrupted("explore", "--preset=zap+mlock", "--design=mte-slab", "--table", table)
+                        .out())
+                .as("another design")
+                .doesNotContain("kept");
+        CliRun continued = CliRun.of(again);
+        String continuedTable = Files.readString(table);
+        assertThat(continued.words()).contains("kept 1 row of");
+
+        CliRun repeated = CliRun.of(again);
+        assertThat(repeated.words()).as("a complete table is searched again").doesNotContain("kept 1 row");
+        assertThat(table).hasContent(continuedTable);
+        assertThat(continued.out())
+                .endsWith(repeated.out().substring(repeated.out().indexOf("progress:")));
+        assertThat(temp.toFile().list()).containsExactly("results.tsv");
+    }
+
+    private static void killAfterTheFirstRow(Path table) throws Exception {
+        Process search = new ProcessBuilder(
+                        Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                        "-XX:TieredStopAtLevel=1",
+                        "-cp",
+                        System.getProperty("java.class.path"),
+                        Main.class.getName(),
+                        "explore",
+                        "--preset=zap+mlock",
+                        "--preset=tiny-three",
+                        "--table=" + table)
+                .start();
+        while (!Files.exists(table) && search.isAlive()) {
+            Thread.sleep(20);
+        }
+        search.destroyForcibly().waitFor();
+    }
+
+    @Test
+    void onlyBuiltInTagStorageIsSymmetric() {
+        String off = "symmetry is off";
+        assertThat(CliRun.of("explore", "--preset=tag-storage+zap", "--depth=3").out())
+                .doesNotContain(off);
+        for (String design : List.of("tagstorage-v3", EagerBlockHooks.class.getName())) {
+            assertThat(CliRun.of("explore", "--preset=tag-storage+zap", "--depth=3", "--design", design)
+                            .out())
+                    .contains(off);
+        }
+        assertThat(CliRun.of("explore", "--preset=tiny-storage-migrate", "--depth=3")
+                        .out())
+                .as("a preset that names frames")
+                .contains(off);
     }
 
     @Test

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 
 import dev.pagetwin.checker.common.result.ExitCode;
+import dev.pagetwin.checker.jqwik.Jqwik;
 import dev.pagetwin.checker.model.bug.SeededBugs;
 import dev.pagetwin.checker.model.bug.input.CexFiles;
 import dev.pagetwin.checker.model.design.CompiledDesigns;
@@ -31,6 +32,8 @@ import java.util.Map;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** A bug of the reference implementation is not blamed on the design that runs on it. */
 class ReferenceBugTest {
@@ -75,11 +78,10 @@ class ReferenceBugTest {
 
     @Test
     @Tag("slow")
-    void aReferenceThatThrowsGivesAnInternalError() throws Exception {
+    void aReferenceThatThrowsFailsUnderItsOwnName() throws Exception {
         breakPath("LargeSwapIn", "exists \\?", "true ?");
         CliRun run = withBrokenReference("run", steps().toString(), "--design=mte-slab", "--out=" + temp);
-        assertThat(run.out()).contains("a bug of pagetwin, and not of mte-slab").doesNotContain("FAIL");
-        assertThat(run.code()).isEqualTo(ExitCode.INTERNAL);
+        assertFailsWithAFile(run, "a bug of the reference implementation, and not of mte-slab", "FAIL: mte crashes");
 
         CliRun onReference = withBrokenReference("run", steps().toString(), "--out=" + temp);
         assertThat(onReference.words())
@@ -96,8 +98,8 @@ class ReferenceBugTest {
         String file = CexFiles.below(temp).get(0).toString();
 
         assertThat(withBrokenReference("replay", file).code()).isEqualTo(ExitCode.FAIL);
-        assertThat(withBrokenReference("replay", file, "--design=mte-slab").code())
-                .isEqualTo(ExitCode.INTERNAL);
+        assertThat(withBrokenReference("replay", file, "--design=mte-slab").words())
+                .contains("and not of mte-slab", "FAIL: mte ");
         assertThat(CliRun.of("replay", file).words()).endsWith("PASS: 1 PASS");
     }
 
@@ -138,6 +140,107 @@ class ReferenceBugTest {
         assertThat(CliRun.of("replay", file).words()).endsWith("PASS: 1 PASS");
     }
 
+    /** The design of a file in counterexamples/fixed keeps its tags in the same store. */
+    @Test
+    @Tag("slow")
+    void aLeakInTheTagStoreGivesTheSameFileOnAnyNumberOfThreads() throws Exception {
+        breakClass("arch/mte/store/", "MapTagStore", "saved.removeKey\\(key\\);", "");
+        CliRun run = withBrokenReference("check", "--threads=1", "--progress=none");
+        assertFailsWithAFile(run, "FAIL: mte in ", "breaks NoLeakedTagStorage");
+        assertSameReport(withBrokenReference("check", "--threads=3", "--progress=none"), run);
+    }
+
+    /** Only the suite runs this store, and it fails in many of the suite's runs. */
+    @Test
+    @Tag("slow")
+    void theSuiteGivesTheSameFailureOnAnyNumberOfThreads() throws Exception {
+        breakClass("arch/mte/store/", "CompressedTagStore", "public void remove\\(.*", "$0 key++;");
+        String fewFiles = "--counterexamples=" + Files.createDirectory(temp.resolve("few"));
+        CliRun.committed(temp.resolve("few"), "unuse-forgets-restore");
+        CliRun run = withBrokenReference("check", "--steps=10000", fewFiles, "--threads=1", "--progress=none");
+        assertThat(run.words()).contains("FAIL: mte-compressed in ");
+        assertSameReport(
+                withBrokenReference("check", "--steps=10000", fewFiles, "--threads=3", "--progress=none"), run);
+    }
+
+    @Test
+    @Tag("slow")
+    void aCrashAtBootFails() throws Exception {
+        breakClass("", "Kernel", "core.mms.create\\(0\\);", "core.mms.create(-1);");
+        String file = assertFailsWithAFile(withBrokenReference("check"), "Kernel.java:", "while it boots");
+        assertThat(withBrokenReference("replay", file).code()).isEqualTo(ExitCode.FAIL);
+        assertThat(CliRun.of("replay", file).code()).isEqualTo(ExitCode.PASS);
+        assertThat(propertyWithBrokenReference().words()).contains("FAIL: mte crashes", "to replay:");
+    }
+
+    @Test
+    @Tag("slow")
+    void anEndlessLoopFails() throws Exception {
+        breakPath("Unuse", "[\\w.]+\\.swapRestore\\(.*", "while (k.geometry.slots() > 0) { k.swap.hashCode(); }");
+        String file = assertFailsWithAFile(withBrokenReference("check"), "does not return from restore in Unuse.java");
+        assertThat(CliRun.of("replay", file).code()).isEqualTo(ExitCode.PASS);
+    }
+
+    @Test
+    @Tag("slow")
+    void anEndlessLoopAtBootFails() throws Exception {
+        breakClass("", "Kernel", "core.mms.create\\(0\\);", "while (geometry.slots() > 0) { design.hashCode(); }");
+        assertFailsWithAFile(withBrokenReference("check", "--threads=1"), "does not return from", "while it boots");
+    }
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            value = {
+                "''|Kernel|core.mms.create\\(0\\);|new ArrayList<String>(-1);|Illegal Capacity",
+                "''|Kernel|core.frames.setListener.*|listener.toString().charAt(-1);|while it boots",
+                "path/|Zap|k.mms.displacePin.*|while (mm >= 0) { k.mms.setPte(mm, va, pte); clear(mm, va, reason); }|does not return from zap",
+                "path/|Zap|return ResultCode.OK;|return -77;|which is no ResultCode"
+            })
+    @Tag("slow")
+    void anUnusualBugFails(String directory, String name, String regex, String bug, String text) throws Exception {
+        breakClass(directory, name, regex, bug);
+        assertFailsWithAFile(withBrokenReference("check", "--design=mte"), text);
+    }
+
+    @Test
+    @Tag("slow")
+    void aFailureThatDoesNotRepeatFails() throws Exception {
+        breakPath(
+                "Ldg",
+                "public long ldg\\(.*",
+                "private static int calls; $0 if (++calls == 1000) { return ResultCode.OK; }");
+        assertFailsWithAFile(withBrokenReference("check", "--design=mte", "--threads=1"), "Look for a static field");
+    }
+
+    private static void assertSameReport(CliRun first, CliRun second) {
+        String seconds = ", \\d+ s ";
+        assertThat(first.words().replaceFirst(seconds, " "))
+                .isEqualTo(second.words().replaceFirst(seconds, " "));
+    }
+
+    /** Returns the name of the one file. */
+    private String assertFailsWithAFile(CliRun run, String... texts) {
+        assertThat(run.code()).as("%s", run).isEqualTo(ExitCode.FAIL);
+        assertThat(run.words()).contains(texts);
+        List<Path> files = CexFiles.below(temp);
+        assertThat(files).hasSize(1);
+        assertThat(run.words()).contains(files.get(0).getFileName().toString());
+        return files.get(0).toString();
+    }
+
+    /** Runs the first property of the implementation, and prints its failure. */
+    static final class CoreMmProperty {
+        public static void main(String[] arguments) throws ClassNotFoundException {
+            Class<?> test = Class.forName("dev.pagetwin.checker.jqwik.ImplementationTest");
+            System.out.println(Jqwik.run(test, "coreMm", Path.of("")).failure());
+        }
+    }
+
+    private CliRun propertyWithBrokenReference() throws Exception {
+        return withBrokenReference(CoreMmProperty.class);
+    }
+
     private void breakPath(String name, String regex, String replacement) throws IOException {
         breakClass("path/", name, regex, replacement);
     }
@@ -150,15 +253,22 @@ class ReferenceBugTest {
     }
 
     private CliRun withBrokenReference(String... arguments) throws Exception {
+        return withBrokenReference(Main.class, arguments);
+    }
+
+    private CliRun withBrokenReference(Class<?> program, String... arguments) throws Exception {
         List<String> command = new ArrayList<>(List.of(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                 "-XX:TieredStopAtLevel=1",
                 "-Dpagetwin.root=" + ROOT,
                 "-cp",
                 temp + File.pathSeparator + System.getProperty("java.class.path"),
-                Main.class.getName()));
+                program.getName()));
         command.addAll(List.of(arguments));
-        Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
+        Process process = new ProcessBuilder(command)
+                .directory(temp.toFile())
+                .redirectErrorStream(true)
+                .start();
         String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
         return new CliRun(process.waitFor(), output, "");
     }

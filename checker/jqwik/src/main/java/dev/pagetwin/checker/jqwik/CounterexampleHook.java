@@ -84,7 +84,7 @@ public final class CounterexampleHook implements AroundPropertyHook {
             RandomSearch.Found found = new RandomSearch.Found(s.preset(), error.ops, error.divergence);
             Counterexample cex = new Hunt(seed, progress).chain(s.design(), s.compare(), found, s.allowed());
             return repeats(s.in(s.preset().withBounds(cex.bounds())), cex.ops(), FailureIdentity.of(cex.divergence()))
-                    ? report(cex, s, name, seed)
+                    ? report(cex, s, seed)
                     : notRepeated(error);
         } catch (ReferenceBug e) {
             return ofReference(error, e, name, seed);
@@ -94,8 +94,8 @@ public final class CounterexampleHook implements AroundPropertyHook {
         }
     }
 
-    private static AssertionError report(Counterexample cex, Scenario s, String name, long seed) {
-        FailureReport.Text text = FailureReport.write(cex, s.design(), s.reports(), name);
+    private static AssertionError report(Counterexample cex, Scenario s, long seed) {
+        FailureReport.Text text = FailureReport.write(cex, s.design(), s.reports());
         List<String> message = new ArrayList<>(
                 List.of(s.design().name() + " " + cex.divergence().summary()));
         message.addAll(text.advice());
@@ -115,15 +115,11 @@ public final class CounterexampleHook implements AroundPropertyHook {
     /** Reports a bug of the reference as such, with a counterexample that needs no other design. */
     private static AssertionError ofReference(DivergenceError error, ReferenceBug bug, String name, long seed) {
         Scenario s = error.scenario;
-        RandomSearch.Found found = new RandomSearch.Found(s.preset(), error.ops, error.divergence).onReference();
-        if (found == null) {
-            return new AssertionError(bug.getMessage(), bug);
-        }
-        Scenario reference = new Scenario(Designs.reference(), s.preset(), Compare.STATE, s.allowed(), s.reports());
-        AssertionError report = finish(new DivergenceError(reference, found.ops(), found.divergence()), name, seed);
-        return new AssertionError(
-                "this is a bug of pagetwin, and not of " + s.design().name() + ": " + report.getMessage(),
-                report.getCause());
+        Scenario reference = new Scenario(
+                Designs.reference(), s.preset().withBounds(bug.bounds()), Compare.STATE, s.allowed(), s.reports());
+        AssertionError report =
+                finish(new DivergenceError(reference, bug.run().ops(), bug.run().failure()), name, seed);
+        return new AssertionError(bug.getMessage() + System.lineSeparator() + report.getMessage(), report.getCause());
     }
 
     private static AssertionError notRepeated(DivergenceError error) {

@@ -10,6 +10,7 @@ import dev.pagetwin.checker.model.twin.LiveRun;
 import dev.pagetwin.checker.model.twin.ModelSize;
 import dev.pagetwin.checker.model.twin.Observer;
 import dev.pagetwin.checker.model.twin.Twin;
+import dev.pagetwin.checker.model.twin.UnshrunkFailure;
 import dev.pagetwin.checker.model.twin.ending.RunEnding;
 import dev.pagetwin.spec.op.Op;
 import java.util.List;
@@ -35,7 +36,7 @@ final class DrawnChain implements Shrinkable<ActionChain<Twin>> {
     private final AtomicReference<@Nullable Object> firstFailure = new AtomicReference<>();
     private @Nullable List<Op> taken;
 
-    /** Whether the run ended without a verdict on its steps, so that there is nothing to shrink. */
+    /** Whether the run ended without a failure that its steps repeat, so that there is nothing to shrink. */
     private boolean inconclusive;
 
     private RandomSearch.@Nullable Found found;
@@ -54,13 +55,18 @@ final class DrawnChain implements Shrinkable<ActionChain<Twin>> {
     }
 
     private final class LiveSteps implements TwinChain.Steps {
+        /** @throws AssertionError if the reference implementation crashes */
         @Override
         public Twin boot() {
             onStart.run();
 
             // Runs after a failure belong to its shrinking.
             ChainStatistics statistics = firstFailure.get() == null ? ChainStatistics.CURRENT.get() : null;
-            return planned.boot(statistics == null ? Observer.NONE : statistics.start(planned.preset()));
+            try {
+                return planned.boot(statistics == null ? Observer.NONE : statistics.start(planned.preset()));
+            } catch (UnshrunkFailure crash) {
+                throw errorOf(crash);
+            }
         }
 
         @Override
@@ -94,6 +100,8 @@ final class DrawnChain implements Shrinkable<ActionChain<Twin>> {
         RandomSearch.Found failure;
         try {
             failure = planned.execute(run);
+        } catch (UnshrunkFailure e) {
+            throw errorOf(e);
         } catch (Unsupported | IllegalStateException e) {
             inconclusive = e instanceof Unsupported || run.hasFailed();
             if (!run.hasFailed()) {
@@ -106,6 +114,12 @@ final class DrawnChain implements Shrinkable<ActionChain<Twin>> {
         found = failure;
         taken = ops;
         return ops;
+    }
+
+    private AssertionError errorOf(UnshrunkFailure failure) {
+        inconclusive = true;
+        taken = failure.run().ops();
+        return new JunitCheck(planned.preset().name(), scenario.reports()).errorOf(failure);
     }
 
     /** The steps of the last run. jqwik recreates a shrunk chain without running the drawn one, so this may have to. */

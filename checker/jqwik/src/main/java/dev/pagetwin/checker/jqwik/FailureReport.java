@@ -35,13 +35,13 @@ final class FailureReport {
 
     private FailureReport() {}
 
-    /** Writes {@code name.cex} and {@code name.html}, and returns the text that goes below the failure's headline. */
-    static Text write(Counterexample found, Design design, Path directory, String name) {
+    /** Writes the counterexample and its HTML report, both under its id, and returns the text that goes below the failure's headline. */
+    static Text write(Counterexample found, Design design, Path directory) {
         Counterexample cex = withSeededBug(found, design);
         RecordedRun recording = RecordedRun.of(cex, design);
         DesignOutput.show(cex.bounds(), design, cex.compare(), cex.ops());
-        Path file = directory.resolve(name + Counterexamples.ENDING).toAbsolutePath();
-        Path page = file.resolveSibling(name + ".html");
+        Path file = directory.resolve(cex.id() + Counterexamples.ENDING).toAbsolutePath();
+        Path page = file.resolveSibling(cex.id() + ".html");
         List<String> advice = new ArrayList<>();
         try {
             Counterexamples.save(file, cex);

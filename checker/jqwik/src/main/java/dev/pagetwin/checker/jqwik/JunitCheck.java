@@ -8,13 +8,17 @@ import dev.pagetwin.checker.common.result.RunContext;
 import dev.pagetwin.checker.common.result.RunResult;
 import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.common.result.Verdict;
+import dev.pagetwin.checker.common.stop.Stop;
 import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.check.FailureWriter;
 import dev.pagetwin.checker.model.check.Failures;
+import dev.pagetwin.checker.model.check.ImplementationBugs;
 import dev.pagetwin.checker.model.twin.Design;
+import dev.pagetwin.checker.model.twin.UnshrunkFailure;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.opentest4j.TestAbortedException;
 
@@ -24,63 +28,51 @@ final class JunitCheck implements FailureWriter {
     private final Path reports;
     private final List<String> errors = new ArrayList<>();
     private final List<String> advice = new ArrayList<>();
-    private int failures;
 
-    /** @param name the test's class and method, which name its files in the directory {@code reports} */
+    /** @param name the test's class and method, for the line of a skipped test */
     JunitCheck(String name, Path reports) {
         this.name = name;
         this.reports = reports;
     }
 
-    /** Starts the progress report of some work, and returns its settings. */
-    RunContext start(String work) {
-        return new RunContext(
-                Budget.DEFAULT,
-                0,
-                null,
-                reports,
-                /* html= */ false,
-                Progress.NONE,
-                Heartbeat.start(work),
-                Baseline.NONE,
-                errors::add);
-    }
-
-    @Override
-    public TestResult write(Counterexample cex, Design design, List<String> notes) {
-        failures++;
-        FailureReport.Text text =
-                FailureReport.write(cex, design, reports, failures == 1 ? name : name + "-" + failures);
-        advice.addAll(text.advice());
-        return Failures.of(cex).withDetail(String.join("\n", text.steps()) + "\n" + String.join("\n", notes));
-    }
-
     /**
-     * Prints a PASS, and throws any other verdict.
+     * Does some work with a report of its progress, and prints its PASS or throws its other verdict.
      *
      * @throws BadInput if a file could not be read
      * @throws TestAbortedException if every test was skipped, or all that is left open is beyond the model
      * @throws AssertionError for a FAIL, and for any other INCONCLUSIVE
      */
-    void conclude(RunResult result) {
+    RunResult run(String work, Function<RunContext, RunResult> check) {
+        RunContext context = context(Heartbeat.start(work));
+        RunResult result = ImplementationBugs.reportedBy(() -> check.apply(context), this, context);
+        conclude(result);
+        return result;
+    }
+
+    /** Writes the file of a failure that cannot be shrunk, and returns the test's error. */
+    AssertionError errorOf(UnshrunkFailure failure) {
+        return errorOf(ImplementationBugs.unshrunk(failure, context(Stop.NEVER)));
+    }
+
+    private RunContext context(Stop stop) {
+        return new RunContext(
+                Budget.DEFAULT, 0, null, reports, /* html= */ false, Progress.NONE, stop, Baseline.NONE, errors::add);
+    }
+
+    @Override
+    public TestResult write(Counterexample cex, Design design, List<String> notes) {
+        FailureReport.Text text = FailureReport.write(cex, design, reports);
+        advice.addAll(text.advice());
+        return Failures.of(cex).withDetail(String.join("\n", text.steps()) + "\n" + String.join("\n", notes));
+    }
+
+    private void conclude(RunResult result) {
         if (!errors.isEmpty()) {
             throw new BadInput(errors);
         }
         if (result.hasFailed()
                 || result.tests().stream().anyMatch(test -> test.isInconclusive() && !test.isBeyondModel())) {
-            List<String> message = new ArrayList<>(List.of(result.lastLine()));
-            List<String> headlines = result.tests().stream()
-                    .filter(test -> test.isNewFailure() || test.isInconclusive())
-                    .map(JunitCheck::headline)
-                    .toList();
-            message.addAll(headlines);
-            message.addAll(advice);
-            List<String> details = details(result);
-            // Only several failures need their headlines again, above their steps.
-            if (headlines.size() == 1 && details.indexOf(headlines.get(0)) == 0) {
-                details.remove(0);
-            }
-            throw DetailedFailure.error(message, details);
+            throw errorOf(result);
         }
         String report = result.lastLine()
                 + details(result).stream()
@@ -91,6 +83,22 @@ final class JunitCheck implements FailureWriter {
         if (result.verdict() != Verdict.PASS) {
             throw new TestAbortedException(report);
         }
+    }
+
+    private AssertionError errorOf(RunResult result) {
+        List<String> message = new ArrayList<>(List.of(result.lastLine()));
+        List<String> headlines = result.tests().stream()
+                .filter(test -> test.isNewFailure() || test.isInconclusive())
+                .map(JunitCheck::headline)
+                .toList();
+        message.addAll(headlines);
+        message.addAll(advice);
+        List<String> details = details(result);
+        // Only several failures need their headlines again, above their steps.
+        if (headlines.size() == 1 && details.indexOf(headlines.get(0)) == 0) {
+            details.remove(0);
+        }
+        return DetailedFailure.error(message, details);
     }
 
     private static String headline(TestResult test) {

@@ -1,7 +1,6 @@
 package dev.pagetwin.checker.jqwik;
 
 import dev.pagetwin.checker.common.result.BadInput;
-import dev.pagetwin.checker.common.result.RunContext;
 import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.litmus.Litmus;
 import dev.pagetwin.checker.model.bug.input.LitmusFiles;
@@ -114,9 +113,11 @@ public abstract class LockstepContract {
     public void everyStateAgrees() {
         Design design = LockstepChains.load(design(), parameters());
         List<String> presets = presets().isEmpty() ? DEFAULT_EXHAUSTED : presets();
-        JunitCheck check = new JunitCheck(fileName("everyStateAgrees"), reports());
-        RunContext context = check.start("exploring " + Phrases.first(3, presets));
-        check.conclude(ExhaustiveCheck.of(design, chains().compare(), presets).runBesideChains(check, context));
+        JunitCheck check = new JunitCheck(testName("everyStateAgrees"), reports());
+        check.run(
+                "exploring " + Phrases.first(3, presets),
+                context ->
+                        ExhaustiveCheck.of(design, chains().compare(), presets).runBesideChains(check, context));
     }
 
     /**
@@ -133,9 +134,10 @@ public abstract class LockstepContract {
         List<Path> files = files(counterexamples(), DEFAULT_COUNTEREXAMPLES, Counterexamples.ENDING);
         Rehearsal.of(() -> UserDesign.uninspected(design(), parameters()), files);
         Design design = LockstepChains.load(design(), parameters());
-        JunitCheck check = new JunitCheck(fileName("fixedCounterexamplesPass"), reports());
-        check.conclude(
-                new FileCheck(design, chains().compare(), check.start("replaying " + counterexamples())).run(files));
+        JunitCheck check = new JunitCheck(testName("fixedCounterexamplesPass"), reports());
+        check.run(
+                "replaying " + counterexamples(),
+                context -> new FileCheck(design, chains().compare(), context).run(files));
     }
 
     /**
@@ -152,12 +154,14 @@ public abstract class LockstepContract {
         List<Path> files = files(litmusTests(), DEFAULT_LITMUS_TESTS, Litmus.ENDING);
         Design design = LockstepChains.load(design(), parameters());
         LitmusDesigns.Judged judged = new LitmusDesigns.Judged(design.name(), design, chains().compare());
-        JunitCheck check = new JunitCheck(fileName("litmusTestsPass"), reports());
-        check.conclude(new LitmusDesigns(List.of(judged), check, check.start("running " + litmusTests()))
-                .run(files.stream().map(LitmusFiles::read).toList()));
+        JunitCheck check = new JunitCheck(testName("litmusTestsPass"), reports());
+        check.run(
+                "running " + litmusTests(),
+                context -> new LitmusDesigns(List.of(judged), check, context)
+                        .run(files.stream().map(LitmusFiles::read).toList()));
     }
 
-    private String fileName(String method) {
+    private String testName(String method) {
         return getClass().getName() + "." + method;
     }
 

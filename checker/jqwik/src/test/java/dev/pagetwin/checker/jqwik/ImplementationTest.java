@@ -8,6 +8,7 @@ import dev.pagetwin.checker.model.bug.SeededBug;
 import dev.pagetwin.checker.model.bug.SeededBugs;
 import dev.pagetwin.checker.model.bug.input.CexFiles;
 import dev.pagetwin.checker.model.cex.CexException;
+import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.cex.Counterexamples;
 import dev.pagetwin.checker.model.cex.Replay;
 import dev.pagetwin.checker.model.check.FileCheck;
@@ -16,6 +17,7 @@ import dev.pagetwin.checker.model.random.suite.SuitePart;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Run;
 import dev.pagetwin.checker.model.twin.Twin;
+import dev.pagetwin.checker.model.twin.Watchdog;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Objects;
@@ -115,8 +117,8 @@ class ImplementationTest {
     @Property(generation = GenerationMode.EXHAUSTIVE)
     void seededBugs(@ForAll("bugs") String id) throws IOException, CexException {
         SeededBug bug = SeededBugs.named(id);
-        assertThat(new Replay(Run::of)
-                        .reproducesWithHarm(Counterexamples.load(bug.file()), bug.design(), Designs.reference()))
+        Counterexample cex = Counterexamples.load(bug.file());
+        assertThat(Watchdog.watch(() -> new Replay(Run::of).reproducesWithHarm(cex, bug.design(), Designs.reference())))
                 .as("pagetwin replay %s", id)
                 .isTrue();
     }
@@ -126,9 +128,9 @@ class ImplementationTest {
     void fixedCounterexamplesPass() {
         Path directory = Counterexamples.directory().resolve("fixed");
         JunitCheck check = new JunitCheck("fixedCounterexamplesPass", FailureReport.DEFAULT_DIRECTORY);
-        RunResult result = new FileCheck(null, Compare.STATE, check.start("replaying " + directory))
-                .run(CexFiles.below(directory));
-        check.conclude(result);
+        RunResult result = check.run(
+                "replaying " + directory,
+                context -> new FileCheck(null, Compare.STATE, context).run(CexFiles.below(directory)));
         assertThat(result.tests())
                 .filteredOn(TestResult::isSkipped)
                 .map(test -> test.name() + ": " + test.text())

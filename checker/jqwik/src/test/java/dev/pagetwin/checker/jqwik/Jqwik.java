@@ -28,9 +28,9 @@ public final class Jqwik {
      */
     public record Result(boolean skipped, String failure, String message, String report) {}
 
-    /** Runs the public method of that name. jqwik remembers a failure in {@code directory}. */
+    /** Runs the method of that name. jqwik remembers a failure in {@code directory}. */
     public static Result run(Class<?> test, String property, Path directory) {
-        Method method = Stream.of(test.getMethods())
+        Method method = Stream.concat(Stream.of(test.getMethods()), Stream.of(test.getDeclaredMethods()))
                 .filter(candidate -> candidate.getName().equals(property))
                 .findFirst()
                 .orElseThrow();

@@ -4,7 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.pagetwin.checker.model.bug.SeededBug;
 import dev.pagetwin.checker.model.bug.SeededBugs;
+import dev.pagetwin.checker.model.bug.input.CexFiles;
 import dev.pagetwin.checker.model.cex.CexFile;
 import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.cex.Counterexamples;
@@ -98,7 +100,9 @@ class LockstepChainsTest {
     }
 
     private Path file() {
-        return temp.resolve("out").resolve(Properties.class.getName() + ".fixedSeed.cex");
+        List<Path> files = CexFiles.below(temp.resolve("out"));
+        assertThat(files).hasSize(1);
+        return files.get(0);
     }
 
     @Test
@@ -107,13 +111,25 @@ class LockstepChainsTest {
         Jqwik.Result result = run(buggy(PRESET + "@linux-6.12"));
         assertThat(result.report()).as("jqwik does not print the failure again").isEmpty();
         assertThat(result.failure()).contains("State changes by step", "seed = \"-7000000000000000001\"");
-        assertThat(result.message()).contains(" replay '" + file() + "'").doesNotContain("State changes");
+        assertThat(result.message()).contains(" replay " + file()).doesNotContain("State changes");
         CexFile file = Counterexamples.read(file());
         assertThat(file.counterexample().bug()).isEqualTo(BUG);
         assertThat(file.counterexample().steps()).hasSize(SeededBugs.named(BUG).shortest());
         assertThat(file.counterexample().minimal().from()).as("after jqwik").isLessThan(15);
         assertThat(new Replay(Run::of).findings(file, BUGGY, Designs.reference()))
                 .isEmpty();
+    }
+
+    @Test
+    @Tag("slow")
+    void twoFailuresOfOnePropertyKeepAFileEach() throws Exception {
+        run(buggy(PRESET));
+        run(buggy(PRESET));
+        Path first = file();
+        assertThat(first).hasFileName(Counterexamples.load(first).id() + Counterexamples.ENDING);
+        SeededBug other = SeededBugs.named("fork-keeps-write");
+        run(LockstepChains.of(other.design(), List.of(Presets.get(other.preset()))));
+        assertThat(CexFiles.below(temp.resolve("out"))).hasSize(2).contains(first);
     }
 
     @Test
@@ -235,7 +251,7 @@ class LockstepChainsTest {
         assertThat(result.failure())
                 .startsWith("invariant 'no folios' fails after 2 steps in tiny-swap: [mmap ")
                 .contains(", fault ");
-        assertThat(file()).doesNotExist();
+        assertThat(temp.resolve("out")).doesNotExist();
     }
 
     @Test
@@ -304,7 +320,7 @@ class LockstepChainsTest {
                 buggy(PRESET).without("mmap"),
                 chain -> chain.peek(twin -> twin.step(mmap)).run());
         assertThat(result.failure()).contains("no counterexample was written");
-        assertThat(file()).doesNotExist();
+        assertThat(temp.resolve("out")).doesNotExist();
     }
 
     @Test

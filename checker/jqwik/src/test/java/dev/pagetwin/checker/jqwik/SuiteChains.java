@@ -2,13 +2,16 @@ package dev.pagetwin.checker.jqwik;
 
 import dev.pagetwin.checker.model.random.PlannedRun;
 import dev.pagetwin.checker.model.random.suite.SuitePart;
+import dev.pagetwin.checker.model.twin.LiveRun;
 import dev.pagetwin.checker.model.twin.Twin;
+import dev.pagetwin.checker.model.twin.Watchdog;
 import dev.pagetwin.spec.op.Ops;
 import dev.pagetwin.spec.preset.Presets;
 import java.lang.annotation.Retention;
 import java.lang.annotation.RetentionPolicy;
 import java.util.Iterator;
 import java.util.List;
+import java.util.function.Consumer;
 import net.jqwik.api.AfterFailureMode;
 import net.jqwik.api.Arbitraries;
 import net.jqwik.api.Arbitrary;
@@ -50,7 +53,16 @@ import net.jqwik.api.state.ActionChain;
                 ChainStatistics.CURRENT.get().require(Presets.forRandomTests(), Ops.KINDS);
             }
             Iterator<PlannedRun> runs = RUNS.get();
-            return Arbitraries.fromGenerator(random -> Jqwik.chainOf(runs.next()));
+            return Arbitraries.fromGenerator(random -> Jqwik.chainOf(watched(runs.next())));
+        }
+
+        /** An endless loop of the implementation must fail the property. */
+        private static PlannedRun watched(PlannedRun plan) {
+            Consumer<LiveRun> script = run -> Watchdog.watch(() -> {
+                plan.script().accept(run);
+                return run;
+            });
+            return new PlannedRun(plan.origin(), plan.design(), plan.compare(), plan.preset(), plan.maxSteps(), script);
         }
     }
 }

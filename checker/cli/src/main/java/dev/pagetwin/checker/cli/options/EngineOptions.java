@@ -22,7 +22,7 @@ public final class EngineOptions {
             names = "--engine",
             paramLabel = "NAME",
             defaultValue = LOCAL,
-            description = "local (default) or spark, which is built separately.")
+            description = "local (default) or spark, which needs a checkout.")
     private String engine = LOCAL;
 
     @Option(
@@ -35,8 +35,8 @@ public final class EngineOptions {
             names = "--shards",
             paramLabel = "N",
             converter = Converters.Count.class,
-            description = "Spark partitions. More than 64 may give another trace of the same length. Default: twice "
-                    + "the local threads, at most 64.")
+            description = "Spark partitions. More than 64 may give another trace of the same length. Default: up to "
+                    + "twice the local threads, or 64 on a cluster; explore uses fewer while its levels are small.")
     private @Nullable Integer shards;
 
     @Option(names = "--conf", paramLabel = "KEY=VALUE", description = "A Spark setting. Repeatable.")
@@ -70,8 +70,7 @@ public final class EngineOptions {
         if (found == null) {
             throw new BadInput("--engine " + engine + ": "
                     + (engine.equals(SPARK)
-                            ? "found a build without Spark, expected a checkout of pagetwin after: "
-                                    + "mvn -B -Pspark -DskipTests package"
+                            ? "found a build without Spark, expected checker/pagetwin of a checkout, which builds it"
                             : "found an unknown engine, expected local or spark"));
         }
         Integer parts = shards;

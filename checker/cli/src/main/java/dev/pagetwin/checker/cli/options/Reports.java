@@ -17,6 +17,8 @@ import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.common.result.Verdict;
 import dev.pagetwin.checker.common.stop.Unsupported;
 import dev.pagetwin.checker.linux.triage.BaselineTraits;
+import dev.pagetwin.checker.model.check.Failures;
+import dev.pagetwin.checker.model.check.ImplementationBugs;
 import java.io.PrintWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -124,7 +126,7 @@ public final class Reports {
                     command.stop(),
                     known,
                     command.root().unwritten()::add);
-            result = known.apply(work.apply(context));
+            result = known.apply(withBugsOfImplementation(work, context));
             cutShort = context.stop().requested() && !progress.printed;
         } catch (BadInput | Unsupported e) {
             if (!bisect) {
@@ -146,6 +148,10 @@ public final class Reports {
         boolean untested =
                 code == ExitCode.INCONCLUSIVE || !command.root().unwritten().isEmpty();
         return bisect && untested ? ExitCode.BISECT_SKIP : code;
+    }
+
+    private static RunResult withBugsOfImplementation(Function<RunContext, RunResult> work, RunContext context) {
+        return ImplementationBugs.reportedBy(() -> work.apply(context), Failures.writer(context), context);
     }
 
     private void checkWritable(@Nullable Path out) {

@@ -6,6 +6,7 @@ import dev.pagetwin.checker.cli.CliRun;
 import dev.pagetwin.checker.model.fixture.Needs;
 import dev.pagetwin.checker.model.report.html.Browser;
 import dev.pagetwin.checker.model.twin.Compare;
+import java.io.File;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.stream.Stream;
@@ -86,9 +87,11 @@ class ServeInBrowserTest {
 
         browser.downloadTo(downloads);
         browser.click("#download");
-        Path file = downloads.resolve("unuse-forgets-restore-by-hand.cex");
-        for (int tries = 0; tries < 2_000 && !(Files.exists(file) && Files.size(file) > 0); tries++) {
+        Path file = null;
+        for (int tries = 0; tries < 2_000 && (file == null || Files.size(file) == 0); tries++) {
             Thread.sleep(50);
+            File[] files = downloads.toFile().listFiles((directory, name) -> name.endsWith(".cex"));
+            file = files.length == 0 ? null : files[0].toPath();
         }
         assertThat(file).content().contains("fork.copy-pte");
         CliRun replay = CliRun.of("replay", file);

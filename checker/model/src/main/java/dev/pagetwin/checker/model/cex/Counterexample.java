@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.model.cex;
 
+import dev.pagetwin.checker.common.host.Digest;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.Divergence;
@@ -9,9 +10,11 @@ import dev.pagetwin.checker.model.twin.Run;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Result;
 import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.op.Ops;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
@@ -199,6 +202,22 @@ public record Counterexample(
             copy.id = newId;
             copy.title = newTitle;
         });
+    }
+
+    /**
+     * A copy whose id has the design, the failing operation, and a digest of the machine and the steps, such as {@code mte-unuse-3af631fe}.
+     * So a file that is kept as a test replaces another only if that is the same test.
+     */
+    public Counterexample namedBySteps() {
+        String digest = Digest.of(
+                design,
+                Printer.bounds(bounds),
+                Printer.profile(bounds.profile()),
+                compare.name(),
+                ops().stream().map(OpText::of).collect(Collectors.joining("\n")));
+        Op failing = steps.get(steps.size() - 1).op();
+        String end = "-" + Texts.kebab(Ops.kindOf(failing).name(), Texts.NAME / 2) + "-" + digest.substring(0, 8);
+        return named(Texts.kebab(design, Texts.NAME - end.length()) + end, title);
     }
 
     /** All steps, including those after the divergence. */

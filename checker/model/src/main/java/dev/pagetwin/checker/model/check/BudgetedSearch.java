@@ -20,7 +20,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
 import java.util.Set;
-import java.util.concurrent.ConcurrentSkipListSet;
+import java.util.TreeSet;
 import java.util.function.Predicate;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
@@ -39,7 +39,7 @@ final class BudgetedSearch {
     private final Throughput throughput = new Throughput();
     private final long startNanos = System.nanoTime();
     private final long budgetSteps;
-    private final Set<String> known = new ConcurrentSkipListSet<>();
+    private final Set<String> known = new TreeSet<>();
     private long extraSteps;
 
     /**
@@ -64,11 +64,14 @@ final class BudgetedSearch {
     /** Returns the first new failure, or null. */
     RandomSearch.@Nullable Found run() {
         Duration time = context.budget().time();
+        search.onUnwanted(this::addKnown);
         RandomSearch.Found found = search(time == null ? Limit.ofSteps(budgetSteps) : Limit.ofTime(time), this::isNew);
         while (found == null && needsExtension()) {
             found = extend();
         }
         if (found != null && !explainsItself(found)) {
+            // This search also goes on past new failures.
+            search.onUnwanted(failure -> {});
             found = Objects.requireNonNullElse(
                     search(Limit.ofSteps(EXTENSION), other -> explainsItself(other) && isNew(other)), found);
         }
@@ -77,7 +80,6 @@ final class BudgetedSearch {
     }
 
     private RandomSearch.@Nullable Found search(Limit limit, Predicate<RandomSearch.Found> wanted) {
-
         try {
             return search.run(context.seed(), limit.or(context.stop()), progress(), wanted);
         } catch (UncheckedIOException e) {
@@ -121,6 +123,7 @@ final class BudgetedSearch {
             return search(Limit.ofSteps(EXTENSION), this::isNew);
         }
         RandomSearch directed = new RandomSearch(schedule.onlyFromBootIn(presets), BatchWorkers.threads(1));
+        directed.onUnwanted(this::addKnown);
         RandomSearch.Found found = directed.run(
                 context.seed() + extraSteps, Limit.ofSteps(EXTENSION).or(context.stop()), progress(), this::isNew);
         search.add(directed);
@@ -132,13 +135,14 @@ final class BudgetedSearch {
         return !found.divergence().broken().isEmpty() || found.divergence().failure() == FailureClass.CRASH;
     }
 
-    /** Whether a failure is to be reported. A known one is remembered instead. */
+    /** Whether a failure is to be reported. Any thread may ask. */
     boolean isNew(RandomSearch.Found found) {
-        if (isKnown.test(found)) {
-            known.add(Failures.signature(found.divergence()));
-            return false;
-        }
-        return true;
+        return !isKnown.test(found);
+    }
+
+    /** Remembers a known failure for the report. */
+    void addKnown(RandomSearch.Found found) {
+        known.add(Failures.signature(found.divergence()));
     }
 
     /** The budget in words. */

@@ -1,7 +1,6 @@
 package dev.pagetwin.checker.model.check;
 
 import dev.pagetwin.checker.common.result.BadInput;
-import dev.pagetwin.checker.common.result.Output;
 import dev.pagetwin.checker.common.result.RunContext;
 import dev.pagetwin.checker.common.result.RunResult;
 import dev.pagetwin.checker.common.result.TestResult;
@@ -84,35 +83,46 @@ public record ExhaustiveCheck(
         Throughput throughput = new Throughput();
         List<Question> questions = questions();
         List<ExplorationResult> rows = new ArrayList<>();
+        boolean strict = wanted == null && design == Designs.reference();
+        TableFile tableFile = table == null ? null : new TableFile(table, design, strict);
         for (Question question : questions) {
-            ExplorationResult row = remote == null
-                    ? explorer.explore(question, context.stop(), context.progress(), throughput)
-                    : explorer.explore(
-                            question, modelSource(question, remote), remote.cluster(), context.progress(), throughput);
+            ExplorationResult row = tableFile == null ? null : tableFile.reuse(question);
+            if (row == null) {
+                row = remote == null
+                        ? explorer.explore(question, context.stop(), context.progress(), throughput)
+                        : explorer.explore(
+                                question,
+                                modelSource(question, remote),
+                                remote.cluster(),
+                                context.progress(),
+                                throughput);
+                if (tableFile != null) {
+                    tableFile.add(row, namesFrom(rows.size() + 1, questions));
+                }
+            }
             rows.add(row);
             if (row.failing() != null || context.stop().requested()) {
                 break;
             }
         }
         ExplorationResult end = rows.get(rows.size() - 1);
-        Counterexample cex = counterexample(end, wanted);
         boolean failed = end.failing() != null;
-        List<String> left = questions.stream()
-                .skip(failed ? questions.size() : rows.size())
-                .map(question -> question.preset().name())
-                .toList();
+        List<String> left = failed ? List.of() : namesFrom(rows.size(), questions);
+        List<String> notes = notes(questions, rows, failed);
+        if (tableFile != null) {
+            tableFile.finish(left, context.stop().requested());
+            notes.addAll(tableFile.notes());
+        }
+        Counterexample cex = counterexample(end, wanted);
         ExploreReport report = new ExploreReport(
                 subject() + ", " + engine,
-                notes(questions, rows, failed),
-                wanted == null && design == Designs.reference(),
+                notes,
+                strict,
                 rows,
                 cex,
                 cex == null ? null : cex.id() + Counterexamples.ENDING,
                 left,
                 design.untested());
-        if (table != null) {
-            Output.write(table, report.table());
-        }
         List<TestResult> tests = new ArrayList<>(report.tests());
         if (cex != null) {
             tests.add(writer.write(cex, design, List.of()));
@@ -154,6 +164,13 @@ public record ExhaustiveCheck(
                 .filter(test -> !test.name().equals(ExploreReport.SOMETIMES))
                 .toList();
         return result.verdict() == Verdict.PASS ? result : new RunResult(tests, result.summary());
+    }
+
+    private static List<String> namesFrom(int first, List<Question> questions) {
+        return questions.stream()
+                .skip(first)
+                .map(question -> question.preset().name())
+                .toList();
     }
 
     private List<Preset> selectedPresets() {
@@ -235,7 +252,7 @@ public record ExhaustiveCheck(
                 .toList();
         return without.isEmpty()
                 ? List.of()
-                : List.of("symmetry is off where contpte or dynamic tag storage is used: " + Phrases.first(3, without));
+                : List.of("symmetry is off where the numbers of frames matter: " + Phrases.first(3, without));
     }
 
     private static @Nullable Counterexample counterexample(ExplorationResult last, @Nullable SeededBug wanted) {

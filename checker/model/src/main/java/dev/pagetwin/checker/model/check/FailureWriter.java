@@ -5,7 +5,7 @@ import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.twin.Design;
 import java.util.List;
 
-/** Keeps the counterexample of a new failure. The command line and JUnit name their files differently. */
+/** Keeps the counterexample of a new failure. The command line and JUnit report it differently. */
 @FunctionalInterface
 public interface FailureWriter {
     /**

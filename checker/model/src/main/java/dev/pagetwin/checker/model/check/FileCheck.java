@@ -7,6 +7,7 @@ import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.model.design.Designs;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
+import dev.pagetwin.checker.model.twin.Watchdog;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -24,6 +25,10 @@ public record FileCheck(@Nullable Design selected, Compare compare, RunContext c
      * @throws BadInput if the only file has steps that cannot be run
      */
     public RunResult run(List<Path> files) {
+        return Watchdog.watch(() -> runEach(files));
+    }
+
+    private RunResult runEach(List<Path> files) {
         Design design = selected == null ? Designs.reference() : selected;
         StepFileRunner stepFiles = new StepFileRunner(design, compare, context);
         Replays replays = new Replays(selected, compare);

@@ -14,11 +14,11 @@ import dev.pagetwin.checker.model.design.Designs;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.Divergence;
+import dev.pagetwin.checker.model.twin.Watchdog;
 import dev.pagetwin.checker.model.verdict.LitmusEvidence.JointOutcomes;
 import dev.pagetwin.checker.model.verdict.ModelVerdicts;
 import dev.pagetwin.checker.model.verdict.RunEvidence.Diverged;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -34,13 +34,9 @@ public final class LitmusDesigns {
     /** How many of a test's different failures are shrunk. The table lists all. */
     private static final int MAX_SHRUNK = 5;
 
-    /** The length of a counterexample's id that leaves room for a number. */
-    private static final int MAX_ID_STEM = 55;
-
     private final List<Judged> designs;
     private final FailureWriter writer;
     private final RunContext context;
-    private final Set<String> counterexampleIds = new HashSet<>();
     private final Set<String> caveats = new LinkedHashSet<>();
 
     /** One result for each test and design. The last line counts these, and not their claims, counterexamples and tables. */
@@ -58,6 +54,10 @@ public final class LitmusDesigns {
 
     /** Runs tests without a kernel. */
     public RunResult run(List<Litmus> tests) {
+        return Watchdog.watch(() -> runAlone(tests));
+    }
+
+    private RunResult runAlone(List<Litmus> tests) {
         List<TestResult> results = new ArrayList<>();
         for (Litmus test : tests) {
             if (context.stop().requested()) {
@@ -155,8 +155,7 @@ public final class LitmusDesigns {
 
     private TestResult shrunk(Judged judged, DesignFailure failure) {
         context.progress().at("shrinking a failure of " + judged.heading, 0, 0);
-        Counterexample found = failure.shrunk(judged.design, judged.compare, context.stop());
-        Counterexample cex = found.named(unusedId(found.id()), found.title());
+        Counterexample cex = failure.shrunk(judged.design, judged.compare, context.stop());
         return writer.write(cex, judged.design, Wrap.words("", failure.origin()));
     }
 
@@ -164,15 +163,5 @@ public final class LitmusDesigns {
         Divergence divergence = Texts.clean(failure.run().divergence());
         return ModelVerdicts.judge(new Diverged(failure.origin(), divergence.summary() + "; not shrunk"))
                 .withSignature(Failures.signature(divergence));
-    }
-
-    private String unusedId(String wanted) {
-        String stem =
-                wanted.substring(0, Math.min(wanted.length(), MAX_ID_STEM)).replaceFirst("-$", "");
-        String id = wanted;
-        for (int number = 2; !counterexampleIds.add(id); number++) {
-            id = stem + "-" + number;
-        }
-        return id;
     }
 }

@@ -28,6 +28,9 @@ import dev.pagetwin.checker.model.report.html.RunPages;
 import dev.pagetwin.checker.model.report.html.Throughput;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
+import dev.pagetwin.checker.model.twin.NotRepeated;
+import dev.pagetwin.checker.model.twin.UnshrunkFailure;
+import dev.pagetwin.checker.model.twin.Watchdog;
 import dev.pagetwin.checker.model.twin.coverage.Coverage;
 import dev.pagetwin.checker.model.verdict.ModelVerdicts;
 import dev.pagetwin.checker.model.verdict.RunEvidence.KnownFailure;
@@ -38,6 +41,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.function.Predicate;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
@@ -99,7 +103,20 @@ public final class RandomCheck {
         this.context = context;
     }
 
+    /** @throws UnshrunkFailure if the reference implementation fails in a way that cannot be shrunk */
     public RunResult run() {
+        try {
+            return Watchdog.watch(this::runStages);
+        } catch (UnshrunkFailure failure) {
+            if (!failure.isEndless() || threads() == 1 || settings.remote() != null) {
+                throw failure;
+            }
+            // One thread finds the first failure in the order of the runs.
+            return new RandomCheck(given, compare, settings, context.withThreads(1), isKnown).run();
+        }
+    }
+
+    private RunResult runStages() {
         List<Preset> asked = PresetSelection.of("--preset", settings.presets());
         RunSchedule schedule = new RunSchedule(design, compare, asked, KnownScenario.committed());
         Replays replays = replayFiles();
@@ -113,7 +130,7 @@ public final class RandomCheck {
         CheckReport.Failure diverged = found == null ? null : shrink(design, compare, found);
         SuiteCheck suite = null;
         if (hasSuite && found == null) {
-            suite = SuiteCheck.run(budgeted.shareOfDefault(), budgeted::isNew, part(PERCENT_BEFORE_SUITE, 100));
+            suite = SuiteCheck.run(budgeted, threads(), part(PERCENT_BEFORE_SUITE, 100));
             diverged = shrink(suite);
         }
         if (diverged != null) {
@@ -205,11 +222,15 @@ public final class RandomCheck {
 
     private BatchWorkers workers() {
         Remote remote = settings.remote();
-        Integer threads = context.threads();
         if (remote != null) {
             return new ClusterWorkers(remote.cluster(), remote.design(), design, List.copyOf(settings.presets()));
         }
-        return BatchWorkers.threads(threads == null ? 1 : threads);
+        return BatchWorkers.threads(threads());
+    }
+
+    private int threads() {
+        return Objects.requireNonNullElse(
+                context.threads(), Runtime.getRuntime().availableProcessors());
     }
 
     private CheckReport.@Nullable Failure shrink(SuiteCheck suite) {
@@ -227,12 +248,15 @@ public final class RandomCheck {
     private CheckReport.Failure shrink(Design failing, Compare comparison, RandomSearch.Found found) {
         context.progress()
                 .at("shrinking a failure of " + Phrases.count(found.ops().size(), "step"), 0, 0);
-        Counterexample cex = new Hunt(context.seed(), context.stop()).design(failing, comparison, found);
-
-        String signature = Failures.signature(found.divergence());
-        tests.add(0, Failures.writer(context).write(cex, failing, List.of()).withSignature(signature));
-
-        return new CheckReport.Failure(found.preset().name(), cex.id() + Counterexamples.ENDING, cex);
+        try {
+            Counterexample cex = new Hunt(context.seed(), context.stop()).design(failing, comparison, found);
+            String signature = Failures.signature(found.divergence());
+            tests.add(0, Failures.writer(context).write(cex, failing, List.of()).withSignature(signature));
+            return new CheckReport.Failure(found.preset().name(), cex.id() + Counterexamples.ENDING, cex);
+        } catch (NotRepeated e) {
+            throw UnshrunkFailure.notRepeated(
+                    failing, found.preset().bounds(), comparison, found.ops(), found.divergence());
+        }
     }
 
     private List<String> notes(List<Preset> asked, long extraSteps, Coverage coverage, boolean failed) {

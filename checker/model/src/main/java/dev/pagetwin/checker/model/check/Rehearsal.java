@@ -4,8 +4,10 @@ import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.stop.Unsupported;
 import dev.pagetwin.checker.model.bug.input.CexFiles;
 import dev.pagetwin.checker.model.design.DesignException;
+import dev.pagetwin.checker.model.design.ReferenceBug;
 import dev.pagetwin.checker.model.design.UserDesign;
 import dev.pagetwin.checker.model.twin.Compare;
+import dev.pagetwin.checker.model.twin.UnshrunkFailure;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -32,7 +34,7 @@ public final class Rehearsal {
             files.stream()
                     .filter(file -> Files.isRegularFile(CexFiles.named(file)) && !StepFileRunner.accepts(file))
                     .forEach(replays::replay);
-        } catch (DesignException | BadInput | Unsupported reportedByTheReplay) {
+        } catch (DesignException | BadInput | Unsupported | ReferenceBug | UnshrunkFailure reportedByTheReplay) {
             return;
         }
     }

@@ -8,10 +8,12 @@ import dev.pagetwin.checker.model.bug.input.CexFiles;
 import dev.pagetwin.checker.model.cex.CexFile;
 import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.cex.DesignField;
+import dev.pagetwin.checker.model.cex.Minimal;
 import dev.pagetwin.checker.model.cex.Replay;
 import dev.pagetwin.checker.model.cex.ReplayCost;
 import dev.pagetwin.checker.model.cex.TargetReplay;
 import dev.pagetwin.checker.model.design.Designs;
+import dev.pagetwin.checker.model.design.ReferenceBug;
 import dev.pagetwin.checker.model.report.Locations;
 import dev.pagetwin.checker.model.report.Replayed;
 import dev.pagetwin.checker.model.twin.Compare;
@@ -95,7 +97,28 @@ final class Replays {
             throw new BadInput(file.name() + ": " + DesignTarget.unknown(cex));
         }
         String bug = cex.bug();
-        return bug == null ? onDesign(file, design, cex.compare()) : onSeededBug(file, bug, design);
+        try {
+            return bug == null ? onDesign(file, design, cex.compare()) : onSeededBug(file, bug, design);
+        } catch (ReferenceBug ofReference) {
+            return onReference(file, ofReference);
+        }
+    }
+
+    /** Shows the failure without the file's design, which only runs on the code that has the bug. */
+    private static TestResult onReference(CexFile file, ReferenceBug bug) {
+        Counterexample cex = file.counterexample();
+        Design reference = Designs.reference();
+        Minimal unshrunk = new Minimal(bug.run().ops().size(), null, Minimal.Claim.UNFINISHED);
+        Counterexample failure = Counterexample.found(
+                cex.id(),
+                reference.name(),
+                cex.preset(),
+                bug.bounds(),
+                Compare.STATE,
+                bug.run(),
+                unshrunk,
+                cex.source());
+        return Failures.replayed(file, failure, bug.run().failure(), reference);
     }
 
     private TestResult onSeededBug(CexFile file, String bug, Design design) {

@@ -1,14 +1,17 @@
 package dev.pagetwin.checker.model.check;
 
 import dev.pagetwin.checker.common.result.RunContext;
+import dev.pagetwin.checker.common.stop.Stop;
 import dev.pagetwin.checker.common.text.Phrases;
+import dev.pagetwin.checker.model.explore.engine.WorkerPool;
 import dev.pagetwin.checker.model.random.PlannedRun;
 import dev.pagetwin.checker.model.random.RandomSearch;
 import dev.pagetwin.checker.model.random.suite.SuitePart;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.StringJoiner;
-import java.util.function.Predicate;
+import java.util.function.Supplier;
+import java.util.stream.IntStream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
@@ -19,29 +22,58 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param found that run's failure, or null
  */
 record SuiteCheck(String summary, @Nullable PlannedRun failed, RandomSearch.@Nullable Found found) {
-    /**
-     * @param share from 0 to 1. A smaller budget gets fewer runs of each part, spread evenly
-     * @param isNew whether a failure ends the check
-     */
-    static SuiteCheck run(double share, Predicate<RandomSearch.Found> isNew, RunContext context) {
+    /** The result of a run. After an interrupt, the other runs are left out. */
+    private record Outcome(boolean hasRun, RandomSearch.@Nullable Found failure, boolean isNew) {}
+
+    /** @param search the search before the suite. If its budget was small, the suite gets fewer runs of each part, spread evenly */
+    static SuiteCheck run(BudgetedSearch search, int threads, RunContext context) {
         List<SuitePart> parts = List.copyOf(EnumSet.complementOf(EnumSet.of(SuitePart.CORE_MM)));
+        context.progress().at("planning the suite", 0, parts.size());
+        List<Supplier<List<PlannedRun>>> plans = WorkerPool.inOrder(
+                threads,
+                parts.size(),
+                index -> context.stop().requested()
+                        ? List.of()
+                        : parts.get(index).runs(context.seed()),
+                plan -> false);
         StringJoiner summary = new StringJoiner(", ");
         for (SuitePart part : parts) {
             context.progress().at("testing " + subject(part), parts.indexOf(part), parts.size());
-            List<PlannedRun> runs = context.stop().requested() ? List.of() : part.runs(context.seed());
-            int wanted = (int) Math.ceil(share * runs.size());
+            List<PlannedRun> planned = plans.get(parts.indexOf(part)).get();
+            List<PlannedRun> runs = spread(planned, search.shareOfDefault());
             int done = 0;
-            while (done < wanted && !context.stop().requested()) {
-                PlannedRun planned = runs.get(done++ * runs.size() / wanted);
-                RandomSearch.Found found = planned.execute();
-                if (found != null && isNew.test(found)) {
-                    return new SuiteCheck(summary.toString(), planned, found);
+            for (Supplier<Outcome> result : WorkerPool.inOrder(
+                    threads, runs.size(), index -> execute(runs.get(index), search, context.stop()), Outcome::isNew)) {
+                Outcome outcome = result.get();
+                RandomSearch.Found failure = outcome.failure();
+                if (!outcome.hasRun()) {
+                    break;
+                } else if (outcome.isNew()) {
+                    return new SuiteCheck(summary.toString(), runs.get(done), failure);
+                } else if (failure != null) {
+                    search.addKnown(failure);
                 }
+                done++;
             }
-            summary.add(subject(part) + " (" + (done < runs.size() ? done + " of " : "")
-                    + Phrases.count(runs.size(), "run") + ")");
+            summary.add(subject(part) + " (" + (done < planned.size() ? done + " of " : "")
+                    + Phrases.count(planned.size(), "run") + ")");
         }
         return new SuiteCheck(summary.toString(), null, null);
+    }
+
+    private static List<PlannedRun> spread(List<PlannedRun> runs, double share) {
+        int count = (int) Math.ceil(share * runs.size());
+        return IntStream.range(0, count)
+                .mapToObj(turn -> runs.get(turn * runs.size() / count))
+                .toList();
+    }
+
+    private static Outcome execute(PlannedRun run, BudgetedSearch search, Stop stop) {
+        if (stop.requested()) {
+            return new Outcome(/* hasRun= */ false, null, /* isNew= */ false);
+        }
+        RandomSearch.Found failure = run.execute();
+        return new Outcome(/* hasRun= */ true, failure, failure != null && search.isNew(failure));
     }
 
     /** What a part tests, for a reader who has not seen the implementation. */

@@ -38,6 +38,12 @@ public record Reference(String name, Function<Profile, ArchHooks> hooks, Paths p
         return paths.replacesTagStorage();
     }
 
+    /** A bug of any path may depend on a page's place in its block. */
+    @Override
+    public boolean treatsPagesOfBlockAlike() {
+        return paths.isReference();
+    }
+
     @Override
     public Kernel boot(Bounds bounds) {
         return boot(bounds, hooks.apply(bounds.profile()), paths);

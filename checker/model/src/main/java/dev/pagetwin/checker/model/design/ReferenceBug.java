@@ -1,21 +1,24 @@
 package dev.pagetwin.checker.model.design;
 
-import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
-import dev.pagetwin.checker.model.twin.Divergence;
 import dev.pagetwin.checker.model.twin.Run;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.op.Op;
 import java.util.List;
 
-/** A failure that the reference implementation has too. Every design runs on its core mm code, so this is a bug of pagetwin. */
-public final class ReferenceBug extends IllegalStateException {
+/** Ends the check of a design with a failure that the reference implementation has too. Every design runs on its core mm code. */
+public final class ReferenceBug extends RuntimeException {
     private static final long serialVersionUID = 1L;
-    private static final int STEPS_NAMED = 20;
 
-    private ReferenceBug(String message) {
-        super(message);
+    private final transient Bounds bounds;
+    private final transient Run run;
+
+    private ReferenceBug(Design design, Bounds bounds, Run run) {
+        super("This is a bug of the reference implementation, and not of " + design.name()
+                + ", which runs on its code.");
+        this.bounds = bounds;
+        this.run = run;
     }
 
     /**
@@ -28,13 +31,17 @@ public final class ReferenceBug extends IllegalStateException {
             return;
         }
         Run run = Run.of(bounds, Designs.reference(), Compare.STATE, ops);
-        Divergence divergence = run.divergence();
-        if (divergence != null) {
-            throw new ReferenceBug("this is a bug of pagetwin, and not of " + design.name()
-                    + ": the reference implementation " + divergence.summary() + ", in " + bounds + ", after "
-                    + Phrases.first(
-                            STEPS_NAMED,
-                            run.ops().stream().map(Object::toString).toList()));
+        if (run.divergence() != null) {
+            throw new ReferenceBug(design, bounds, run);
         }
+    }
+
+    public Bounds bounds() {
+        return bounds;
+    }
+
+    /** The steps up to the reference's failure. */
+    public Run run() {
+        return run;
     }
 }

@@ -66,6 +66,11 @@ public record StoreDesign(String name, boolean atUnmap, Function<Profile, ArchHo
     }
 
     @Override
+    public boolean treatsPagesOfBlockAlike() {
+        return true;
+    }
+
+    @Override
     public Kernel boot(Bounds bounds) {
         return Reference.boot(bounds, hooks.apply(bounds.profile()), Paths.REFERENCE);
     }

@@ -41,8 +41,11 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** Produces a counterexample: finds a failing run, shrinks it and describes it. */
 public final class Hunt {
-    /** Maximum length of a counterexample id. */
+    /** Maximum length of a preset's name in a file. */
     private static final int LONGEST = 60;
+
+    /** The id of a counterexample until its steps are known. */
+    private static final String UNNAMED = "unnamed";
 
     /** Minimum step budget for finding a user-visible effect: one or two seconds. */
     private static final long MIN = 20_000;
@@ -97,11 +100,9 @@ public final class Hunt {
     public static Counterexample shortest(
             Design design, Compare compare, @Nullable SeededBug bug, Preset preset, List<Op> ops) {
         ReferenceBug.ruleOut(preset.bounds(), design, ops);
-        String id = id(design, preset, "-explored");
         boolean shows = bug != null && bug.compare() != Compare.RESULTS;
-        Counterexample raw =
-                proven(id, design, compare, preset, ops, bug == null || !shows ? List.of() : bug.mustBreak());
-        return bug == null ? raw : about(bug, raw);
+        Counterexample raw = proven(design, compare, preset, ops, bug == null || !shows ? List.of() : bug.mustBreak());
+        return bug == null ? raw.namedBySteps() : about(bug, raw);
     }
 
     /**
@@ -111,21 +112,20 @@ public final class Hunt {
      */
     public static Counterexample byHand(Design design, Compare compare, @Nullable String bug, Bounds bounds, Run run) {
         ReferenceBug.ruleOut(bounds, design, run.ops());
-        String suffix = "by-hand";
-        String id = Texts.kebab(bug == null ? design.name() : bug, LONGEST - suffix.length() - 1) + "-" + suffix;
         Minimal minimal = new Minimal(run.ops().size(), null, Minimal.Claim.BY_HAND);
         Counterexample raw = Counterexample.found(
-                id, DesignField.of(design), suffix, bounds, compare, run, minimal, "pagetwin show --serve");
+                UNNAMED, DesignField.of(design), "by-hand", bounds, compare, run, minimal, "pagetwin show --serve");
         End end = End.of(raw, design);
         SeededBug seeded = bug == null ? null : SeededBugs.named(bug);
-        return raw.named(id, seeded == null ? raw.title() : seeded.title())
+        return raw.named(UNNAMED, seeded == null ? raw.title() : seeded.title())
+                .namedBySteps()
                 .withBug(bug)
                 .withEnd(end)
                 .withDescription(DescriptionDraft.of(raw.steps(), end), "");
     }
 
     private static Counterexample proven(
-            String id, Design design, Compare compare, Preset preset, List<Op> ops, List<String> mustBreak) {
+            Design design, Compare compare, Preset preset, List<Op> ops, List<String> mustBreak) {
         Run run;
         Minimal minimal;
         if (compare == Compare.PROGRESS) {
@@ -140,7 +140,14 @@ public final class Hunt {
             minimal = new Minimal(ops.size(), null, Minimal.Claim.SHORTEST);
         }
         Counterexample raw = Counterexample.found(
-                id, DesignField.of(design), name(preset), preset.bounds(), compare, run, minimal, "exhaustive search");
+                UNNAMED,
+                DesignField.of(design),
+                name(preset),
+                preset.bounds(),
+                compare,
+                run,
+                minimal,
+                "exhaustive search");
         End end = End.of(raw, design);
         return raw.withEnd(end).withDescription(DescriptionDraft.of(raw.steps(), end), "");
     }
@@ -165,8 +172,7 @@ public final class Hunt {
      * @throws ReferenceBug if the reference implementation fails the same steps
      */
     public Counterexample design(Design design, Compare compare, RandomSearch.Found found) {
-        return shrunkAndDescribed(design, compare, found, op -> true, "-seed" + seed)
-                .withSource("seed " + seed);
+        return shrunkAndDescribed(design, compare, found, op -> true).withSource("seed " + seed);
     }
 
     /**
@@ -176,11 +182,11 @@ public final class Hunt {
      * @throws ReferenceBug if the reference implementation fails the same steps
      */
     public Counterexample chain(Design design, Compare compare, RandomSearch.Found found, Predicate<Op> allowed) {
-        return shrunkAndDescribed(design, compare, found, allowed, "").withSource("jqwik, seed " + seed);
+        return shrunkAndDescribed(design, compare, found, allowed).withSource("jqwik, seed " + seed);
     }
 
     private Counterexample shrunkAndDescribed(
-            Design design, Compare compare, RandomSearch.Found found, Predicate<Op> allowed, String idSuffix) {
+            Design design, Compare compare, RandomSearch.Found found, Predicate<Op> allowed) {
         RandomSearch.Found smaller = withSmallerSizes(design, compare, found, allowed, stop);
         Preset preset = smaller.preset();
         Bounds bounds = preset.bounds();
@@ -188,13 +194,9 @@ public final class Hunt {
                 shrinker(design, compare, smaller, allowed, stop).minimise();
         ReferenceBug.ruleOut(bounds, design, minimised.ops());
         Counterexample raw = counterexample(
-                        id(design, preset, idSuffix),
-                        DesignField.of(design),
-                        preset,
-                        compare,
-                        minimised,
-                        "random search")
-                .withMinimal(claim(minimised, found.ops().size()));
+                        UNNAMED, DesignField.of(design), preset, compare, minimised, "random search")
+                .withMinimal(claim(minimised, found.ops().size()))
+                .namedBySteps();
         // Random steps would not come near the failure in a large machine, and each try replays the whole run.
         boolean searchesHarm = !ModelSize.isLarge(bounds) && raw.steps().size() <= SizeShrinker.LONG_RUN;
         return described(raw, design, preset, searchesHarm ? MIN : 0);
@@ -224,12 +226,6 @@ public final class Hunt {
                 FailureIdentity.of(found.divergence()),
                 allowed,
                 stop);
-    }
-
-    /** Joins the names. If they are too long, the design's is cut first. */
-    private static String id(Design design, Preset preset, String suffix) {
-        String end = "-" + Texts.kebab(preset.name() + suffix, LONGEST - 10);
-        return Texts.kebab(design.name(), LONGEST - end.length()) + end;
     }
 
     /** The name of a preset in a counterexample file. */

@@ -17,8 +17,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * there means equal contents and an equal encoding. Addresses and file offsets are not renumbered, because ranges are
  * walked in order.
  *
- * <p>With large folios or several swap devices, all permutations of aligned groups of frames, and of slots within their
- * device, are tried instead.
+ * <p>With large folios, several swap devices or dynamic tag storage, all {@link FolioPermutations} are tried instead.
  */
 final class Canonicalizer {
     private static final int NONE = -1;
@@ -64,8 +63,8 @@ final class Canonicalizer {
         this.bounds = b;
         this.state = state;
         this.orders = Permutations.all(b.mms()).toArray(int[][]::new);
-        this.inGroups = b.order() > 0 || b.devices() > 1;
-        this.frameOrders = inGroups ? FolioPermutations.orders(b.pages(), b.order()) : List.of();
+        this.inGroups = b.order() > 0 || b.devices() > 1 || !b.regions().isEmpty();
+        this.frameOrders = inGroups ? FolioPermutations.frames(b) : List.of();
         this.slotOrders = inGroups ? FolioPermutations.slots(b) : List.of();
         this.names = new int[][] {{}, new int[b.pages()], new int[b.slots()]};
         this.named = new int[][] {{}, new int[b.pages()], new int[b.slots()]};
@@ -204,6 +203,7 @@ final class Canonicalizer {
         for (int granule = 0; granule < bounds.granules(); granule++) {
             out.put(beyond.tag(frame, granule), 4);
         }
+        out.put(beyond.dirtyLines(frame), 2);
     }
 
     private void putSlot(HiddenState beyond, int slot, Bits out) {

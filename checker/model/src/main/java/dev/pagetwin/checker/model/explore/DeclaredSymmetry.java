@@ -162,9 +162,8 @@ final class DeclaredSymmetry {
     /** The new number of each id. Folios and swap devices stay whole. */
     private int[] anyRenaming(int kind) {
         if (kind != IdKinds.MM && (bounds.order() > 0 || bounds.devices() > 1)) {
-            List<int[]> orders = kind == IdKinds.PAGE
-                    ? FolioPermutations.orders(bounds.pages(), bounds.order())
-                    : FolioPermutations.slots(bounds);
+            List<int[]> orders =
+                    kind == IdKinds.PAGE ? FolioPermutations.frames(bounds) : FolioPermutations.slots(bounds);
             return orders.get(orders.size() == 1 ? 0 : 1 + random.nextInt(orders.size() - 1));
         }
         int count = List.of(bounds.mms(), bounds.pages(), bounds.slots()).get(kind);

@@ -33,14 +33,20 @@ public record Question(
     public static final int ANY = Integer.MAX_VALUE;
 
     /**
-     * Explores a whole preset up to the first divergence. Disables symmetry reduction with contpte blocks or tag
-     * storage regions, which depend on actual PFNs.
+     * Explores a whole preset up to the first divergence. Disables symmetry reduction with contpte blocks, which depend on
+     * actual PFNs, and with dynamic tag storage unless both the design and the preset treat the pages of a block alike.
      */
     public static Question all(Preset preset, @Nullable Design design, boolean symmetry) {
         boolean folds = design != null && preset.bounds().cont() > 0;
-        boolean stores = !preset.bounds().regions().isEmpty();
+        boolean pagesAlike = (design == null || design.treatsPagesOfBlockAlike()) && !namesFrames(preset);
+        boolean stores = !preset.bounds().regions().isEmpty() && !pagesAlike;
         return new Question(
                 preset, design, Compare.STATE, symmetry && !folds && !stores, ANY, Long.MAX_VALUE, divergence -> true);
+    }
+
+    /** Whether the preset disables an operation for some frames, as in {@code fault page=p1}. */
+    private static boolean namesFrames(Preset preset) {
+        return preset.frozen().stream().anyMatch(entry -> entry.matches(".*=p\\d+"));
     }
 
     /** A copy that reports only matching divergences. */

@@ -2,9 +2,6 @@ package dev.pagetwin.checker.model.random;
 
 import dev.pagetwin.checker.model.explore.engine.WorkerPool;
 import java.util.List;
-import java.util.Map;
-import java.util.concurrent.ConcurrentSkipListMap;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 
@@ -21,27 +18,10 @@ record BatchThreads(int count) implements BatchWorkers {
     @Override
     public List<Supplier<RunBatch.Executed>> execute(
             List<RunBatch> batches, Predicate<RandomSearch.Found> wanted, RunSchedule schedule) {
-        Map<Integer, Supplier<RunBatch.Executed>> results = new ConcurrentSkipListMap<>();
-        AtomicInteger next = new AtomicInteger();
-        try (WorkerPool pool = new WorkerPool(count)) {
-            pool.run(worker -> {
-                for (int index = next.getAndIncrement(); index < batches.size(); index = next.getAndIncrement()) {
-                    results.put(index, attempt(batches.get(index), wanted, schedule));
-                }
-            });
-        }
-        return List.copyOf(results.values());
-    }
-
-    private static Supplier<RunBatch.Executed> attempt(
-            RunBatch batch, Predicate<RandomSearch.Found> wanted, RunSchedule schedule) {
-        try {
-            RunBatch.Executed executed = batch.execute(schedule, wanted);
-            return () -> executed;
-        } catch (RuntimeException e) {
-            return () -> {
-                throw e;
-            };
-        }
+        return WorkerPool.inOrder(
+                count,
+                batches.size(),
+                index -> batches.get(index).execute(schedule, wanted),
+                executed -> executed.found() != null);
     }
 }

@@ -11,7 +11,7 @@ public interface BatchWorkers {
     int batchesAtOnce();
 
     /**
-     * Returns the results in the order of the batches. A result is computed or thrown only when it is asked for, since
+     * Returns the results in the order of the batches, at least up to the first that ends with a failure. A result is computed or thrown only when it is asked for, since
      * an earlier batch may end the search.
      *
      * @param wanted the failures that end a batch

@@ -16,6 +16,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.checkerframework.checker.nullness.qual.Nullable;
@@ -31,6 +32,7 @@ public final class RandomSearch {
     private final BatchWorkers workers;
     private final Coverage coverage = new Coverage();
     private final Map<String, PresetRow> rows = new LinkedHashMap<>();
+    private Consumer<Found> onUnwanted = failure -> {};
     private long runs;
     private int failedReplays;
 
@@ -61,6 +63,11 @@ public final class RandomSearch {
         }
     }
 
+    /** From now on, calls the listener with each failure that the search goes on past, in the order of the runs. */
+    public void onUnwanted(Consumer<Found> listener) {
+        onUnwanted = listener;
+    }
+
     /** Returns the first diverging run, or null at the limit. Call again to continue. */
     public @Nullable Found run(long seed, Limit limit, Progress progress) {
         return run(seed, limit, progress, found -> true);
@@ -83,6 +90,7 @@ public final class RandomSearch {
                 return wanted.test(found);
             });
             runs += replays.tested().runs();
+            replays.unwanted().forEach(onUnwanted);
             if (replays.found() != null) {
                 return replays.found();
             }
@@ -96,6 +104,7 @@ public final class RandomSearch {
             for (Supplier<RunBatch.Executed> result : workers.execute(batches, wanted, schedule)) {
                 RunBatch.Executed executed = result.get();
                 count(executed.tested());
+                executed.unwanted().forEach(onUnwanted);
                 progress.at(Phrases.count(coverage.steps(), "step"), coverage.steps() - stepsBefore, limit.steps());
                 if (executed.found() != null) {
                     return executed.found();

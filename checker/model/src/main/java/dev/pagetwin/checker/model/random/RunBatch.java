@@ -19,8 +19,13 @@ public record RunBatch(long seed, long first, int runs, long maxSteps) implement
     /** What the runs of a batch have tested. */
     public record Tested(int runs, Coverage coverage, List<PresetRow> rows) implements Serializable {}
 
-    /** @param found the failure of the last run, which ended the batch, or null */
-    public record Executed(Tested tested, RandomSearch.@Nullable Found found) {}
+    /**
+     * The result of a batch.
+     *
+     * @param unwanted the failures that the batch went on past
+     * @param found the failure of the last run, which ended the batch, or null
+     */
+    public record Executed(Tested tested, List<RandomSearch.Found> unwanted, RandomSearch.@Nullable Found found) {}
 
     /** The run with this index in the batch. */
     PlannedRun run(RunSchedule schedule, int index) {
@@ -36,6 +41,7 @@ public record RunBatch(long seed, long first, int runs, long maxSteps) implement
     public Executed execute(RunSchedule schedule, Predicate<RandomSearch.Found> wanted) {
         Coverage coverage = new Coverage();
         List<PresetRow> rows = new ArrayList<>();
+        List<RandomSearch.Found> unwanted = new ArrayList<>();
         RandomSearch.Found found = null;
         while (found == null && rows.size() < runs && coverage.steps() < maxSteps) {
             long startNanos = System.nanoTime();
@@ -45,8 +51,12 @@ public record RunBatch(long seed, long first, int runs, long maxSteps) implement
             RandomSearch.Found failure = planned.execute(run);
             twin.report();
             rows.add(new PresetRow(planned.preset().name(), 1, run.ops().size(), System.nanoTime() - startNanos));
-            found = failure != null && wanted.test(failure) ? failure : null;
+            if (failure != null && wanted.test(failure)) {
+                found = failure;
+            } else if (failure != null) {
+                unwanted.add(failure);
+            }
         }
-        return new Executed(new Tested(rows.size(), coverage, rows), found);
+        return new Executed(new Tested(rows.size(), coverage, rows), unwanted, found);
     }
 }

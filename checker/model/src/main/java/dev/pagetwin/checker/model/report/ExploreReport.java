@@ -149,11 +149,6 @@ public record ExploreReport(
         return new ExploreText(this).lines();
     }
 
-    /** The results as tab-separated values, without timings. */
-    public String table() {
-        return ExploreTable.of(this);
-    }
-
     /** The JSON report. */
     public Record json() {
         return ExploreJson.of(this);

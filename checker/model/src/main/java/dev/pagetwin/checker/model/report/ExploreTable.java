@@ -14,28 +14,36 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** An exhaustive search as tab-separated values. The same search gives the same table, on threads and on Spark. */
-final class ExploreTable {
-    private ExploreTable() {}
+public final class ExploreTable {
+    private final StringBuilder finished =
+            new StringBuilder(line("features", "bounds", "states", "transitions", "depth", "met", "result"));
+    private final Set<String> explored = new HashSet<>();
+    private final boolean strict;
 
-    static String of(ExploreReport report) {
-        StringBuilder text =
-                new StringBuilder(line("features", "bounds", "states", "transitions", "depth", "met", "result"));
-        Set<String> explored = new HashSet<>();
-        for (ExplorationResult row : report.rows()) {
-            Preset preset = row.question().preset();
-            explored.add(preset.name());
-            text.append(line(
-                    preset.name(),
-                    Printer.bounds(preset.bounds()),
-                    row.outcome().distinct(),
-                    row.outcome().transitions(),
-                    row.depth(),
-                    preset.features().isEmpty() ? "-" : row.met(),
-                    result(report, row)));
-        }
-        report.left()
-                .forEach(name -> text.append(notExplored(
-                        name, ModelVerdicts.judge(new Gaps(name, "interrupted")).text())));
+    /** @param strict as for an {@link ExploreReport} */
+    public ExploreTable(boolean strict) {
+        this.strict = strict;
+    }
+
+    /** Appends the row of a preset. */
+    public void add(ExplorationResult row) {
+        Preset preset = row.question().preset();
+        explored.add(preset.name());
+        finished.append(line(
+                preset.name(),
+                Printer.bounds(preset.bounds()),
+                row.outcome().distinct(),
+                row.outcome().transitions(),
+                row.depth(),
+                preset.features().isEmpty() ? "-" : row.met(),
+                result(row)));
+    }
+
+    /** The rows so far, and one for each preset that is left. */
+    public String text(List<String> left) {
+        StringBuilder text = new StringBuilder(finished);
+        left.forEach(name -> text.append(notExplored(
+                name, ModelVerdicts.judge(new Gaps(name, "interrupted")).text())));
         if (Presets.family("pairs").stream().allMatch(pair -> explored.contains(pair.name()))) {
             for (List<String> pair : Features.incompatiblePairs()) {
                 text.append(notExplored(String.join("+", pair), "SKIP: " + Features.conflict(pair)));
@@ -44,7 +52,8 @@ final class ExploreTable {
         return text.toString();
     }
 
-    private static String result(ExploreReport report, ExplorationResult row) {
+    private String result(ExplorationResult row) {
+        ExploreReport report = new ExploreReport("", List.of(), strict, List.of(row), null, null, List.of(), List.of());
         List<String> gaps = report.gaps(row);
         return row.failing() != null || gaps.isEmpty()
                 ? report.ending(row)

@@ -35,24 +35,36 @@ public final class FailureAdvice {
     /** All advice on a counterexample that is saved in a file. Its paths are absolute, so that a line works in any directory. */
     public static List<String> lines(Counterexample cex, RecordedRun recording, Design design, Path file) {
         List<String> lines = new ArrayList<>(source(cex, recording, design));
-        String replay = "to replay: " + launcher() + " replay "
-                + quoted(file.toAbsolutePath().normalize());
-        if (design instanceof UserDesign own && !SuiteDesigns.contains(own)) {
-            lines.add(replay + (cex.compare() == Compare.STATE ? " --strict" : "") + " --design "
-                    + quoted(own.fullName()) + classpath(own));
+        if (isUsers(design)) {
+            lines.add(replay(cex, design, file));
             lines.add("to keep it as a test: copy it to src/test/counterexamples, and extend LockstepContract");
         } else if (cex.bug() != null || hasKnownBug(design)) {
-            lines.add(replay);
+            lines.add(replay(cex, design, file));
         } else if (isOurs(design)) {
-            lines.add(replay);
+            lines.add(replay(cex, design, file));
             lines.add("to keep it as a test: copy it to counterexamples/fixed");
         }
         return lines;
     }
 
+    /** The line with the command that replays a file. */
+    public static String replay(Counterexample cex, Design design, Path file) {
+        String line = "to replay: " + launcher() + " replay "
+                + quoted(file.toAbsolutePath().normalize());
+        if (design instanceof UserDesign own && isUsers(own)) {
+            return line + (cex.compare() == Compare.STATE ? " --strict" : "") + " --design " + quoted(own.fullName())
+                    + classpath(own);
+        }
+        return line;
+    }
+
+    private static boolean isUsers(Design design) {
+        return design instanceof UserDesign && !SuiteDesigns.contains(design);
+    }
+
     /** Names the code that most likely has the bug, or nothing if the design is C source, whose own notes have that. */
     public static List<String> source(Counterexample cex, RecordedRun recording, Design design) {
-        if (design instanceof UserDesign own && !SuiteDesigns.contains(own)) {
+        if (design instanceof UserDesign own && isUsers(own)) {
             return usersSource(cex.divergence(), recording, own);
         }
         if (cex.bug() != null || !isOurs(design) || cex.ops().isEmpty()) {

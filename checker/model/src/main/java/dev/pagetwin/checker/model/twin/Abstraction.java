@@ -91,7 +91,11 @@ final class Abstraction {
         this.equalTags = new EqualTags(bounds.pages(), bounds.granules());
     }
 
-    /** Decodes the implementation's return code. */
+    /**
+     * Decodes the implementation's return code.
+     *
+     * @throws IllegalArgumentException if it is none of {@link ResultCode}'s
+     */
     static Result result(long outcome) {
         if (ResultCode.isRejected(outcome)) {
             return REJECTED[ResultCode.rejection(outcome).ordinal()];
@@ -99,7 +103,13 @@ final class Abstraction {
         if (ResultCode.isFailed(outcome)) {
             return new Result.Failed(ResultCode.errno(outcome));
         }
-        return ResultCode.isValue(outcome) ? new Result.Value(ResultCode.value(outcome)) : Result.OK;
+        if (ResultCode.isValue(outcome)) {
+            return new Result.Value(ResultCode.value(outcome));
+        }
+        if (outcome != ResultCode.OK) {
+            throw new IllegalArgumentException("the step has returned " + outcome + ", which is no ResultCode");
+        }
+        return Result.OK;
     }
 
     /**

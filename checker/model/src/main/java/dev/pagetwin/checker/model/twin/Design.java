@@ -30,6 +30,11 @@ public interface Design {
         return false;
     }
 
+    /** Whether the design is known to treat the pages alike whose tags lie in one block of dynamic tag storage. */
+    default boolean treatsPagesOfBlockAlike() {
+        return false;
+    }
+
     /** The CPUs on which the design is tested with contpte. One that has the reference's page tables needs only the default. */
     default List<Cpu> cpus() {
         return List.of(Cpu.DEFAULT);
@@ -68,9 +73,9 @@ public interface Design {
         return List.of();
     }
 
-    /** The exception to throw if steps that have failed do not fail again. For pagetwin's own designs, that is an internal error. */
+    /** The exception to throw if steps that have failed do not fail again. */
     default RuntimeException notRepeated() {
-        return new IllegalStateException("a failure of " + name() + " does not repeat");
+        return new NotRepeated(this);
     }
 
     /** Whether the design only stores the tags of swapped-out pages, and uses the reference's core mm code. */

@@ -80,6 +80,11 @@ final class DirtyLines {
         return Ids.NO_PFN;
     }
 
+    /** The two flags of a frame; 0 without dynamic tag storage. */
+    int flags(int frame) {
+        return dirty.length == 0 ? 0 : dirty[frame];
+    }
+
     void save(Snapshot.Writer out) {
         out.put(dirty);
     }

@@ -46,17 +46,24 @@ final class EventLog implements HardwareListener {
     /** What another CPU did. These events differ for each moment of a race, while the log seldom does. */
     private final List<HardwareEvent> raceEvents = new ArrayList<>();
 
+    /** A step with more events is in an endless loop, which would else fill the heap. */
+    private final long maxEventsOfStep;
+
+    private long eventsOfStep;
+
     StepListener stepListener = StepListener.NONE;
 
     EventLog(Bounds bounds, Geometry geometry, Abstraction abstraction) {
         this.bounds = bounds;
         this.abstraction = abstraction;
         this.dirtyLines = new DirtyLines(geometry);
+        this.maxEventsOfStep = 1_000_000 + 100 * (bounds.pages() + (long) bounds.mms() * bounds.vas());
     }
 
     void clear() {
         log.clear();
         raceEvents.clear();
+        eventsOfStep = 0;
     }
 
     boolean isEmpty() {
@@ -164,6 +171,9 @@ final class EventLog implements HardwareListener {
     }
 
     private void add(EventType type, int first, int second, long third, long fourth) {
+        if (++eventsOfStep > maxEventsOfStep) {
+            throw HangDetector.hang();
+        }
         log.add(type.ordinal());
         log.add(first);
         log.add(second);
@@ -266,6 +276,10 @@ final class EventLog implements HardwareListener {
         }
     }
 
+    DirtyLines dirtyLines() {
+        return dirtyLines;
+    }
+
     @Override
     public void save(Snapshot.Writer out) {
         dirtyLines.save(out);
@@ -274,5 +288,6 @@ final class EventLog implements HardwareListener {
     @Override
     public void load(Snapshot.Reader in) {
         dirtyLines.load(in);
+        eventsOfStep = 0;
     }
 }

@@ -36,7 +36,7 @@ public final class HangDetector {
     public static final class Hang extends AssertionError {
         private static final long serialVersionUID = 1L;
 
-        private Hang(String message) {
+        Hang(String message) {
             super(message);
         }
     }
@@ -134,14 +134,17 @@ public final class HangDetector {
         return reason;
     }
 
-    /** The name of the design's outermost method that is executing. */
+    /** The name of the design's outermost method that is executing, or else of the reference implementation's. */
     private static String hook() {
-        String hook = "a hook";
+        String hook = null;
+        String step = "a hook";
         for (StackTraceElement frame : new Throwable().getStackTrace()) {
             if (Thrown.isForeign(frame)) {
                 hook = frame.getMethodName();
+            } else if (Thrown.isOfImplementation(frame)) {
+                step = frame.getMethodName() + " in " + frame.getFileName();
             }
         }
-        return hook;
+        return hook == null ? step : hook;
     }
 }

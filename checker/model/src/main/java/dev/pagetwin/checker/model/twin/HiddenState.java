@@ -1,7 +1,9 @@
 package dev.pagetwin.checker.model.twin;
 
+import java.util.Arrays;
+
 /**
- * Implementation state that the specification does not model: raw tag memory, saved tags and swap device content.
+ * Implementation state that the specification does not model: raw tag memory, dirty cache lines, saved tags and swap device content.
  * Indexed by frame and swap slot so that symmetry reduction can permute them. Each read overwrites the arrays.
  */
 public final class HiddenState {
@@ -10,6 +12,7 @@ public final class HiddenState {
     private final byte[] savedTags;
     private final boolean[] kept;
     private final int[] data;
+    private final int[] dirtyLines;
 
     HiddenState(int frames, int slots, int granules) {
         this.granules = granules;
@@ -17,6 +20,11 @@ public final class HiddenState {
         this.savedTags = new byte[slots * granules];
         this.kept = new boolean[slots];
         this.data = new int[slots];
+        this.dirtyLines = new int[frames];
+    }
+
+    void setDirtyLines(DirtyLines lines) {
+        Arrays.setAll(dirtyLines, lines::flags);
     }
 
     void setTag(int frame, int granule, int tag) {
@@ -32,6 +40,11 @@ public final class HiddenState {
     /** The raw tag of a granule, even if the page lacks PG_mte_tagged. */
     public int tag(int frame, int granule) {
         return tags[frame * granules + granule];
+    }
+
+    /** Two bits for the frame's dirty cache lines of dynamic tag storage. */
+    public int dirtyLines(int frame) {
+        return dirtyLines[frame];
     }
 
     /** Whether the swap slot has saved tags. */

@@ -204,7 +204,9 @@ public final class Implementation {
 
     /** The state that the specification does not model. */
     public HiddenState hiddenState() {
-        return abstraction.hiddenState();
+        HiddenState hidden = abstraction.hiddenState();
+        hidden.setDirtyLines(log.dirtyLines());
+        return hidden;
     }
 
     /** The raw PTEs, keyed by mm and virtual page. */

@@ -9,6 +9,7 @@ import dev.pagetwin.spec.op.Op;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Objects;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.IntPredicate;
@@ -55,6 +56,7 @@ public final class LiveRun {
      * Boots a design on the machine that a file or a test asks for.
      *
      * @throws NotApplicable if the machine does not use the design, or the design throws while it boots there
+     * @throws UnshrunkFailure if the reference implementation crashes
      */
     public static LiveRun boot(Bounds bounds, Design design, Compare compare) throws NotApplicable {
         String skipReason = design.skipReason(bounds);
@@ -63,6 +65,8 @@ public final class LiveRun {
         }
         try {
             return new LiveRun(new Twin(bounds, design, compare, Observer.NONE));
+        } catch (UnshrunkFailure crash) {
+            throw crash;
         } catch (RuntimeException | LinkageError e) {
             Unsupported.rethrow(e);
             throw new NotApplicable("the design does not boot within these bounds, " + Thrown.describe(e));
@@ -139,6 +143,7 @@ public final class LiveRun {
     }
 
     private boolean step(Op op) {
+        Watchdog.follow(this::giveUp);
         ops.add(op);
         opsAndProbes.add(op);
         comparisonIsDue = !comparesAtStep.test(ops.size());
@@ -180,6 +185,7 @@ public final class LiveRun {
         if (reason != null && !isOver() && allows(op)) {
             QuickChecks checks = probeChecks == null ? new QuickChecks(twin.implementation()) : probeChecks;
             probeChecks = checks;
+            Watchdog.follow(this::giveUp);
             opsAndProbes.add(op);
             probeFailed = !checks.isRejected(op, reason);
         }
@@ -256,6 +262,7 @@ public final class LiveRun {
      * Replays a run that has failed, to find the first step at fault. The result has a divergence.
      *
      * @throws Unsupported if a user's design does not fail again
+     * @throws UnshrunkFailure if one of our own does not
      */
     public Run replayFailure(Design design) {
         for (List<Op> steps : List.of(ops, opsAndProbes)) {
@@ -264,6 +271,29 @@ public final class LiveRun {
                 return replay;
             }
         }
-        throw design.notRepeated();
+        RuntimeException notRepeated = design.notRepeated();
+        if (!(notRepeated instanceof NotRepeated)) {
+            throw notRepeated;
+        }
+        List<Op> steps = probeFailed ? opsAndProbes : ops;
+        Divergence seen = Objects.requireNonNullElse(
+                divergence,
+                Divergence.of(steps.size(), List.of(new Difference("result", "rejected", "another")), List.of()));
+        // The numbers differ if the caller has also stepped the twin itself.
+        throw seen.step() == steps.size()
+                ? UnshrunkFailure.notRepeated(design, machine().bounds(), twin.comparison(), steps, seen)
+                : notRepeated;
+    }
+
+    /**
+     * Ends the check for the {@link Watchdog}, while this run's thread is stuck in a method.
+     *
+     * @throws UnshrunkFailure unless the run only repeats a known failure for a report, and so does not know its design
+     */
+    private void giveUp(StackTraceElement loop) {
+        Design design = twin.design();
+        if (design != null) {
+            throw UnshrunkFailure.endless(design, machine().bounds(), twin.comparison(), opsAndProbes, loop);
+        }
     }
 }

@@ -61,10 +61,11 @@ public final class Thrown {
         return failure;
     }
 
-    /** Whether a hook ran out of memory although most of the heap is free without it. Only the first few such errors have a stack trace. */
+    /** Whether a hook or the implementation ran out of memory although most of the heap is free without it. Only the first few such errors have a stack trace. */
     private static boolean isHugeAllocation(OutOfMemoryError error) {
-        boolean inDesign =
-                error.getStackTrace().length == 0 ? PLACES.containsKey(text(error)) : designFrame(error) != null;
+        boolean inDesign = error.getStackTrace().length == 0
+                ? PLACES.containsKey(text(error))
+                : designFrame(error) != null || isByImplementation(error);
         if (inDesign && !isHeapMostlyFree()) {
             System.gc();
         }
@@ -111,7 +112,7 @@ public final class Thrown {
     private static @Nullable String placeInImplementation(Throwable e) {
         List<StackTraceElement> frames = Stream.of(e.getStackTrace())
                 .filter(frame -> frame.getClassName().startsWith("dev.pagetwin."))
-                .takeWhile(frame -> frame.getClassName().startsWith(Kernel.class.getPackageName()))
+                .takeWhile(Thrown::isOfImplementation)
                 .limit(IMPLEMENTATION_FRAMES)
                 .toList();
         if (frames.isEmpty()) {
@@ -120,6 +121,17 @@ public final class Thrown {
         String callers =
                 frames.stream().skip(1).map(frame -> ", from " + line(frame)).collect(Collectors.joining());
         return line(frames.get(0)) + ", in " + frames.get(0).getMethodName() + callers + ": " + typeAndMessage(e);
+    }
+
+    /** Whether the frame is in the reference implementation. */
+    static boolean isOfImplementation(StackTraceElement frame) {
+        return frame.getClassName().startsWith(Kernel.class.getPackageName());
+    }
+
+    /** Whether the reference implementation has thrown this, and not on behalf of a user's design. */
+    static boolean isByImplementation(Throwable e) {
+        Throwable origin = e instanceof LinkageError ? Objects.requireNonNullElse(e.getCause(), e) : e;
+        return designFrame(origin) == null && placeInImplementation(origin) != null;
     }
 
     /** The source location of a crash, such as {@code MyTags.java:31, in swapRestore: ...}, or null. */

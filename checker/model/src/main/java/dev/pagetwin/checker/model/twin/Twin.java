@@ -17,6 +17,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  */
 @API(status = API.Status.MAINTAINED, since = "1.0")
 public final class Twin {
+    /** Null if the caller has booted the kernel. */
+    private final @Nullable Design design;
+
     private final Compare compare;
     private final Observer observer;
     private final Oracle oracle = new Oracle();
@@ -34,11 +37,12 @@ public final class Twin {
     /**
      * Boots the specification and the implementation.
      *
+     * @throws UnshrunkFailure if the reference implementation crashes
      * @hidden
      */
     @API(status = API.Status.INTERNAL)
     public Twin(Bounds bounds, Design design, Compare compare, Observer observer) {
-        this(bounds, design.boot(bounds), compare, observer);
+        this(bounds, design, boot(bounds, design, compare), compare, observer);
     }
 
     /**
@@ -48,12 +52,42 @@ public final class Twin {
      */
     @API(status = API.Status.INTERNAL)
     public Twin(Bounds bounds, Kernel kernel, Compare compare, Observer observer) {
+        this(bounds, null, new Implementation(kernel, bounds), compare, observer);
+    }
+
+    private Twin(Bounds bounds, @Nullable Design design, Implementation impl, Compare compare, Observer observer) {
+        this.design = design;
         this.compare = compare;
         this.observer = observer;
         this.machine = Machine.boot(bounds);
-        this.impl = new Implementation(kernel, bounds);
+        this.impl = impl;
         this.checker = new StepChecker(impl, compare, oracle);
         this.shortcuts = new RunShortcuts(impl, compare, oracle, checker);
+    }
+
+    private static Implementation boot(Bounds bounds, Design design, Compare compare) {
+        Watchdog.follow(loop -> {
+            throw UnshrunkFailure.atBoot(design, bounds, compare, Watchdog.hangIn(loop));
+        });
+        try {
+            return new Implementation(design.boot(bounds), bounds);
+        } catch (RuntimeException | LinkageError | AssertionError | StackOverflowError e) {
+            if (isRefusal(e) || !Thrown.isByImplementation(e)) {
+                throw e;
+            }
+            throw UnshrunkFailure.atBoot(design, bounds, compare, Thrown.caught(e));
+        }
+    }
+
+    /** The implementation itself throws this for a machine that it cannot model. One from a library is a crash. */
+    private static boolean isRefusal(Throwable e) {
+        StackTraceElement[] frames = e.getStackTrace();
+        return e instanceof IllegalArgumentException && frames.length > 0 && Thrown.isOfImplementation(frames[0]);
+    }
+
+    @Nullable
+    Design design() {
+        return design;
     }
 
     /** The specification's current state. */

@@ -14,7 +14,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /** {@link CountsTest}, and the presets that take longest. */
 @Tag("nightly")
-public class CountsLargeTest extends CountsTest {
+class CountsLargeTest extends CountsTest {
 
     @ParameterizedTest
     @CsvSource({

@@ -28,19 +28,14 @@ import org.junit.jupiter.params.provider.ValueSource;
  * Repeats rows of the committed table; the larger ones are in {@link CountsLargeTest}. A count that changes is a change
  * of the specification, of the reference or of a preset.
  */
-public class CountsTest {
+class CountsTest {
     /** The hand-written presets that have final states, since their first process can neither unmap nor exit. */
     private static final Map<String, Long> FINAL_STATES = Map.of("tiny-contpte-swap-cache", 48L);
-
-    /** The results that every engine must reproduce. */
-    protected ExplorationResult answer(Question question, Options options) throws IOException {
-        return Exploration.of(question, options);
-    }
 
     ExplorationResult explored(String name, @Nullable Design design, boolean symmetry, Options options)
             throws IOException {
         Preset preset = Objects.requireNonNull(Presets.named(name));
-        return answer(Question.all(preset, design, symmetry), options);
+        return Exploration.of(Question.all(preset, design, symmetry), options);
     }
 
     static void check(ExplorationResult explored, long states, long transitions, int depth) {
@@ -178,7 +173,7 @@ public class CountsTest {
 
     @Test
     @Tag("slow")
-    protected void theNumberOfWorkersChangesNoCount() throws IOException {
+    void theNumberOfWorkersChangesNoCount() throws IOException {
         Options oneWorker = Options.defaults().withWorkers(1);
         ExplorationResult single = explored("tiny-unmap", Designs.reference(), /* symmetry= */ true, oneWorker);
         for (int workers : new int[] {2, 5}) {
@@ -197,7 +192,7 @@ public class CountsTest {
     @Test
     void stopsAtTheDepthLimitAndReportsIt() throws IOException {
         Preset preset = Objects.requireNonNull(Presets.named("tiny-unmap"));
-        ExplorationResult cut = answer(
+        ExplorationResult cut = Exploration.of(
                 Question.all(preset, Designs.reference(), /* symmetry= */ true).within(5), Options.defaults());
         assertThat(cut.depth()).isEqualTo(5);
         assertThat(cut.isExhausted()).isFalse();

@@ -21,7 +21,7 @@ record Renamer(int[] mms, int[] pages, int[] slots) {
     static List<Renamer> all(Bounds b) {
         List<Renamer> renamers = new ArrayList<>();
         for (int[] mms : Permutations.all(b.mms())) {
-            for (int[] pages : FolioPermutations.orders(b.pages(), b.order())) {
+            for (int[] pages : FolioPermutations.frames(b)) {
                 for (int[] slots : FolioPermutations.slots(b)) {
                     renamers.add(new Renamer(mms, pages, slots));
                 }

@@ -16,6 +16,9 @@ class SymmetryLargeTest {
         "fork+swapoff, 13",
         "tiny-shmem-beside, 9",
         "swap+migration+shmem, 100",
+        "tag-storage+fork+migration, 100",
+        "tag-storage+mprotect, 100",
+        "test-blocks, 5",
         "test-large, 4",
         "test-wide, 5"
     })

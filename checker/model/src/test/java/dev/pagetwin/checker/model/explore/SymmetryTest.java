@@ -13,14 +13,16 @@ import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.Profile;
 import dev.pagetwin.spec.preset.Preset;
 import dev.pagetwin.spec.preset.Presets;
+import dev.pagetwin.spec.tagstorage.Region;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -42,13 +44,19 @@ class SymmetryTest {
             Set.of("large", "split", "migrate"),
             Set.of());
 
+    private static final Preset BLOCKS = new Preset(
+            "test-blocks",
+            "two blocks of tag storage, one for three pages and one for two",
+            new Bounds(1, 1, 7, 1, 1, 2, 1, Profile.DEFAULT).withRegions(List.of(new Region(0, 5, 5, 2, 1, 3))),
+            Set.of());
+
     private final Map<String, Integer> orbits = new HashMap<>();
 
     static Preset preset(String name) {
-        if (name.equals(LARGE.name())) {
-            return LARGE;
-        }
-        return name.equals(WIDE.name()) ? WIDE : Objects.requireNonNull(Presets.named(name));
+        return Stream.of(WIDE, LARGE, BLOCKS)
+                .filter(own -> own.name().equals(name))
+                .findFirst()
+                .orElseGet(() -> Presets.get(name));
     }
 
     @ParameterizedTest
@@ -65,6 +73,12 @@ class SymmetryTest {
         "swap+migration+shmem, 16",
         "tiny-large-migrate, 11",
         "tiny-devices, 8",
+        "tag-storage+fork, 100",
+        "tag-storage+mremap, 100",
+        "tag-storage+migration, 9",
+        "tag-storage+collapse, 100",
+        "swap+tag-storage, 14",
+        "test-blocks, 4",
         "test-large, 3",
         "test-wide, 4"
     })
@@ -84,6 +98,7 @@ class SymmetryTest {
         "swap+fork+shmem, 11",
         "tiny-shmem-mremap, 7",
         "small-mix, 3",
+        "tag-storage+fork, 100",
         "test-wide, 4"
     })
     void aStateForEachOrbitOfTheSpecification(String name, int depth) {
@@ -109,11 +124,26 @@ class SymmetryTest {
         }
         assertThat(states.size()).isGreaterThan(1000);
         assertThat(orbitStates.all().size()).isEqualTo(distinct.size()).isLessThan(states.size());
+        if (!off.preset().bounds().regions().isEmpty()) {
+            assertPagesAreAlike(states, renamers);
+        }
         Set<Integer> reached = new HashSet<>();
         for (State state : read(on, orbitStates.all())) {
             reached.add(orbit(state, renamers));
         }
         assertThat(reached).isEqualTo(distinct);
+    }
+
+    /** Each renumbering of frames that the reduction uses turns a reachable state into a reachable one. Processes differ at boot. */
+    private static void assertPagesAreAlike(List<State> states, List<Renamer> renamers) {
+        Set<String> reachable = states.stream().map(State::text).collect(Collectors.toSet());
+        for (Renamer renamer : renamers) {
+            if (Arrays.equals(renamer.mms(), renamers.get(0).mms())) {
+                assertThat(states)
+                        .allMatch(state ->
+                                reachable.contains(state.renamed(renamer).text()));
+            }
+        }
     }
 
     /** The number of a state's orbit: all its members are noted when the first one comes. */
@@ -175,7 +205,7 @@ class SymmetryTest {
             for (int granule = 0; hiddenState != null && granule < b.granules(); granule++) {
                 text.append(hiddenState.tag(frame, granule));
             }
-            frames.add(text.toString());
+            frames.add(text + (hiddenState == null ? "" : "/" + hiddenState.dirtyLines(frame)));
         }
         for (int slot = 0; slot < b.slots(); slot++) {
             StringBuilder text = new StringBuilder();

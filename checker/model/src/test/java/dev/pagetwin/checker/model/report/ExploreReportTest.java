@@ -93,6 +93,8 @@ class ExploreReportTest {
         ExploreReport report = report(
                 new Preset(whole.name(), "nothing in swap", whole.bounds(), frozen), /* strict= */ false, Question.ANY);
         assertThat(report.sentence()).isEqualTo("INCONCLUSIVE: zap+swapoff, its features never met on one page");
-        assertThat(report.table()).endsWith("\t0\tINCONCLUSIVE: its features never met on one page\n");
+        ExploreTable table = new ExploreTable(report.strict());
+        report.rows().forEach(table::add);
+        assertThat(table.text(report.left())).endsWith("\t0\tINCONCLUSIVE: its features never met on one page\n");
     }
 }

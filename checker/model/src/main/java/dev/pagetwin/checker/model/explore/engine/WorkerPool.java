@@ -2,11 +2,17 @@ package dev.pagetwin.checker.model.explore.engine;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.FutureTask;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.IntConsumer;
+import java.util.function.IntFunction;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
 
 /** A pool of worker threads that includes the calling thread. */
 public final class WorkerPool implements AutoCloseable {
@@ -57,6 +63,36 @@ public final class WorkerPool implements AutoCloseable {
         if (failure != null) {
             throw failure instanceof RuntimeException unchecked ? unchecked : new IllegalStateException(failure);
         }
+    }
+
+    /**
+     * Runs the tasks 0 to {@code count - 1} on so many threads, and returns their results in that order. A task that threw throws when its
+     * result is asked for. No task starts once one has thrown, or has given a last result. All tasks before such a one are finished,
+     * so up to there the results do not depend on the threads.
+     */
+    public static <T extends Object> List<Supplier<T>> inOrder(
+            int threads, int count, IntFunction<T> task, Predicate<T> isLast) {
+        Map<Integer, Supplier<T>> results = new ConcurrentSkipListMap<>();
+        AtomicInteger next = new AtomicInteger();
+        try (WorkerPool pool = new WorkerPool(Math.max(1, Math.min(threads, count)))) {
+            pool.run(worker -> {
+                for (int index = next.getAndIncrement(); index < count; index = next.getAndIncrement()) {
+                    try {
+                        T result = task.apply(index);
+                        results.put(index, () -> result);
+                        if (isLast.test(result)) {
+                            next.set(count);
+                        }
+                    } catch (RuntimeException | Error e) {
+                        next.set(count);
+                        results.put(index, () -> {
+                            throw e;
+                        });
+                    }
+                }
+            });
+        }
+        return List.copyOf(results.values());
     }
 
     @Override

@@ -20,7 +20,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 
@@ -101,7 +100,7 @@ public record ClusterWorkers(Cluster cluster, DesignName name, Design design, Li
         List<Supplier<RunBatch.Executed>> results = new ArrayList<>();
         for (int shard = 0; shard < shards; shard++) {
             List<RunBatch.Tested> passed = answers.get(shard).passed();
-            passed.forEach(tested -> results.add(() -> new RunBatch.Executed(tested, null)));
+            passed.forEach(tested -> results.add(() -> new RunBatch.Executed(tested, List.of(), null)));
             List<RunBatch> sent = jobs.get(shard).batches();
             for (int i = passed.size(); i < sent.size(); i++) {
                 RunBatch batch = sent.get(i);
@@ -116,12 +115,8 @@ public record ClusterWorkers(Cluster cluster, DesignName name, Design design, Li
 
     private RunBatch.Executed repeatFailure(
             RunBatch batch, RunSchedule schedule, Predicate<RandomSearch.Found> wanted) {
-        AtomicBoolean failed = new AtomicBoolean();
-        RunBatch.Executed executed = batch.execute(schedule, found -> {
-            failed.set(true);
-            return wanted.test(found);
-        });
-        if (!failed.get()) {
+        RunBatch.Executed executed = batch.execute(schedule, wanted);
+        if (executed.found() == null && executed.unwanted().isEmpty()) {
             throw design.notRepeated();
         }
         return executed;

@@ -1,0 +1,95 @@
+package dev.pagetwin.checker.model.check;
+
+import dev.pagetwin.checker.common.result.RunContext;
+import dev.pagetwin.checker.common.result.RunResult;
+import dev.pagetwin.checker.common.result.TestResult;
+import dev.pagetwin.checker.common.text.Phrases;
+import dev.pagetwin.checker.common.text.Wrap;
+import dev.pagetwin.checker.model.bug.input.CexFiles;
+import dev.pagetwin.checker.model.cex.Counterexample;
+import dev.pagetwin.checker.model.cex.Counterexamples;
+import dev.pagetwin.checker.model.cex.DesignField;
+import dev.pagetwin.checker.model.cex.Minimal;
+import dev.pagetwin.checker.model.cex.OpText;
+import dev.pagetwin.checker.model.design.Designs;
+import dev.pagetwin.checker.model.design.ReferenceBug;
+import dev.pagetwin.checker.model.explain.Hunt;
+import dev.pagetwin.checker.model.random.RandomSearch;
+import dev.pagetwin.checker.model.report.FailureAdvice;
+import dev.pagetwin.checker.model.report.Locations;
+import dev.pagetwin.checker.model.twin.Compare;
+import dev.pagetwin.checker.model.twin.Run;
+import dev.pagetwin.checker.model.twin.UnshrunkFailure;
+import dev.pagetwin.checker.model.twin.Watchdog;
+import dev.pagetwin.spec.preset.Preset;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Supplier;
+
+/** Gives FAIL and a file for a bug of the reference implementation that has ended a check early. */
+public final class ImplementationBugs {
+    private static final String PRESET = "machine";
+
+    private ImplementationBugs() {}
+
+    /** Runs a check, and returns its results or that one failure. */
+    public static RunResult reportedBy(Supplier<RunResult> check, FailureWriter writer, RunContext context) {
+        try {
+            try {
+                return check.get();
+            } catch (ReferenceBug bug) {
+                return shrunk(bug, writer, context);
+            }
+        } catch (UnshrunkFailure failure) {
+            return unshrunk(failure, context);
+        }
+    }
+
+    private static RunResult shrunk(ReferenceBug bug, FailureWriter writer, RunContext context) {
+        Preset preset = new Preset(PRESET, "the bounds of a failure", bug.bounds(), Preset.MORE, Set.of());
+        RandomSearch.Found found =
+                new RandomSearch.Found(preset, bug.run().ops(), bug.run().failure());
+        Counterexample cex = Watchdog.watch(
+                () -> new Hunt(context.seed(), context.stop()).design(Designs.reference(), Compare.STATE, found));
+        TestResult result = writer.write(cex, Designs.reference(), Wrap.words("", String.valueOf(bug.getMessage())));
+        return resultOf(result, cex);
+    }
+
+    /** Writes the file without running the implementation again, so there are no states to show. */
+    public static RunResult unshrunk(UnshrunkFailure failure, RunContext context) {
+        Run run = failure.run();
+        String reason = String.valueOf(failure.getMessage());
+        Counterexample cex = Counterexample.found(
+                        PRESET,
+                        DesignField.of(failure.design()),
+                        PRESET,
+                        failure.bounds(),
+                        failure.compare(),
+                        run,
+                        new Minimal(run.ops().size(), null, Minimal.Claim.UNFINISHED),
+                        "seed " + context.seed())
+                .withDescription(List.of(reason), "")
+                .namedBySteps();
+        Path file = context.out().resolve(cex.id() + Counterexamples.ENDING);
+        List<String> lines = new ArrayList<>(List.of(
+                "The last of " + Phrases.count(run.ops().size(), "step") + ", which are not shrunk: "
+                        + OpText.of(run.ops().get(run.ops().size() - 1)),
+                reason));
+        TestResult result = Failures.of(cex);
+        if (context.tryWrite(() -> CexFiles.write(file, cex))) {
+            lines.add(FailureAdvice.replay(cex, failure.design(), file));
+            result = result.withCounterexample(file).withLocation(Locations.of(cex, file.toString()));
+        } else {
+            lines.add(Counterexamples.print(cex));
+        }
+        return resultOf(result.withDetail(String.join("\n", lines)), cex);
+    }
+
+    private static RunResult resultOf(TestResult failure, Counterexample cex) {
+        String conclusion = cex.design() + " " + cex.divergence().brief() + " in "
+                + Phrases.count(cex.steps().size(), "step") + "; see " + cex.id() + Counterexamples.ENDING;
+        return new RunResult(List.of(failure), List.of("the check ended at this failure"), conclusion, null, null);
+    }
+}

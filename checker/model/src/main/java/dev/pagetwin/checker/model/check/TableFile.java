@@ -1,0 +1,136 @@
+package dev.pagetwin.checker.model.check;
+
+import com.google.gson.Gson;
+import com.google.gson.JsonParseException;
+import dev.pagetwin.checker.common.host.Digest;
+import dev.pagetwin.checker.common.host.Directories;
+import dev.pagetwin.checker.common.result.BadInput;
+import dev.pagetwin.checker.common.result.Output;
+import dev.pagetwin.checker.common.text.Phrases;
+import dev.pagetwin.checker.model.design.ClassPath;
+import dev.pagetwin.checker.model.design.Designs;
+import dev.pagetwin.checker.model.design.UserDesign;
+import dev.pagetwin.checker.model.explore.ExplorationResult;
+import dev.pagetwin.checker.model.explore.Question;
+import dev.pagetwin.checker.model.explore.engine.SearchResult;
+import dev.pagetwin.checker.model.report.ExploreTable;
+import dev.pagetwin.checker.model.twin.Design;
+import dev.pagetwin.impl.Kernel;
+import dev.pagetwin.spec.Machine;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * The file of {@code explore --table}, which gets each row as soon as it is finished. A row has too little for the report, so until the
+ * table is complete, a directory beside it has each result in full. A later run takes those that the same code gave to the same question.
+ */
+final class TableFile {
+    private final Path file;
+    private final Path directory;
+    private final ExploreTable table;
+
+    /** The digest of pagetwin's and the design's code; null if results cannot be kept. */
+    private final @Nullable String code;
+
+    private int reused;
+
+    private record Saved(SearchResult outcome, long bytes, long nanos) {}
+
+    TableFile(Path file, Design design, boolean strict) {
+        this.file = file;
+        this.directory = Path.of(file + ".unfinished");
+        this.table = new ExploreTable(strict);
+        this.code = digestOf(design);
+    }
+
+    /** The report on C files says which of their lines ran, and a saved result does not know that. */
+    private static @Nullable String digestOf(Design design) {
+        List<Path> classpath = ClassPath.ofClasses(Machine.class, Kernel.class, TableFile.class);
+        if (design instanceof UserDesign own) {
+            return Digest.of(own.fullName(), ClassPath.digest(classpath), ClassPath.digest(own.classpath()));
+        }
+        return Designs.ALL.contains(design) ? ClassPath.digest(classpath) : null;
+    }
+
+    private @Nullable Path savedFile(Question question) {
+        Design design = question.design();
+        return code == null
+                ? null
+                : directory.resolve(Digest.of(
+                                code,
+                                question.preset().name(),
+                                question.preset().bounds().toString(),
+                                design == null ? "" : design.name(),
+                                List.of(question.compare(), question.symmetry(), question.depth(), question.maxStates())
+                                        .toString())
+                        + ".json");
+    }
+
+    /** Adds and returns the row that an earlier run has finished; null if there is none. */
+    @Nullable
+    ExplorationResult reuse(Question question) {
+        Path source = savedFile(question);
+        Saved saved = source == null || !Files.isRegularFile(source) ? null : read(source);
+        if (saved == null) {
+            return null;
+        }
+        ExplorationResult row = new ExplorationResult(question, saved.outcome(), null, saved.bytes(), saved.nanos());
+        table.add(row);
+        reused++;
+        return row;
+    }
+
+    /** A damaged file only costs its search. */
+    private static @Nullable Saved read(Path source) {
+        try {
+            Saved saved = new Gson().fromJson(Files.readString(source), Saved.class);
+            return saved == null || saved.outcome() == null ? null : saved;
+        } catch (IOException | JsonParseException damaged) {
+            return null;
+        }
+    }
+
+    /**
+     * Adds a new row, and writes the table.
+     *
+     * @param left the presets that come after it
+     * @throws BadInput if a file cannot be written
+     */
+    void add(ExplorationResult row, List<String> left) {
+        table.add(row);
+        Path target = savedFile(row.question());
+        // Only an interrupt or a full heap leaves a search incomplete below its limit of states.
+        boolean finished = row.outcome().status() == SearchResult.Status.EXHAUSTED
+                || row.outcome().distinct() > row.question().maxStates();
+        if (target != null && finished && row.failing() == null) {
+            Output.write(target, new Gson().toJson(new Saved(row.outcome(), row.bytes(), row.nanos())));
+        }
+        Output.write(file, table.text(left));
+    }
+
+    /**
+     * Writes the table for the last time. Unless the search was interrupted, the next one starts from the first row again.
+     *
+     * @throws BadInput if a file cannot be written
+     */
+    void finish(List<String> left, boolean interrupted) {
+        Output.write(file, table.text(left));
+        try {
+            if (!interrupted && Files.isDirectory(directory)) {
+                Directories.delete(directory);
+            }
+        } catch (IOException e) {
+            throw new BadInput(directory + ": cannot be deleted, " + Output.reason(e));
+        }
+    }
+
+    /** The report's note on the rows that did not run again. */
+    List<String> notes() {
+        return reused == 0
+                ? List.of()
+                : List.of("kept " + Phrases.count(reused, "row") + " of " + file + " from an interrupted run");
+    }
+}

@@ -1,0 +1,92 @@
+package dev.pagetwin.checker.model.twin;
+
+import dev.pagetwin.spec.Bounds;
+import dev.pagetwin.spec.Machine;
+import dev.pagetwin.spec.Outcome;
+import dev.pagetwin.spec.Result;
+import dev.pagetwin.spec.id.Prot;
+import dev.pagetwin.spec.op.Mmap;
+import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.state.MmId;
+import dev.pagetwin.spec.state.Va;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * Ends a check with a failure that cannot be shrunk, because its steps cannot be run again: the implementation crashes while it boots,
+ * does not return from a step, or does not fail twice in the same way. The message says which.
+ */
+public final class UnshrunkFailure extends RuntimeException {
+    private static final long serialVersionUID = 1L;
+
+    private final transient Design design;
+    private final transient Bounds bounds;
+    private final Compare compare;
+    private final transient Run run;
+
+    private UnshrunkFailure(
+            String reason, Design design, Bounds bounds, Compare compare, List<Op> ops, Divergence divergence) {
+        super(reason);
+        this.design = design;
+        this.bounds = bounds;
+        this.compare = compare;
+        this.run = new Run(List.copyOf(ops), specifiedResults(bounds, ops), divergence);
+    }
+
+    /** A counterexample needs a step, and any first step fails. */
+    static UnshrunkFailure atBoot(Design design, Bounds bounds, Compare compare, Throwable crash) {
+        List<Op> first = List.of(new Mmap(MmId.of(0), Va.of(0), 1, Prot.RW, /* mte= */ false));
+        Divergence divergence = Divergence.thrown(1, crash, List.of());
+        return new UnshrunkFailure(
+                "The implementation fails while it boots, before step 1.", design, bounds, compare, first, divergence);
+    }
+
+    /** @param loop the method that does not return from the last of the steps */
+    static UnshrunkFailure endless(
+            Design design, Bounds bounds, Compare compare, List<Op> ops, StackTraceElement loop) {
+        Divergence divergence = Divergence.thrown(ops.size(), Watchdog.hangIn(loop), List.of());
+        String reason = "The step was given up after " + Watchdog.MAX_SECONDS + " seconds of CPU time.";
+        return new UnshrunkFailure(reason, design, bounds, compare, ops, divergence);
+    }
+
+    /** A failure that has not shown again in the same steps. */
+    public static UnshrunkFailure notRepeated(
+            Design design, Bounds bounds, Compare compare, List<Op> ops, Divergence divergence) {
+        String reason = "The same steps do not always fail. Look for a static field that kernels or threads share.";
+        return new UnshrunkFailure(reason, design, bounds, compare, ops, divergence);
+    }
+
+    private static List<Result> specifiedResults(Bounds bounds, List<Op> ops) {
+        List<Result> results = new ArrayList<>();
+        Machine machine = Machine.boot(bounds);
+        for (Op op : ops) {
+            Outcome outcome = op.apply(machine);
+            results.add(outcome.result());
+            machine = outcome.machine();
+        }
+        return results;
+    }
+
+    /** Whether the {@link Watchdog} has given up. Among several threads, it is a matter of chance which is stuck first. */
+    public boolean isEndless() {
+        return run.failure().differences().stream()
+                .anyMatch(first -> first.impl().startsWith(Watchdog.ENDLESS));
+    }
+
+    public Design design() {
+        return design;
+    }
+
+    public Bounds bounds() {
+        return bounds;
+    }
+
+    public Compare compare() {
+        return compare;
+    }
+
+    /** The steps up to the one that has failed. */
+    public Run run() {
+        return run;
+    }
+}
