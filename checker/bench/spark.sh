@@ -20,14 +20,8 @@ die() {
 
 [[ $bounds =~ ^[1-9](,[1-9]){4}$ ]] || die 2 "found $bounds, expected bounds such as 3,2,3,3,2"
 [[ -f $spark/spark.classpath && -d $spark/test-classes ]] || die 2 "found no classes; run mvn -B -Pspark -DskipTests package"
-opens=(java.lang java.lang.invoke java.lang.reflect java.io java.net java.nio java.util java.util.concurrent
-  java.util.concurrent.atomic jdk.internal.ref sun.nio.ch sun.nio.cs sun.security.action)
-opens=("${opens[@]/#/--add-opens=java.base/}")
-# As the launcher has them.
-tuning=(-XX:+UseParallelGC -XX:Tier4InvocationThreshold=50000 -XX:Tier4MinInvocationThreshold=20000
-  -XX:Tier4CompileThreshold=100000)
-huge=/sys/kernel/mm/transparent_hugepage/enabled
-if [[ -r $huge && $(<$huge) != *"[never]"* ]]; then tuning+=(-XX:+UseTransparentHugePages); fi
+# The flags that the launcher has for a search.
+eval "$(grep '^search+\?=' "$checker/pagetwin")"
 
 row() { printf '%-24s %9s %9s %7s %12s %13s %8s\n' "$@"; }
 
@@ -46,7 +40,8 @@ measured() { # LABEL COMMAND...
 }
 
 on_spark() { # LABEL SHARDS
-  measured "$1" java "${tuning[@]}" -Xmx3g "${opens[@]/%/=ALL-UNNAMED}" \
+  # shellcheck disable=SC2154 # eval has set it
+  measured "$1" java "${search[@]}" -Xmx3g "@$checker/spark/jvm.options" \
     -cp "$classes:$(<"$spark/spark.classpath")" \
     dev.pagetwin.checker.spark.PeerOnSpark "$bounds" 0 none 'local[2]' "$2"
 }

@@ -10,7 +10,7 @@
   </parent>
 
   <!--
-    Its tests alone, of all modules; with -Dpagetwin.workers=2, those of the counts on two workers instead of two threads:
+    Its tests alone, of all modules:
       mvn -B -Pspark -pl checker/spark -am -Dsurefire.failIfNoSpecifiedTests=false \
         -Dtest='*OnSparkTest,TwoWorkersTest,SparkCommandsTest' verify
   -->
@@ -20,28 +20,12 @@
 
   <properties>
     <module.name>dev.pagetwin.checker.spark</module.name>
-    <!-- CountsOnSparkTest inherits the tags of the searches on threads. -->
+    <!-- PeersOnSparkTest inherits the tags of the searches on threads. -->
     <excludedGroups>qemu</excludedGroups>
     <!-- Types in the Spark API come from its transitive dependencies. -->
     <mdep.analyze.skip>true</mdep.analyze.skip>
     <!-- Spark dependencies use annotations whose classes are not on the class path. -->
     <lint>-Xlint:all,-processing,-options,-classfile</lint>
-    <!-- The JVM options that spark-submit passes to a driver on Java 17 and later. -->
-    <spark.opens>
-      --add-opens=java.base/java.lang=ALL-UNNAMED
-      --add-opens=java.base/java.lang.invoke=ALL-UNNAMED
-      --add-opens=java.base/java.lang.reflect=ALL-UNNAMED
-      --add-opens=java.base/java.io=ALL-UNNAMED
-      --add-opens=java.base/java.net=ALL-UNNAMED
-      --add-opens=java.base/java.nio=ALL-UNNAMED
-      --add-opens=java.base/java.util=ALL-UNNAMED
-      --add-opens=java.base/java.util.concurrent=ALL-UNNAMED
-      --add-opens=java.base/java.util.concurrent.atomic=ALL-UNNAMED
-      --add-opens=java.base/jdk.internal.ref=ALL-UNNAMED
-      --add-opens=java.base/sun.nio.ch=ALL-UNNAMED
-      --add-opens=java.base/sun.nio.cs=ALL-UNNAMED
-      --add-opens=java.base/sun.security.action=ALL-UNNAMED
-    </spark.opens>
   </properties>
 
   <dependencies>
@@ -55,6 +39,11 @@
       <artifactId>spark-core_${spark.scala.version}</artifactId>
       <version>${spark.version}</version>
       <scope>provided</scope>
+    </dependency>
+    <dependency>
+      <!-- Spark's executors need it. Through the mail parser it has the scope "runtime", which spark.classpath leaves out. -->
+      <groupId>commons-io</groupId>
+      <artifactId>commons-io</artifactId>
     </dependency>
     <dependency>
       <groupId>dev.pagetwin</groupId>
@@ -98,18 +87,19 @@
         </executions>
       </plugin>
       <plugin>
-        <!-- For the launcher: the class path of the jars that a cluster would provide. -->
+        <!-- For the launcher and local-cluster: the class path of the jars that a cluster would provide. -->
         <artifactId>maven-dependency-plugin</artifactId>
         <version>${dependency-plugin.version}</version>
         <executions>
           <execution>
             <id>class-path</id>
-            <phase>package</phase>
+            <phase>process-classes</phase>
             <goals>
               <goal>build-classpath</goal>
             </goals>
             <configuration>
-              <includeScope>provided</includeScope>
+              <!-- Libraries that both Spark and we use are not in the scope "provided", and its executors need them. -->
+              <includeScope>compile</includeScope>
               <excludeGroupIds>dev.pagetwin</excludeGroupIds>
               <outputFile>${project.build.directory}/spark.classpath</outputFile>
             </configuration>
@@ -120,7 +110,7 @@
         <artifactId>maven-surefire-plugin</artifactId>
         <configuration>
           <forkCount>1</forkCount>
-          <argLine>${spark.opens} -XX:+UseParallelGC -Xmx1500m</argLine>
+          <argLine>"@${project.basedir}/jvm.options" -XX:+UseParallelGC -Xmx1500m</argLine>
         </configuration>
       </plugin>
       <plugin>

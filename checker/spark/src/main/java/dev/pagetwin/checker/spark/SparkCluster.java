@@ -3,6 +3,7 @@ package dev.pagetwin.checker.spark;
 import dev.pagetwin.checker.common.cluster.Cluster;
 import dev.pagetwin.checker.common.cluster.ClusterException;
 import dev.pagetwin.checker.common.cluster.ClusterOptions;
+import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.linux.search.Job;
 import dev.pagetwin.checker.model.explore.engine.ModelSource;
 import dev.pagetwin.checker.model.explore.engine.ProgressListener;
@@ -39,6 +40,7 @@ final class SparkCluster implements SearchCluster {
     private final SparkSearch.Safety safety;
     private final @Nullable Path directory;
     private final int shards;
+    private final int firstShards;
     private final int partitions;
     private final RefusedTasks refusedTasks = new RefusedTasks();
 
@@ -52,8 +54,10 @@ final class SparkCluster implements SearchCluster {
                 directory != null, checkpointInterval == null ? Duration.ZERO : checkpointInterval);
         this.directory = directory;
         // With one shard per thread, threads would idle at the end of each level.
-        int enough = local ? Math.min(2 * spark.defaultParallelism(), PARTITIONS) : PARTITIONS;
+        int enough =
+                local ? Math.min(Integer.highestOneBit(4 * spark.defaultParallelism() - 1), PARTITIONS) : PARTITIONS;
         this.shards = terms.shards() > 0 ? terms.shards() : enough;
+        this.firstShards = terms.shards() > 0 ? shards : 1;
         this.partitions = Math.max(PARTITIONS, Integer.highestOneBit(2 * shards - 1));
         if (shards > MAX_PARTITIONS) {
             throw new ClusterException("--shards: found " + shards + ", expected at most " + MAX_PARTITIONS);
@@ -62,8 +66,8 @@ final class SparkCluster implements SearchCluster {
 
     @Override
     public String words() {
-        return "spark " + spark.version() + " at " + spark.master() + ", " + shards
-                + (shards == 1 ? " shard" : " shards");
+        return "spark " + spark.version() + " at " + spark.master() + ", " + (firstShards < shards ? "up to " : "")
+                + Phrases.count(shards, "shard");
     }
 
     @Override
@@ -75,8 +79,8 @@ final class SparkCluster implements SearchCluster {
     @Override
     public SearchResult explore(ModelSource source, ProgressListener observer) throws IOException {
         try {
-            Workers.Order order = new Workers.Order(UUID.randomUUID(), source, partitions, shards);
-            SearchResult result = new SparkSearch(spark, order, safety).run(observer);
+            Workers.Order order = new Workers.Order(UUID.randomUUID(), source, partitions, firstShards);
+            SearchResult result = new SparkSearch(spark, order, shards, safety).run(observer);
             refusedTasks.check(spark);
             return result;
         } catch (Exception e) {

@@ -105,9 +105,13 @@ public final class SparkEngine implements ClusterProvider {
             conf.setMaster(master);
         }
         conf.setIfMissing("spark.master", DEFAULT);
-        if (isLocal(conf.get("spark.master"))) {
+        String url = conf.get("spark.master");
+        // No other machine needs to reach this driver.
+        if (isLocal(url) || url.startsWith("spark://127.0.0.1:")) {
             conf.setIfMissing("spark.driver.host", "127.0.0.1");
             conf.setIfMissing("spark.driver.bindAddress", "127.0.0.1");
+        }
+        if (isLocal(url)) {
             // Local shuffle output is read back immediately and never crosses the network.
             conf.setIfMissing("spark.shuffle.compress", "false");
         } else if (ownJar().endsWith(".jar")) {

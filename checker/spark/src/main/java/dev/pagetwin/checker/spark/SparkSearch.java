@@ -16,15 +16,19 @@ import org.apache.spark.api.java.JavaRDD;
 import org.apache.spark.api.java.JavaSparkContext;
 import org.apache.spark.storage.StorageLevel;
 
-/** Breadth-first search on Spark, with one shuffle per level. The driver receives only totals and parent links. */
+/** Breadth-first search on Spark, with one shuffle per level. The driver receives only totals and parent links.
+ * A task costs as much as hundreds of states, so a search may start with few slices, and splits them as its levels grow. */
 final class SparkSearch {
     /** Minimum ratio of the checkpoint interval to the duration of the last checkpoint. */
     private static final int ONE_PART_IN = 5;
 
+    /** The states of a level that make another slice worth its tasks. */
+    private static final int STATES_PER_SLICE = 500;
+
     private final JavaSparkContext spark;
-    private final Workers.Order order;
+    private final int maxSlices;
     private final Safety safety;
-    private final BySlice bySlice;
+    private Workers.Order order;
     private final List<JavaRDD<byte[][]>> links = new ArrayList<>();
     private long lastSave = System.nanoTime();
     private long saveNanos;
@@ -37,11 +41,12 @@ final class SparkSearch {
      */
     record Safety(boolean reliable, Duration checkpointInterval) {}
 
-    SparkSearch(JavaSparkContext spark, Workers.Order order, Safety safety) {
+    /** @param maxSlices the order's slices, which then stay as they are; or else a power of two, as those are */
+    SparkSearch(JavaSparkContext spark, Workers.Order order, int maxSlices, Safety safety) {
         this.spark = spark;
         this.order = order;
         this.safety = safety;
-        this.bySlice = new BySlice(order.slices());
+        this.maxSlices = maxSlices;
     }
 
     SearchResult run(ProgressListener observer) throws IOException {
@@ -52,24 +57,41 @@ final class SparkSearch {
         JavaPairRDD<Long, long[]> messages =
                 spark.parallelizePairs(work.initial().stream().map(Tasks::pair).toList(), 1);
         Workers.release(order, work);
+        List<JavaRDD<Slice>> held = List.of();
         try {
             do {
                 JavaRDD<Slice> next = level(before, messages, search);
-                before.unpersist(false);
-                before = next;
-                messages = next.mapPartitionsToPair(new Tasks.Expand(order, search.depth()));
+                held.forEach(slices -> slices.unpersist(false));
+                before = resized(next, search.frontier());
+                held = List.of(next, before);
+                messages = before.mapPartitionsToPair(new Tasks.Expand(order, search.depth()));
             } while (search.hasMore());
             return search.outcome(this::origin);
         } finally {
-            before.unpersist(false);
+            held.forEach(slices -> slices.unpersist(false));
             links.forEach(level -> level.unpersist(false));
             Workers.forget(order);
         }
     }
 
+    /** Slices are never joined again: that would move all visited states, for the sake of the last few levels. */
+    private JavaRDD<Slice> resized(JavaRDD<Slice> slices, long frontier) {
+        int wanted = (int) Math.min(maxSlices, Long.highestOneBit(frontier / STATES_PER_SLICE));
+        if (wanted <= order.slices()) {
+            return slices;
+        }
+        Tasks.Split split = new Tasks.Split(wanted / order.slices());
+        order = order.withSlices(wanted);
+        return slices.flatMapToPair(split)
+                .partitionBy(new BySlice(wanted))
+                .values()
+                .persist(StorageLevel.MEMORY_AND_DISK());
+    }
+
     private JavaRDD<Slice> level(JavaRDD<Slice> before, JavaPairRDD<Long, long[]> messages, SlicedSearch search) {
         JavaRDD<Slice> next = before.zipPartitions(
-                        messages.repartitionAndSortWithinPartitions(bySlice), new Tasks.Accept(order))
+                        messages.repartitionAndSortWithinPartitions(new BySlice(order.slices())),
+                        new Tasks.Accept(order))
                 .persist(StorageLevel.MEMORY_AND_DISK());
         JavaRDD<byte[][]> origins = next.map(Slice::links).persist(StorageLevel.MEMORY_AND_DISK());
         long startNanos = System.nanoTime();
@@ -95,7 +117,7 @@ final class SparkSearch {
     }
 
     private Origins.Origin origin(int level, long position) {
-        int slices = order.slices();
+        int slices = links.get(level).getNumPartitions();
         int partitions = order.partitions();
         int[] holder = {Slice.holding(position, slices, partitions)};
         // Look the link up on the executor, so that only one is sent to the driver.

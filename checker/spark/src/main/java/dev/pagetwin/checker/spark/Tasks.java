@@ -75,6 +75,18 @@ final class Tasks {
         }
     }
 
+    /** Splits a slice into smaller ones, each addressed to its place. */
+    record Split(int factor) implements PairFlatMapFunction<Slice, Long, Slice> {
+        private static final long serialVersionUID = 1L;
+
+        @Override
+        public Iterator<Tuple2<Long, Slice>> call(Slice slice) {
+            return slice.split(factor).stream()
+                    .map(part -> new Tuple2<>(ShuffleMessage.address(part.number(), 0), part))
+                    .iterator();
+        }
+    }
+
     /** Materialises a slice and its parent links in one job; returns the slice's summary. */
     record Summarise() implements FlatMapFunction2<Iterator<byte[][]>, Iterator<Slice>, long[]> {
         private static final long serialVersionUID = 1L;

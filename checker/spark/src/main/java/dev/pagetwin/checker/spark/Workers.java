@@ -27,6 +27,10 @@ final class Workers {
     /** Identifies a search, its model and its partitioning. */
     record Order(UUID search, ModelSource source, int partitions, int slices) implements Serializable {
         private static final long serialVersionUID = 1L;
+
+        Order withSlices(int count) {
+            return new Order(search, source, partitions, count);
+        }
     }
 
     private Workers(Order order) {
@@ -76,7 +80,7 @@ final class Workers {
 
     /** Frees this process's cache for a finished search. */
     static synchronized void forget(Order order) {
-        if (latest != null && latest.order.equals(order)) {
+        if (latest != null && latest.order.search().equals(order.search())) {
             latest = null;
         }
     }

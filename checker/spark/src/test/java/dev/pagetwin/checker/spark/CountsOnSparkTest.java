@@ -6,7 +6,6 @@ import dev.pagetwin.checker.model.bug.SeededBug;
 import dev.pagetwin.checker.model.bug.SeededBugs;
 import dev.pagetwin.checker.model.bug.input.DesignName;
 import dev.pagetwin.checker.model.design.Designs;
-import dev.pagetwin.checker.model.explore.CountsLargeTest;
 import dev.pagetwin.checker.model.explore.Exploration;
 import dev.pagetwin.checker.model.explore.ExplorationResult;
 import dev.pagetwin.checker.model.explore.PairModel;
@@ -28,15 +27,16 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Runs the searches of {@link CountsLargeTest} on Spark and compares full results, including traces. */
-class CountsOnSparkTest extends CountsLargeTest {
+/** Runs searches on Spark and on threads, and compares full results, including traces. */
+class CountsOnSparkTest {
     private static final DesignName REFERENCE =
             new DesignName(null, Designs.reference().name(), List.of());
     private static final int ONE_BUG_IN = 6;
 
-    private static LocalSpark localSpark = new LocalSpark(3);
+    private static LocalSpark localSpark = new LocalSpark(0);
 
     @AfterAll
     static void close() throws IOException {
@@ -71,14 +71,27 @@ class CountsOnSparkTest extends CountsLargeTest {
                 question, Options.defaults(), (model, options) -> cluster.explore(recipe, ProgressListener.NONE));
     }
 
-    @Override
-    protected ExplorationResult answer(Question question, Options options) throws IOException {
-        return answer(question, null, localSpark.cluster());
+    /** Swap, a large folio, contpte with its races, tag storage with its symmetry, and the specification alone. */
+    @ParameterizedTest
+    @CsvSource({
+        "swap+fork, true",
+        "swap+thp, true",
+        "contpte+mremap, true",
+        "tag-storage+fork, true",
+        "tiny-shmem-mremap, false"
+    })
+    void aPresetHasTheSameCountsAsLocally(String preset, boolean withReference) throws IOException {
+        Question question =
+                Question.all(Presets.get(preset), withReference ? Designs.reference() : null, /* symmetry= */ true);
+        ExplorationResult spark = answer(question, null, localSpark.cluster());
+        assertThat(spark.isExhausted()).isTrue();
+        assertThat(spark.outcome())
+                .hasToString(
+                        Exploration.of(question, Options.defaults()).outcome().toString());
     }
 
     @Test
-    @Override
-    protected void theNumberOfWorkersChangesNoCount() throws IOException {
+    void theNumberOfShardsChangesNoCount() throws IOException {
         Preset preset = Objects.requireNonNull(Presets.named("tiny-unmap"));
         Question question = Question.all(preset, Designs.reference(), /* symmetry= */ true);
         String local = Exploration.of(question, Options.defaults()).outcome().toString();

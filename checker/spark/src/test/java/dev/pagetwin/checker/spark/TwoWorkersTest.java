@@ -26,9 +26,13 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import javax.tools.ToolProvider;
+import org.apache.spark.SparkContext;
 import org.apache.spark.TaskContext;
+import org.apache.spark.scheduler.SparkListener;
+import org.apache.spark.scheduler.SparkListenerStageSubmitted;
 import org.checkerframework.checker.nullness.qual.Nullable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -47,7 +51,7 @@ class TwoWorkersTest {
     private static Standalone standalone;
 
     @BeforeAll
-    static void start() throws IOException, InterruptedException {
+    static void start() throws IOException {
         standalone = new Standalone(temp);
     }
 
@@ -145,6 +149,32 @@ class TwoWorkersTest {
                         new SparkEngine().connect(new ClusterOptions(standalone.master(), SHARDS, null, null, conf)))
                 .isInstanceOf(ClusterException.class)
                 .hasMessageContaining("see the workers' logs");
+    }
+
+    @Test
+    void shardsFollowTheSizeOfALevelAndSurviveAKill() throws IOException {
+        ClusterOptions terms = new ClusterOptions(
+                standalone.master(), 0, saved().toUri().toString(), Duration.ofHours(1), Standalone.conf());
+        try (SearchCluster cluster = new SparkEngine().connect(terms)) {
+            PairModelSource small = recipe("mremap+swapoff", null);
+            assertThat(mostShards(cluster, small)).isEqualTo(1);
+            PairModelSource growing = recipe("swap+fork", null);
+            assertThat(mostShards(cluster, growing)).isBetween(4, 32);
+            assertThat(killing(cluster, growing, Set.of(14))).hasToString(searchLocally(growing));
+        }
+    }
+
+    /** The largest number of tasks in a stage of the search. */
+    private static int mostShards(SearchCluster cluster, ModelSource source) throws IOException {
+        AtomicInteger most = new AtomicInteger();
+        SparkContext.getOrCreate().addSparkListener(new SparkListener() {
+            @Override
+            public void onStageSubmitted(SparkListenerStageSubmitted stage) {
+                most.accumulateAndGet(stage.stageInfo().numTasks(), Math::max);
+            }
+        });
+        assertThat(cluster.explore(source, ProgressListener.NONE)).hasToString(searchLocally(source));
+        return most.get();
     }
 
     @Test

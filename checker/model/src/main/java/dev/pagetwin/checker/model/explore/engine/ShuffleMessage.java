@@ -13,7 +13,8 @@ public record ShuffleMessage(long address, long[] words) {
     /** The sequence number of the {@link SliceReport}, which follows all successors. */
     static final long LAST = (1L << PLACE_BITS) - 1;
 
-    static long address(int slice, long place) {
+    /** The address of a message for a slice, with its sequence number. */
+    public static long address(int slice, long place) {
         return (long) slice << PLACE_BITS | place;
     }
 

@@ -1,7 +1,10 @@
 package dev.pagetwin.checker.model.explore.engine;
 
 import java.io.Serializable;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.List;
+import java.util.stream.IntStream;
 
 /**
  * One shard of a search: an immutable snapshot of consecutive hash partitions between two levels. Holds the
@@ -57,6 +60,29 @@ public final class Slice implements Serializable {
     /** The index of this slice. */
     public int number() {
         return number;
+    }
+
+    /**
+     * The same states as the slices of a search that has {@code factor} times as many. They have no statistics, which are counted already.
+     *
+     * @param factor a divisor of the number of this slice's partitions
+     */
+    public List<Slice> split(int factor) {
+        int size = links.length / factor;
+        List<Slice> parts = new ArrayList<>();
+        for (int i = 0; i < factor; i++) {
+            Slice part = new Slice(number * factor + i, from + i * size, size, fresh.length);
+            part.runs = Arrays.stream(runs, i * size, (i + 1) * size).toArray(long[][][]::new);
+            int[] chunks = IntStream.range(0, firsts.length)
+                    .filter(chunk -> (Links.partition(firsts[chunk]) - from) / size == part.number % factor)
+                    .toArray();
+            part.firsts =
+                    Arrays.stream(chunks).mapToLong(chunk -> firsts[chunk]).toArray();
+            part.records = Arrays.stream(chunks).map(chunk -> records[chunk]).toArray();
+            part.words = Arrays.stream(chunks).mapToObj(chunk -> words[chunk]).toArray(long[][]::new);
+            parts.add(part);
+        }
+        return parts;
     }
 
     /** The statistics that {@link SlicedSearch} aggregates. */

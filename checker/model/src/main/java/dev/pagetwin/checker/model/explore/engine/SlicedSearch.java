@@ -33,6 +33,11 @@ public final class SlicedSearch {
         return totals.depth();
     }
 
+    /** The number of states in that level. */
+    public long frontier() {
+        return frontier;
+    }
+
     /** Whether unexpanded states remain within the limit, and no violation was found. */
     public boolean hasMore() {
         return more && totals.distinct() <= model.maxStates();
