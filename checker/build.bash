@@ -1,42 +1,112 @@
 # shellcheck shell=bash
-# The part of the launcher that only a checkout has. Sets $jar, and builds it if it is older than the sources.
-# With --engine spark it runs what "mvn -B -Pspark -DskipTests package" has built, if that is there.
+# The part of the launcher that only a checkout has. Sets $jar, and brings it up to date with the sources.
+#
+# After an edit within methods, javac compiles the edited packages into the jar. Any other change may affect classes
+# whose source is unchanged, so Maven rebuilds the changed modules and those that depend on them.
 
-# What was built with Spark stands beside it, and Spark's own jars are where a file says.
-profile=
+# The launcher has its own copy of the jar, dated to the start of its build. It cannot tell which sources another one has.
+own=$root/target/launcher
+last_maven_build=$own/maven-started
+modules=(spec impl checker/{common,litmus,model,csource,linux,reviews,cli})
+profiles='quick,!full' jar=$own/pagetwin.jar
 spark_classpath=$root/checker/spark/target/spark.classpath
-previous=
-for argument in "$@"; do
-  case "$previous $argument" in
-    "--engine spark" | *" --engine=spark") [[ -f "$spark_classpath" ]] && profile=-Pspark ;;
-  esac
-  previous=$argument
-done
-
-module=checker/cli
-jar=$root/$module/target/pagetwin.jar
-if [[ -n "$profile" ]]; then
-  module=checker/spark
-  jar=$root/$module/target/pagetwin-spark.jar
+spark=
+if [[ " $* " =~ \ --engine[\ =]spark\  ]]; then
+  spark=yes profiles+=,spark jar=$own/pagetwin-spark.jar
+  modules+=(checker/spark)
 fi
 
-# Directories count too, so that a deleted or renamed file is noticed. Tests do not: they are not in the jar.
-# A Maven that was killed may have left half a jar, which Java cannot open.
-is_stale() {
-  [[ ! -f "$jar" || -n $(find "$root"/{.,spec,impl,checker,checker/*}/{pom.xml,src/main} -newer "$jar" \
-    ! -path "$root/checker/example/*" -print -quit 2>/dev/null) ]] ||
-    ! "$java" "${quick[@]}" --dry-run -jar "$jar" &>/dev/null
+# A directory that is moved into place keeps the dates of all that it holds.
+source_inodes() { (cd "$root" && ls -id "${modules[@]/%//src/main}" 2>/dev/null); }
+
+# Gives a file the date and the source directories of the start of this build.
+stamp() { cp "$work/inodes" "$1.inodes" && touch -r "$work/started" "$1"; }
+
+# Prints the inputs of the jar that have changed since a file was stamped. A deleted file shows as its directory.
+# This goes by the time of the last status change, which also moves when an old copy of a file is put back.
+changed_since() (
+  cd "$root" || exit
+  find pom.xml checker/pom.xml checker/docs/model-checked.tsv counterexamples "${modules[@]/%//pom.xml}" \
+    "${modules[@]/%//src/main}" \( -name '.*' -o -name '*~' -o -name '#*' -o -path counterexamples/fixed \) -prune \
+    -o -cnewer "$1" -print 2>/dev/null
+  source_inodes | grep -vxFf "$1.inodes" | sed 's/^ *[0-9]* //'
+)
+
+is_built() { [[ -f $jar && -f $jar.inodes && (-z $spark || -f $spark_classpath) ]]; }
+
+jdk() { "${real_java%/java}/$1" "${quick[@]/#/-J}" "${@:2}"; }
+
+compile_error() {
+  echo "pagetwin: the sources do not compile; see above" >&2
+  exit "$bad_input"
 }
 
-# The jar gets the date of the file named, the start of the build, so that a source edited meanwhile is newer.
-make_jar() {
+# Prints all that the classes below a directory show to other classes: their signatures and their constants.
+signatures() (
+  cd "$1" || exit
+  # shellcheck disable=SC2046 # the name of a class has no space
+  jdk javap -constants $(find . -name '*.class' ! -name package-info.class ! -name '*$[0-9]*' | sort) |
+    grep -vF -e 'static {};' -e '$assertionsDisabled'
+)
+
+# Compiles the edited packages into the jar. Fails, and leaves the jar as it is, if that would not be enough.
+update_with_javac() {
+  local path packages=() classpath=$jar
+  [[ -x ${real_java}c ]] && is_built || return
+  while IFS= read -r path; do
+    [[ $path == */src/main/java/* ]] || return
+    if [[ -d $root/$path ]]; then
+      packages+=("$path")
+    elif grep -q @interface "$root/$path"; then
+      # The retention of an annotation is compiled into its users, and is no part of its signature.
+      return 1
+    else
+      packages+=("${path%/*}")
+    fi
+  done < <(changed_since "$jar")
+  ((${#packages[@]})) || return
+
+  mkdir "$work/old" "$work/new"
+  (cd "$root" && find "${packages[@]}" -type f -name '[!.]*.java' | sort -u) >"$work/sources"
+  [[ -s $work/sources ]] || return
+  [[ -z $spark ]] || classpath+=:$(<"$spark_classpath")
+  echo "pagetwin: compiling the edited sources" >&2
+  (cd "$root" && jdk javac --release 17 -encoding UTF-8 -g -parameters -proc:none -nowarn -cp "$classpath" \
+    -d "$work/new" "@$work/sources") >&2 || compile_error
+
+  (cd "$work/old" && jdk jar -xf "$jar" "${packages[@]##*/src/main/java/}") || return
+  [[ $(signatures "$work/old" 2>&1) == "$(signatures "$work/new")" ]] || return
+  if [[ -d $work/new/dev/pagetwin/spec/op ]]; then
+    # The browsable specification quotes these sources.
+    mkdir "$work/new/spec-site" && cp -R "$root/spec/src/main/java/dev/pagetwin/spec/op" "$work/new/spec-site" || return
+  fi
+  cp "$jar" "$work/jar" && jdk jar -uf "$work/jar" -C "$work/new" . && install_jar "$work/jar"
+}
+
+# A pagetwin that still runs keeps the old jar, and a source that was edited during the build is newer than this one.
+install_jar() { cp "$1" "$jar.new" && stamp "$jar.new" && mv -f "$jar.new" "$jar" && mv -f "$jar.new.inodes" "$jar.inodes"; }
+
+# Maven goes by modification times, and rebuilds dependants only if it compiles what they depend on in the same run.
+delete_changed_classes() {
+  local module changed=
+  [[ ! -f $last_maven_build.inodes ]] || changed=$(changed_since "$last_maven_build")
+  for module in "${modules[@]}"; do
+    # Earlier builds may have left out the module of Spark.
+    if [[ ! -f $last_maven_build.inodes || $module == checker/spark || $'\n'$changed == *$'\n'"$module"/* ]]; then
+      rm -rf "${root:?}/$module/target/classes"
+    fi
+  done
+  # Maven keeps the copy of a deleted resource.
+  [[ $changed != *counterexamples* ]] || rm -rf "$root/checker/model/target/classes/counterexamples"
+  rm -rf "$root/checker/cli/target/classes/spec-site"
+}
+
+maven() {
   # Without it some Mavens end with escape characters.
   export MAVEN_OPTS="${MAVEN_OPTS:-} -Djansi.noreset=true"
   # Java takes the home directory from the passwd file, where a container's user may have none.
   [[ ${HOME:-} == /* && $HOME != *[[:space:]]* ]] && MAVEN_OPTS="-Duser.home=$HOME $MAVEN_OPTS"
-  # Maven would overwrite the jar under a pagetwin that still runs.
-  rm -f "$jar"
-  mvn -B -Pquick '-P!full' ${profile:+"$profile"} -pl "$module" -am package && touch -r "$1" "$jar"
+  cd "$root" && mvn -B "-P$profiles" -pl "$1" -am package
 }
 
 # Tells how far the build is whenever that changes, and every four seconds.
@@ -54,59 +124,55 @@ watch() {
   done
 }
 
+build_with_maven() {
+  local last_module=${modules[${#modules[@]} - 1]} log=$work/log
+  echo "pagetwin: building with Maven, which takes up to a minute or so" >&2
+  command -v mvn >/dev/null || die "cannot build: no mvn on PATH"
+  delete_changed_classes
+  : >"$log"
+  # A process group of its own, so that all of it can be ended.
+  set -m
+  maven "$last_module" </dev/null >"$log" 2>&1 &
+  set +m
+  maven_process=$!
+  watch "$log" "$maven_process"
+  if ! wait "$maven_process"; then
+    grep -E '^\[(ERROR|WARNING)\]|rror' "$log" | head -n 40 >&2
+    ! grep -q 'COMPILATION ERROR' "$log" || compile_error
+    die "the build failed; see above, or run: mvn -B verify"
+  fi
+  install_jar "$root/$last_module/target/${jar##*/}" || die "cannot write $jar"
+  stamp "$last_maven_build"
+}
+
 # Ends a build, and with it the program, as it would end itself.
 interrupted() {
-  kill -- "-$1" 2>/dev/null
-  wait "$1" 2>/dev/null
-  rm -f "$2" "$3"
+  [[ -z ${maven_process:-} ]] || { kill -- "-$maven_process" && wait "$maven_process"; } 2>/dev/null
   echo "pagetwin: interrupted while building; nothing was done" >&2
   exit 3
 }
 
-build() {
-  echo "pagetwin: first run or changed sources: building, which takes a minute or so" >&2
-  command -v mvn >/dev/null || die "cannot build: no mvn on PATH"
-  local start log maven
-  { start=$(mktemp) && log=$(mktemp); } || die "cannot create a temporary file"
-  trap 'interrupted "$maven" "$start" "$log"' INT TERM HUP
-  # A process group of its own, so that all of it can be ended.
-  set -m
-  (cd "$root" && make_jar "$start" </dev/null >"$log" 2>&1) &
-  set +m
-  maven=$!
-  watch "$log" "$maven"
-  if ! wait "$maven"; then
-    grep -E '^\[(ERROR|WARNING)\]|rror' "$log" | head -n 40 >&2
-    rm -f "$start" "$log"
-    die "the build failed; see above, or run: mvn -B verify"
-  fi
-  trap - INT TERM HUP
-  rm -f "$start" "$log"
-}
+is_current() { is_built && [[ -z $(changed_since "$jar") ]]; }
 
-if is_stale; then
+if ! is_current; then
   # One build at a time; who had to wait looks again.
   exec 9<"$root/pom.xml"
   if command -v flock >/dev/null; then
     until flock -w 4 9; do echo "pagetwin: waiting for another pagetwin, which builds" >&2; done
   fi
-  if is_stale; then build; fi
+  if ! is_current; then
+    { mkdir -p "$own" && work=$(mktemp -d "$own/work.XXXXXX") && touch "$work/started"; } || die "cannot write to $own"
+    source_inodes >"$work/inodes"
+    trap 'rm -rf "$work"' EXIT
+    trap interrupted INT TERM HUP
+    # shellcheck disable=SC2034 # the launcher reads it
+    if update_with_javac; then just_edited=yes; else build_with_maven; fi
+    rm -rf "$work"
+    trap - EXIT INT TERM HUP
+  fi
   exec 9<&-
 fi
 
-if [[ -n "$profile" ]]; then
-  # What Spark needs on Java 17 and later, as its own launcher says.
-  opens=(java.lang java.lang.invoke java.lang.reflect java.io java.net java.nio java.util java.util.concurrent
-    java.util.concurrent.atomic jdk.internal.ref sun.nio.ch sun.nio.cs sun.security.action)
-  opens=("${opens[@]/#/--add-opens=java.base/}")
-  # Much of Spark runs often enough to be compiled by the slow compiler, and not often enough to gain by it; and a
-  # level touches much new memory.
-  tuning=(-XX:+UseParallelGC -XX:Tier4InvocationThreshold=50000 -XX:Tier4MinInvocationThreshold=20000
-    -XX:Tier4CompileThreshold=100000)
-  huge=/sys/kernel/mm/transparent_hugepage/enabled
-  if [[ -r $huge && $(<$huge) != *"[never]"* ]]; then tuning+=(-XX:+UseTransparentHugePages); fi
-  # shellcheck disable=SC2086 # the options are separated by spaces
-  exec "$java" "${tuning[@]}" "${opens[@]/%/=ALL-UNNAMED}" "-Dpagetwin.root=$root" ${PAGETWIN_JAVA_OPTS:-} \
-    --enable-native-access=ALL-UNNAMED -Dsun.misc.unsafe.memory.access=allow \
-    -cp "$jar:$(<"$spark_classpath")" dev.pagetwin.checker.cli.Main "$@"
+if [[ -n $spark ]]; then
+  program=("@$root/checker/spark/jvm.options" -cp "$jar:$(<"$spark_classpath")" dev.pagetwin.checker.cli.Main)
 fi
