@@ -11,6 +11,7 @@ on:
 permissions:
   contents: read
 
+# Each job has a Maven cache of its own. A shared one would keep only the downloads of the job that ends first.
 jobs:
   # The reference implementation beside the specification: random search, jqwik properties and counterexamples.
   implementation:
@@ -25,7 +26,10 @@ jobs:
         with:
           distribution: temurin
           java-version: 17
-          cache: maven
+      - uses: actions/cache@v4
+        with:
+          path: ~/.m2/repository
+          key: maven-${{ github.job }}-${{ runner.os }}-${{ hashFiles('**/pom.xml') }}
       - run: .ci/run implementation
       - uses: actions/upload-artifact@v4
         if: failure()
@@ -52,10 +56,13 @@ jobs:
         with:
           distribution: temurin
           java-version: ${{ matrix.java }}
-          cache: maven
+      - uses: actions/cache@v4
+        with:
+          path: ~/.m2/repository
+          key: maven-${{ github.job }}-${{ runner.os }}-${{ hashFiles('**/pom.xml') }}
       - run: .ci/run tests
 
-  # The Checker Framework, format, style, javadoc and dependencies.
+  # The Checker Framework, format, style, javadoc and dependencies; and Spark, which only a profile builds.
   static:
     runs-on: ubuntu-24.04
     container:
@@ -67,7 +74,10 @@ jobs:
         with:
           distribution: temurin
           java-version: 17
-          cache: maven
+      - uses: actions/cache@v4
+        with:
+          path: ~/.m2/repository
+          key: maven-${{ github.job }}-${{ runner.os }}-${{ hashFiles('**/pom.xml') }}
       - run: .ci/run static
 
   # A patched kernel and stock kernels under QEMU.
@@ -83,11 +93,21 @@ jobs:
         with:
           distribution: temurin
           java-version: 17
-          cache: maven
       - uses: actions/cache@v4
         with:
-          path: ~/.cache/pagetwin
-          key: kernel-${{ hashFiles('checker/linux/src/main/resources/**') }}
+          path: ~/.m2/repository
+          key: maven-${{ github.job }}-${{ runner.os }}-${{ hashFiles('**/pom.xml') }}
+      # A fork's pull request can read this cache. The other directories hold failures of released kernels, and the indexes of searches.
+      - uses: actions/cache@v4
+        with:
+          path: |
+            ~/.cache/pagetwin/kernel/qemu
+            ~/.cache/pagetwin/kernel/cross
+            ~/.cache/pagetwin/kernel/bubblewrap
+            ~/.cache/pagetwin/kernel/sources
+            ~/.cache/pagetwin/kernel/ci-tree
+            ~/.cache/pagetwin/kernel/builds/workspaces
+          key: kernel-objects-${{ hashFiles('checker/linux/src/main/resources/**') }}
       - run: .ci/run kernel
 
   # The library and the modules that it needs. This job has not run yet: we have had neither system.
@@ -104,7 +124,10 @@ jobs:
         with:
           distribution: temurin
           java-version: 17
-          cache: maven
+      - uses: actions/cache@v4
+        with:
+          path: ~/.m2/repository
+          key: maven-${{ github.job }}-${{ runner.os }}-${{ hashFiles('**/pom.xml') }}
       - run: mvn -B -ntp '-P!full' -DexcludedGroups=nightly,qemu,tree,browser -pl checker/jqwik -am verify
         shell: bash
 
@@ -121,5 +144,16 @@ jobs:
         with:
           distribution: temurin
           java-version: 17
-          cache: maven
+      - uses: actions/cache@v4
+        with:
+          path: ~/.m2/repository
+          key: maven-${{ github.job }}-${{ runner.os }}-${{ hashFiles('**/pom.xml') }}
+      - uses: gradle/actions/setup-gradle@v4
+        with:
+          gradle-version: 9.3.1
       - run: .ci/nightly
+      - uses: actions/upload-artifact@v4
+        if: failure()
+        with:
+          name: nightly-counterexamples
+          path: target/pagetwin
