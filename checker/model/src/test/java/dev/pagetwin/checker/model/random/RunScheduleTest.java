@@ -20,6 +20,7 @@ import dev.pagetwin.checker.model.twin.LiveRun;
 import dev.pagetwin.checker.model.twin.Observer;
 import dev.pagetwin.checker.model.twin.Run;
 import dev.pagetwin.checker.model.twin.Twin;
+import dev.pagetwin.checker.model.twin.UnshrunkFailure;
 import dev.pagetwin.spec.op.Load;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.Teardown;
@@ -276,7 +277,8 @@ class RunScheduleTest {
                 .get(SeededBugs.ALL.indexOf(SeededBugs.named("free-keeps-flag")));
         Twin failsOnce = new Twin(planned.preset().bounds(), buggy, Compare.STATE, Observer.NONE);
         assertThatThrownBy(() -> planned.execute(start(planned, failsOnce)))
-                .hasMessage(Designs.reference().notRepeated().getMessage());
+                .isInstanceOf(UnshrunkFailure.class)
+                .hasMessageStartingWith("The same steps do not always fail");
     }
 
     @Test
