@@ -12,8 +12,8 @@ class EngineTest {
     @CsvSource(
             delimiter = '|',
             value = {
-                "explore --engine spark | --engine spark: found a build without Spark, expected a checkout of pagetwin after: "
-                        + "mvn -B -Pspark -DskipTests package",
+                "explore --engine spark | --engine spark: found a build without Spark, expected checker/pagetwin of a "
+                        + "checkout, which builds it",
                 "explore --engine flink | --engine flink: found an unknown engine, expected local or spark",
                 "explore --shards 3 | --shards: found --engine local, expected --engine spark",
                 "check --steps 5 --master local | --master: found --engine local, expected --engine spark",

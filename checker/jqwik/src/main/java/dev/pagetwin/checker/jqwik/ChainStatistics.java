@@ -44,6 +44,7 @@ final class ChainStatistics implements Observer {
     private final Set<String> notes = new LinkedHashSet<>();
     private final Coverage design = new Coverage();
     private final Map<List<Object>, Tries> tries = new LinkedHashMap<>();
+    private final List<String> stepsOfChain = new ArrayList<>();
     private boolean started;
     private @Nullable StatisticsCollector steps;
 
@@ -138,14 +139,25 @@ final class ChainStatistics implements Observer {
 
     @Override
     public void stepped(Machine before, Op op, Result result) {
+        stepsOfChain.add(
+                result instanceof Result.Rejected ? REJECTED : Ops.kindOf(op).name());
+    }
+
+    /** Gives jqwik the steps of the chain that has run. Only the property's thread may do that, and a watched chain runs on another. */
+    void chainEnds() {
+        if (stepsOfChain.isEmpty()) {
+            return;
+        }
         StatisticsCollector collector = steps;
         if (collector == null) {
             collector = Statistics.label(LockstepChains.OPERATIONS);
             collector.coverage(this::checkOperations);
             steps = collector;
         }
-        collector.collect(
-                result instanceof Result.Rejected ? REJECTED : Ops.kindOf(op).name());
+        for (String step : stepsOfChain) {
+            collector.collect(step);
+        }
+        stepsOfChain.clear();
     }
 
     private void checkOperations(StatisticsCoverage coverage) {

@@ -83,6 +83,9 @@ final class TwinChain implements ActionChain<Twin> {
             passed = error == null && state == RunningState.RUNNING;
         } finally {
             state = passed ? RunningState.SUCCEEDED : RunningState.FAILED;
+            if (statistics != null) {
+                statistics.chainEnds();
+            }
         }
         return twin;
     }
