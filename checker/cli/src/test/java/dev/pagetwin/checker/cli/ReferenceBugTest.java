@@ -182,7 +182,7 @@ class ReferenceBugTest {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("nightly")
     void anEndlessLoopAtBootFails() throws Exception {
         breakClass("", "Kernel", "core.mms.create\\(0\\);", "while (geometry.slots() > 0) { design.hashCode(); }");
         assertFailsWithAFile(withBrokenReference("check", "--threads=1"), "does not return from", "while it boots");
@@ -197,7 +197,7 @@ class ReferenceBugTest {
                 "path/|Zap|k.mms.displacePin.*|while (mm >= 0) { k.mms.setPte(mm, va, pte); clear(mm, va, reason); }|does not return from zap",
                 "path/|Zap|return ResultCode.OK;|return -77;|which is no ResultCode"
             })
-    @Tag("slow")
+    @Tag("nightly")
     void anUnusualBugFails(String directory, String name, String regex, String bug, String text) throws Exception {
         breakClass(directory, name, regex, bug);
         assertFailsWithAFile(withBrokenReference("check", "--design=mte"), text);
