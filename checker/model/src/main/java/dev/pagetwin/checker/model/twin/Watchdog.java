@@ -21,7 +21,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * that take steps for it. The limit is CPU time, so neither load nor a debugger matters. Java cannot stop the thread that is stuck: it runs until the process ends.
  */
 public final class Watchdog {
-    /** The longest correct step takes less than a second. */
+    /** The CPU time that one boot or step may spend in the implementation. */
     static final int MAX_SECONDS = 10;
 
     static final String ENDLESS = "does not return from ";
