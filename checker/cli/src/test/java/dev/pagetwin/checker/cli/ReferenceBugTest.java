@@ -152,7 +152,7 @@ class ReferenceBugTest {
 
     /** Only the suite runs this store, and it fails in many of the suite's runs. */
     @Test
-    @Tag("slow")
+    @Tag("nightly")
     void theSuiteGivesTheSameFailureOnAnyNumberOfThreads() throws Exception {
         breakClass("arch/mte/store/", "CompressedTagStore", "public void remove\\(.*", "$0 key++;");
         String fewFiles = "--counterexamples=" + Files.createDirectory(temp.resolve("few"));
@@ -174,7 +174,7 @@ class ReferenceBugTest {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("nightly")
     void anEndlessLoopFails() throws Exception {
         breakPath("Unuse", "[\\w.]+\\.swapRestore\\(.*", "while (k.geometry.slots() > 0) { k.swap.hashCode(); }");
         String file = assertFailsWithAFile(withBrokenReference("check"), "does not return from restore in Unuse.java");
@@ -204,7 +204,7 @@ class ReferenceBugTest {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("nightly")
     void aFailureThatDoesNotRepeatFails() throws Exception {
         breakPath(
                 "Ldg",
