@@ -157,6 +157,12 @@
       </dependency>
       <dependency>
         <groupId>dev.pagetwin</groupId>
+        <artifactId>pagetwin-spec</artifactId>
+        <version>${project.version}</version>
+        <type>test-jar</type>
+      </dependency>
+      <dependency>
+        <groupId>dev.pagetwin</groupId>
         <artifactId>pagetwin-model</artifactId>
         <version>${project.version}</version>
         <type>test-jar</type>

@@ -16,4 +16,25 @@
   <properties>
     <module.name>dev.pagetwin.spec</module.name>
   </properties>
+
+  <build>
+    <plugins>
+      <plugin>
+        <!-- The tests of other modules use the fixtures of this one. -->
+        <artifactId>maven-jar-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>fixtures</id>
+            <goals>
+              <goal>test-jar</goal>
+            </goals>
+            <configuration>
+              <!-- Maven resolves test dependencies even with maven.test.skip. -->
+              <skip>false</skip>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+    </plugins>
+  </build>
 </project>

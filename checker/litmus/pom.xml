@@ -11,7 +11,7 @@
 
   <artifactId>pagetwin-litmus</artifactId>
   <name>pagetwin litmus</name>
-  <description>The litmus language: its parser, claims and tables of outcomes.</description>
+  <description>System calls, the operations that each may take, and the litmus language.</description>
 
   <properties>
     <module.name>dev.pagetwin.checker.litmus</module.name>
@@ -25,6 +25,12 @@
     <dependency>
       <groupId>dev.pagetwin</groupId>
       <artifactId>pagetwin-common</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>dev.pagetwin</groupId>
+      <artifactId>pagetwin-spec</artifactId>
+      <type>test-jar</type>
+      <scope>test</scope>
     </dependency>
   </dependencies>
 </project>

@@ -1,6 +1,6 @@
 /**
- * The executable specification. {@link dev.pagetwin.spec.Machine} is the whole state. {@code spec.op} has the
- * operations, one file per kernel path; {@code spec.invariant} the properties of every state; {@code spec.monitor} the
- * ordering rules for hardware-visible events; and {@code spec.syscall} what a process may observe.
+ * The executable specification. Begin with the core, {@code spec.core}. {@link dev.pagetwin.spec.Machine} is the state of
+ * the full specification. {@code spec.op} has its operations, in chapters; {@code spec.invariant} the properties of every
+ * state and step; and {@code spec.monitor} the ordering rules for events that hardware can see.
  */
 package dev.pagetwin.spec;

@@ -20,7 +20,7 @@ import dev.pagetwin.checker.linux.oracle.conform.LitmusSpaces;
 import dev.pagetwin.checker.linux.oracle.conform.ObservedKernel;
 import dev.pagetwin.checker.linux.verdict.ComparisonEvidence.ModelComparison;
 import dev.pagetwin.checker.linux.verdict.VerdictTable;
-import dev.pagetwin.spec.plan.UsualChoices;
+import dev.pagetwin.checker.litmus.plan.UsualChoices;
 import dev.pagetwin.spec.preset.LinuxRelease;
 import java.nio.file.Path;
 import java.util.ArrayList;

@@ -18,7 +18,7 @@ import dev.pagetwin.checker.linux.search.state.Dimension.Value;
 import dev.pagetwin.checker.linux.search.state.StartState;
 import dev.pagetwin.checker.linux.search.state.StartStates;
 import dev.pagetwin.checker.linux.search.state.State;
-import dev.pagetwin.spec.syscall.Program;
+import dev.pagetwin.checker.litmus.syscall.Program;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

@@ -31,7 +31,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Runs the release archive as a user would: from a path with a space, through a link, with an empty home. */
 class ArchiveIT {
-    private static final List<String> LIBRARY_MODULES = List.of("spec", "impl", "common", "model", "jqwik");
+    private static final List<String> LIBRARY_MODULES = List.of("spec", "impl", "common", "litmus", "model", "jqwik");
     private static final String VERSION = System.getProperty("pagetwin.version");
     private static final Path CHECKOUT = Path.of(System.getProperty("pagetwin.root"));
     private static final Pattern LINK = Pattern.compile("]\\(([^):#]+)[)#]");

@@ -5,7 +5,7 @@ import dev.pagetwin.checker.common.result.Output;
 import dev.pagetwin.checker.linux.guest.setup.FakeCache;
 import dev.pagetwin.checker.linux.guest.vm.FakeVm;
 import dev.pagetwin.checker.linux.guest.vm.FakeVmServer;
-import dev.pagetwin.spec.syscall.CallType;
+import dev.pagetwin.checker.litmus.syscall.CallType;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;

@@ -9,7 +9,7 @@ import dev.pagetwin.checker.linux.guest.setup.FakeCache;
 import dev.pagetwin.checker.linux.oracle.Failure;
 import dev.pagetwin.checker.linux.oracle.finding.Finding;
 import dev.pagetwin.checker.linux.search.replay.KernelCex;
-import dev.pagetwin.spec.syscall.Program;
+import dev.pagetwin.checker.litmus.syscall.Program;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;

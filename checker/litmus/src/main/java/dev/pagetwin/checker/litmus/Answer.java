@@ -1,12 +1,12 @@
 package dev.pagetwin.checker.litmus;
 
 import dev.pagetwin.checker.common.result.Output;
-import dev.pagetwin.spec.syscall.Arg;
-import dev.pagetwin.spec.syscall.Call;
-import dev.pagetwin.spec.syscall.CallType;
-import dev.pagetwin.spec.syscall.Content;
-import dev.pagetwin.spec.syscall.Observation;
-import dev.pagetwin.spec.syscall.Program;
+import dev.pagetwin.checker.litmus.syscall.Arg;
+import dev.pagetwin.checker.litmus.syscall.Call;
+import dev.pagetwin.checker.litmus.syscall.CallType;
+import dev.pagetwin.checker.litmus.syscall.Content;
+import dev.pagetwin.checker.litmus.syscall.Observation;
+import dev.pagetwin.checker.litmus.syscall.Program;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashMap;

@@ -1,11 +1,11 @@
 package dev.pagetwin.checker.litmus;
 
-import dev.pagetwin.spec.syscall.Arg;
-import dev.pagetwin.spec.syscall.Call;
-import dev.pagetwin.spec.syscall.CallType;
-import dev.pagetwin.spec.syscall.Memory;
-import dev.pagetwin.spec.syscall.Program;
-import dev.pagetwin.spec.syscall.Range;
+import dev.pagetwin.checker.litmus.syscall.Arg;
+import dev.pagetwin.checker.litmus.syscall.Call;
+import dev.pagetwin.checker.litmus.syscall.CallType;
+import dev.pagetwin.checker.litmus.syscall.Memory;
+import dev.pagetwin.checker.litmus.syscall.Program;
+import dev.pagetwin.checker.litmus.syscall.Range;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.EnumSet;

@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.litmus;
 
 import dev.pagetwin.checker.common.text.Phrases;
-import dev.pagetwin.spec.syscall.Call;
+import dev.pagetwin.checker.litmus.syscall.Call;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashSet;

@@ -1,6 +1,6 @@
 package dev.pagetwin.checker.litmus;
 
-import dev.pagetwin.spec.syscall.Program;
+import dev.pagetwin.checker.litmus.syscall.Program;
 
 /**
  * A run of a litmus test that breaks a claim.

@@ -1,9 +1,9 @@
 package dev.pagetwin.checker.litmus;
 
 import dev.pagetwin.checker.common.result.BadInput;
-import dev.pagetwin.spec.syscall.Arg;
-import dev.pagetwin.spec.syscall.CallType;
-import dev.pagetwin.spec.syscall.Program;
+import dev.pagetwin.checker.litmus.syscall.Arg;
+import dev.pagetwin.checker.litmus.syscall.CallType;
+import dev.pagetwin.checker.litmus.syscall.Program;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.LinkedHashMap;

@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.litmus;
 
-import dev.pagetwin.spec.syscall.Arg;
-import dev.pagetwin.spec.syscall.Program;
+import dev.pagetwin.checker.litmus.syscall.Arg;
+import dev.pagetwin.checker.litmus.syscall.Program;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;

@@ -1,8 +1,8 @@
 package dev.pagetwin.checker.litmus;
 
 import dev.pagetwin.checker.common.result.BadInput;
-import dev.pagetwin.spec.syscall.Call;
-import dev.pagetwin.spec.syscall.Program;
+import dev.pagetwin.checker.litmus.syscall.Call;
+import dev.pagetwin.checker.litmus.syscall.Program;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;

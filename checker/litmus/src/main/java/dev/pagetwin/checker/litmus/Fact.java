@@ -1,9 +1,9 @@
 package dev.pagetwin.checker.litmus;
 
-import dev.pagetwin.spec.syscall.Arg;
-import dev.pagetwin.spec.syscall.Content;
-import dev.pagetwin.spec.syscall.Errno;
-import dev.pagetwin.spec.syscall.Observation;
+import dev.pagetwin.checker.litmus.syscall.Arg;
+import dev.pagetwin.checker.litmus.syscall.Content;
+import dev.pagetwin.checker.litmus.syscall.Errno;
+import dev.pagetwin.checker.litmus.syscall.Observation;
 import java.util.Collection;
 import java.util.LinkedHashSet;
 import java.util.List;

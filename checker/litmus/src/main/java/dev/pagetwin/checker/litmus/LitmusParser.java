@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.litmus;
 
 import dev.pagetwin.checker.common.text.Phrases;
-import dev.pagetwin.spec.syscall.CallType;
+import dev.pagetwin.checker.litmus.syscall.CallType;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;

@@ -2,8 +2,8 @@ package dev.pagetwin.checker.litmus;
 
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.text.Phrases;
-import dev.pagetwin.spec.syscall.Call;
-import dev.pagetwin.spec.syscall.CallType;
+import dev.pagetwin.checker.litmus.syscall.Call;
+import dev.pagetwin.checker.litmus.syscall.CallType;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.EnumSet;

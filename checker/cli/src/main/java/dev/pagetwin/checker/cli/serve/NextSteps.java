@@ -2,6 +2,7 @@ package dev.pagetwin.checker.cli.serve;
 
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.text.Phrases;
+import dev.pagetwin.checker.litmus.syscall.CallType;
 import dev.pagetwin.checker.model.cex.OpText;
 import dev.pagetwin.checker.model.script.steps.StepCandidates;
 import dev.pagetwin.spec.Machine;
@@ -10,7 +11,6 @@ import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.OpKind;
 import dev.pagetwin.spec.op.Ops;
 import dev.pagetwin.spec.state.MmId;
-import dev.pagetwin.spec.syscall.CallType;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;

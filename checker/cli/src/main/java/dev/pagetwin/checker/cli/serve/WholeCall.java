@@ -3,6 +3,14 @@ package dev.pagetwin.checker.cli.serve;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.litmus.AnyCalls;
+import dev.pagetwin.checker.litmus.plan.CallPlans;
+import dev.pagetwin.checker.litmus.plan.Choosing;
+import dev.pagetwin.checker.litmus.plan.PlanMove;
+import dev.pagetwin.checker.litmus.plan.Remark;
+import dev.pagetwin.checker.litmus.plan.UsualChoices;
+import dev.pagetwin.checker.litmus.syscall.Arg;
+import dev.pagetwin.checker.litmus.syscall.Call;
+import dev.pagetwin.checker.litmus.syscall.CallType;
 import dev.pagetwin.checker.model.script.CallInProgress;
 import dev.pagetwin.checker.model.twin.LiveRun;
 import dev.pagetwin.spec.Bounds;
@@ -10,15 +18,7 @@ import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.id.Rejection;
 import dev.pagetwin.spec.op.Finishing;
 import dev.pagetwin.spec.op.Op;
-import dev.pagetwin.spec.plan.CallPlans;
-import dev.pagetwin.spec.plan.Choosing;
-import dev.pagetwin.spec.plan.Move;
-import dev.pagetwin.spec.plan.Remark;
-import dev.pagetwin.spec.plan.UsualChoices;
 import dev.pagetwin.spec.state.MmId;
-import dev.pagetwin.spec.syscall.Arg;
-import dev.pagetwin.spec.syscall.Call;
-import dev.pagetwin.spec.syscall.CallType;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.EnumSet;
@@ -120,7 +120,7 @@ record WholeCall(Call call) {
     void makeIn(LiveRun run) {
         Machine start = run.machine();
         CallInProgress running = begin(start);
-        Move last = running.finishIn(run);
+        PlanMove last = running.finishIn(run);
         if (!run.isOver()) {
             requireEffect(last, running, start);
         }
@@ -136,7 +136,7 @@ record WholeCall(Call call) {
         return CallInProgress.on(start.bounds(), call, USUAL);
     }
 
-    private void requireEffect(@Nullable Move last, CallInProgress ended, Machine start) {
+    private void requireEffect(@Nullable PlanMove last, CallInProgress ended, Machine start) {
         if (last == null) {
             List<String> unfinished = Finishing.unfinished(start);
             throw refusal(
@@ -156,7 +156,7 @@ record WholeCall(Call call) {
         }
     }
 
-    private static Optional<String> remark(Move move, Remark.Kind kind) {
+    private static Optional<String> remark(PlanMove move, Remark.Kind kind) {
         return move.remarks().stream()
                 .filter(remark -> remark.kind() == kind)
                 .map(Remark::value)

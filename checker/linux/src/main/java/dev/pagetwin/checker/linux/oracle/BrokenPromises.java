@@ -2,10 +2,10 @@ package dev.pagetwin.checker.linux.oracle;
 
 import dev.pagetwin.checker.linux.guest.calls.Promise;
 import dev.pagetwin.checker.linux.guest.vm.GuestException;
-import dev.pagetwin.spec.syscall.Arg;
-import dev.pagetwin.spec.syscall.Call;
-import dev.pagetwin.spec.syscall.Program;
-import dev.pagetwin.spec.syscall.Violation;
+import dev.pagetwin.checker.litmus.syscall.Arg;
+import dev.pagetwin.checker.litmus.syscall.Call;
+import dev.pagetwin.checker.litmus.syscall.Program;
+import dev.pagetwin.checker.litmus.syscall.Violation;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;

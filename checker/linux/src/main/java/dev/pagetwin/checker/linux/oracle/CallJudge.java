@@ -4,15 +4,15 @@ import dev.pagetwin.checker.linux.guest.calls.Promise;
 import dev.pagetwin.checker.linux.guest.vm.Protocol;
 import dev.pagetwin.checker.linux.guest.vm.Signals;
 import dev.pagetwin.checker.linux.guest.vm.Trace;
-import dev.pagetwin.spec.syscall.Arg;
-import dev.pagetwin.spec.syscall.Call;
-import dev.pagetwin.spec.syscall.CallType;
-import dev.pagetwin.spec.syscall.Errno;
-import dev.pagetwin.spec.syscall.Observation;
-import dev.pagetwin.spec.syscall.Oracle;
-import dev.pagetwin.spec.syscall.Program;
-import dev.pagetwin.spec.syscall.Step;
-import dev.pagetwin.spec.syscall.Violation;
+import dev.pagetwin.checker.litmus.syscall.Arg;
+import dev.pagetwin.checker.litmus.syscall.Call;
+import dev.pagetwin.checker.litmus.syscall.CallType;
+import dev.pagetwin.checker.litmus.syscall.Errno;
+import dev.pagetwin.checker.litmus.syscall.Observation;
+import dev.pagetwin.checker.litmus.syscall.Program;
+import dev.pagetwin.checker.litmus.syscall.Step;
+import dev.pagetwin.checker.litmus.syscall.SyscallOracle;
+import dev.pagetwin.checker.litmus.syscall.Violation;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -46,7 +46,7 @@ final class CallJudge {
      * @param tables the page tables after the last of the steps; null if they or the VMAs are not known
      */
     record Prefix(
-            int steps, int calls, Oracle oracle, @Nullable PageTables tables) {}
+            int steps, int calls, SyscallOracle oracle, @Nullable PageTables tables) {}
 
     /** @param prefixes the judgements of paused traces, to which this judge adds */
     CallJudge(Program program, Trace trace, int pageSize, Map<Trace, Prefix> prefixes, boolean checksPageTables) {
@@ -60,7 +60,7 @@ final class CallJudge {
         if (known != null && known.oracle().memory().setup().equals(program.setup())) {
             this.passed = known;
         } else {
-            this.passed = new Prefix(0, 0, Oracle.initial(program.setup()), null);
+            this.passed = new Prefix(0, 0, SyscallOracle.initial(program.setup()), null);
         }
     }
 
@@ -121,7 +121,7 @@ final class CallJudge {
     }
 
     /** Returns the outcome if the page tables after a step are wrong. Otherwise records that it has passed, and returns null. */
-    private @Nullable Outcome judgePageTables(Step step, Oracle oracle) {
+    private @Nullable Outcome judgePageTables(Step step, SyscallOracle oracle) {
         PageTables before = passed.tables();
         if (before != null) {
             before.count(step.first(), this::countCheck);

@@ -2,8 +2,8 @@ package dev.pagetwin.checker.linux.oracle;
 
 import dev.pagetwin.checker.common.text.Wrap;
 import dev.pagetwin.checker.linux.guest.calls.Promise;
+import dev.pagetwin.checker.litmus.syscall.Violation;
 import dev.pagetwin.spec.monitor.HardwareRules;
-import dev.pagetwin.spec.syscall.Violation;
 import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;

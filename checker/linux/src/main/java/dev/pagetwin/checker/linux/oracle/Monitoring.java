@@ -1,10 +1,10 @@
 package dev.pagetwin.checker.linux.oracle;
 
 import dev.pagetwin.checker.linux.guest.vm.Trace;
+import dev.pagetwin.checker.litmus.syscall.Call;
+import dev.pagetwin.checker.litmus.syscall.CallType;
 import dev.pagetwin.spec.monitor.Exemption;
 import dev.pagetwin.spec.monitor.MmuChecks;
-import dev.pagetwin.spec.syscall.Call;
-import dev.pagetwin.spec.syscall.CallType;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;

@@ -1,8 +1,8 @@
 package dev.pagetwin.checker.linux.oracle;
 
 import dev.pagetwin.checker.linux.guest.vm.Trace;
-import dev.pagetwin.spec.syscall.Arg;
-import dev.pagetwin.spec.syscall.Program;
+import dev.pagetwin.checker.litmus.syscall.Arg;
+import dev.pagetwin.checker.litmus.syscall.Program;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;

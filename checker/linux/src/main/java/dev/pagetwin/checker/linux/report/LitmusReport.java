@@ -6,7 +6,7 @@ import dev.pagetwin.checker.linux.search.litmus.LitmusResults;
 import dev.pagetwin.checker.linux.search.litmus.Sweep;
 import dev.pagetwin.checker.linux.series.coverage.PatchCoverage;
 import dev.pagetwin.checker.litmus.OutcomeTable;
-import dev.pagetwin.spec.syscall.Arg;
+import dev.pagetwin.checker.litmus.syscall.Arg;
 import java.util.ArrayList;
 import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;

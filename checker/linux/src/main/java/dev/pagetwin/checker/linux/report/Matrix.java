@@ -5,7 +5,7 @@ import dev.pagetwin.checker.linux.guest.observe.PageState;
 import dev.pagetwin.checker.linux.search.Transition;
 import dev.pagetwin.checker.linux.search.state.State;
 import dev.pagetwin.checker.linux.triage.compare.Change;
-import dev.pagetwin.spec.syscall.Program;
+import dev.pagetwin.checker.litmus.syscall.Program;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;

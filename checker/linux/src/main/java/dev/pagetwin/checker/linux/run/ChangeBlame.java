@@ -13,7 +13,7 @@ import dev.pagetwin.checker.linux.series.patch.Bisection;
 import dev.pagetwin.checker.linux.series.patch.Bisection.Hint;
 import dev.pagetwin.checker.linux.series.patch.Culprit;
 import dev.pagetwin.checker.linux.triage.compare.Change;
-import dev.pagetwin.spec.syscall.Program;
+import dev.pagetwin.checker.litmus.syscall.Program;
 import java.util.BitSet;
 import java.util.List;
 import java.util.Set;

@@ -11,7 +11,7 @@ import dev.pagetwin.checker.linux.series.coverage.DeletedLines;
 import dev.pagetwin.checker.linux.triage.BaseFailures;
 import dev.pagetwin.checker.linux.verdict.ExtentEvidence.LineCoverage;
 import dev.pagetwin.checker.linux.verdict.VerdictTable;
-import dev.pagetwin.spec.syscall.Program;
+import dev.pagetwin.checker.litmus.syscall.Program;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.Comparator;

@@ -12,7 +12,7 @@ import dev.pagetwin.checker.linux.triage.Bug;
 import dev.pagetwin.checker.linux.triage.debug.GdbSession;
 import dev.pagetwin.checker.linux.triage.debug.Recorder;
 import dev.pagetwin.checker.linux.triage.debug.Recording;
-import dev.pagetwin.spec.syscall.Program;
+import dev.pagetwin.checker.litmus.syscall.Program;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;

@@ -22,7 +22,7 @@ import dev.pagetwin.checker.linux.verdict.VerdictTable;
 import dev.pagetwin.checker.litmus.Litmus;
 import dev.pagetwin.checker.litmus.OutcomeTable;
 import dev.pagetwin.checker.litmus.RunnableCases;
-import dev.pagetwin.spec.syscall.Program;
+import dev.pagetwin.checker.litmus.syscall.Program;
 import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 

@@ -3,7 +3,7 @@ package dev.pagetwin.checker.linux.run;
 import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.linux.search.state.State;
 import dev.pagetwin.checker.linux.triage.BaseFailures;
-import dev.pagetwin.spec.syscall.Program;
+import dev.pagetwin.checker.litmus.syscall.Program;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;

@@ -7,7 +7,7 @@ import dev.pagetwin.checker.linux.search.state.Dimension;
 import dev.pagetwin.checker.linux.search.state.Move;
 import dev.pagetwin.checker.linux.search.state.StartStates;
 import dev.pagetwin.checker.linux.search.state.State;
-import dev.pagetwin.spec.syscall.Call;
+import dev.pagetwin.checker.litmus.syscall.Call;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.Collections;

@@ -2,8 +2,8 @@ package dev.pagetwin.checker.linux.search;
 
 import dev.pagetwin.checker.linux.search.Corpus.Distance;
 import dev.pagetwin.checker.linux.search.state.Dimension;
-import dev.pagetwin.spec.syscall.Arg;
-import dev.pagetwin.spec.syscall.CallType;
+import dev.pagetwin.checker.litmus.syscall.Arg;
+import dev.pagetwin.checker.litmus.syscall.CallType;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;

@@ -9,7 +9,7 @@ import dev.pagetwin.checker.linux.oracle.ReplayEnd;
 import dev.pagetwin.checker.linux.oracle.finding.Finding;
 import dev.pagetwin.checker.linux.search.state.Dimension;
 import dev.pagetwin.checker.linux.search.state.State;
-import dev.pagetwin.spec.syscall.Arg;
+import dev.pagetwin.checker.litmus.syscall.Arg;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.BitSet;

@@ -9,7 +9,7 @@ import dev.pagetwin.checker.linux.oracle.finding.Finding;
 import dev.pagetwin.checker.linux.search.state.Race;
 import dev.pagetwin.checker.linux.search.state.State;
 import dev.pagetwin.checker.litmus.Answer;
-import dev.pagetwin.spec.syscall.Program;
+import dev.pagetwin.checker.litmus.syscall.Program;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.LinkedHashSet;

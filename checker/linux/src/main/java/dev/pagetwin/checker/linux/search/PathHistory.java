@@ -2,8 +2,8 @@ package dev.pagetwin.checker.linux.search;
 
 import dev.pagetwin.checker.linux.search.state.Dimension;
 import dev.pagetwin.checker.linux.search.state.Move;
-import dev.pagetwin.spec.syscall.Call;
-import dev.pagetwin.spec.syscall.CallType;
+import dev.pagetwin.checker.litmus.syscall.Call;
+import dev.pagetwin.checker.litmus.syscall.CallType;
 import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.HashSet;

@@ -5,10 +5,10 @@ import dev.pagetwin.checker.linux.guest.observe.Usage;
 import dev.pagetwin.checker.linux.guest.vm.MmuTrace;
 import dev.pagetwin.checker.linux.guest.vm.Trace;
 import dev.pagetwin.checker.linux.oracle.Outcome;
+import dev.pagetwin.checker.litmus.syscall.Call;
 import dev.pagetwin.spec.monitor.Exemption;
 import dev.pagetwin.spec.monitor.MmuChecks;
 import dev.pagetwin.spec.monitor.MmuRule;
-import dev.pagetwin.spec.syscall.Call;
 import java.util.SortedMap;
 import java.util.TreeMap;
 

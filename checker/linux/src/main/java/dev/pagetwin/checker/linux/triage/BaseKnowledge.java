@@ -6,7 +6,7 @@ import dev.pagetwin.checker.linux.oracle.FeatureProbe;
 import dev.pagetwin.checker.linux.oracle.Runner;
 import dev.pagetwin.checker.linux.oracle.finding.Finding;
 import dev.pagetwin.checker.linux.oracle.finding.Signature;
-import dev.pagetwin.spec.syscall.Call;
+import dev.pagetwin.checker.litmus.syscall.Call;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;

@@ -4,7 +4,7 @@ import dev.pagetwin.checker.linux.guest.calls.Promise;
 import dev.pagetwin.checker.linux.oracle.Failure;
 import dev.pagetwin.checker.linux.oracle.finding.Finding;
 import dev.pagetwin.checker.linux.oracle.finding.Signature;
-import dev.pagetwin.spec.syscall.Program;
+import dev.pagetwin.checker.litmus.syscall.Program;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;

@@ -3,7 +3,7 @@ package dev.pagetwin.checker.linux.oracle;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.pagetwin.checker.linux.guest.vm.FakeKernel;
-import dev.pagetwin.spec.syscall.Program;
+import dev.pagetwin.checker.litmus.syscall.Program;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.pagetwin.checker.linux.guest.vm.Signals;
 import dev.pagetwin.checker.linux.guest.vm.Trace;
 import dev.pagetwin.checker.linux.guest.vm.Traces;
-import dev.pagetwin.spec.syscall.Program;
+import dev.pagetwin.checker.litmus.syscall.Program;
 import java.util.HashMap;
 import java.util.Map;
 import org.junit.jupiter.api.Test;

@@ -2,13 +2,13 @@ package dev.pagetwin.checker.linux.oracle;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.pagetwin.spec.syscall.Arg;
-import dev.pagetwin.spec.syscall.Call;
-import dev.pagetwin.spec.syscall.CallType;
-import dev.pagetwin.spec.syscall.Memory;
-import dev.pagetwin.spec.syscall.Program;
-import dev.pagetwin.spec.syscall.Step;
-import dev.pagetwin.spec.syscall.Violation;
+import dev.pagetwin.checker.litmus.syscall.Arg;
+import dev.pagetwin.checker.litmus.syscall.Call;
+import dev.pagetwin.checker.litmus.syscall.CallType;
+import dev.pagetwin.checker.litmus.syscall.Memory;
+import dev.pagetwin.checker.litmus.syscall.Program;
+import dev.pagetwin.checker.litmus.syscall.Step;
+import dev.pagetwin.checker.litmus.syscall.Violation;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;

@@ -29,7 +29,7 @@ import dev.pagetwin.checker.linux.triage.Judgement;
 import dev.pagetwin.checker.linux.verdict.ComparisonEvidence;
 import dev.pagetwin.checker.linux.verdict.FailureEvidence.FailureWithoutBase;
 import dev.pagetwin.checker.linux.verdict.VerdictTable;
-import dev.pagetwin.spec.syscall.Program;
+import dev.pagetwin.checker.litmus.syscall.Program;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;

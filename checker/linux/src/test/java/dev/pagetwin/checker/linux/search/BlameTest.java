@@ -9,7 +9,7 @@ import dev.pagetwin.checker.linux.oracle.finding.Finding;
 import dev.pagetwin.checker.linux.search.Visit.Checks;
 import dev.pagetwin.checker.linux.triage.Bug;
 import dev.pagetwin.checker.linux.triage.Judgement;
-import dev.pagetwin.spec.syscall.CallType;
+import dev.pagetwin.checker.litmus.syscall.CallType;
 import java.util.List;
 import java.util.function.Predicate;
 import net.jqwik.api.AfterFailureMode;

@@ -12,7 +12,7 @@ import dev.pagetwin.checker.linux.search.state.Dice;
 import dev.pagetwin.checker.linux.search.state.State;
 import dev.pagetwin.checker.linux.search.strategy.SearchPlan;
 import dev.pagetwin.checker.linux.triage.Bug;
-import dev.pagetwin.spec.syscall.CallType;
+import dev.pagetwin.checker.litmus.syscall.CallType;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Predicate;

@@ -7,7 +7,7 @@ import dev.pagetwin.checker.linux.search.Scheduler.Share;
 import dev.pagetwin.checker.linux.search.Visit.Checks;
 import dev.pagetwin.checker.linux.search.state.Dimension;
 import dev.pagetwin.checker.linux.search.state.StartState;
-import dev.pagetwin.spec.syscall.CallType;
+import dev.pagetwin.checker.litmus.syscall.CallType;
 import java.util.Collections;
 import java.util.List;
 import org.junit.jupiter.api.Tag;

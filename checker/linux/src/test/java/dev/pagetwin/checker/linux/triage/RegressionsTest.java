@@ -13,7 +13,7 @@ import dev.pagetwin.checker.linux.search.FakeSearch;
 import dev.pagetwin.checker.linux.search.replay.KernelCex;
 import dev.pagetwin.checker.linux.triage.cex.CReproducer;
 import dev.pagetwin.checker.linux.verdict.GuestEvidence;
-import dev.pagetwin.spec.syscall.Program;
+import dev.pagetwin.checker.litmus.syscall.Program;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.pagetwin.checker.linux.oracle.finding.Finding;
 import dev.pagetwin.checker.linux.oracle.finding.Timing;
-import dev.pagetwin.spec.syscall.Program;
+import dev.pagetwin.checker.litmus.syscall.Program;
 import java.util.List;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;

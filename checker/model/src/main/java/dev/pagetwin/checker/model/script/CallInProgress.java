@@ -1,16 +1,16 @@
 package dev.pagetwin.checker.model.script;
 
+import dev.pagetwin.checker.litmus.plan.CallPlans;
+import dev.pagetwin.checker.litmus.plan.Choosing;
+import dev.pagetwin.checker.litmus.plan.FolioSizes;
+import dev.pagetwin.checker.litmus.plan.Plan;
+import dev.pagetwin.checker.litmus.plan.PlanMove;
+import dev.pagetwin.checker.litmus.syscall.Call;
 import dev.pagetwin.checker.model.twin.LiveRun;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.Storage;
-import dev.pagetwin.spec.plan.CallPlans;
-import dev.pagetwin.spec.plan.Choosing;
-import dev.pagetwin.spec.plan.FolioSizes;
-import dev.pagetwin.spec.plan.Move;
-import dev.pagetwin.spec.plan.Plan;
-import dev.pagetwin.spec.syscall.Call;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -35,12 +35,12 @@ public final class CallInProgress {
     }
 
     /** The ways to go on from a state. There is none if the call waits, or one of its steps is not possible. */
-    public List<Move> moves(Machine m) {
+    public List<PlanMove> moves(Machine m) {
         return rest.next(m, choosing).stream().filter(move -> !move.waits()).toList();
     }
 
     /** Makes one of the {@link #moves} in a run. */
-    public void make(Move move, LiveRun run) {
+    public void make(PlanMove move, LiveRun run) {
         Op op = advance(move);
         if (op == null) {
             // The call returns.
@@ -57,7 +57,7 @@ public final class CallInProgress {
         run.take(op);
     }
 
-    private @Nullable Op advance(Move move) {
+    private @Nullable Op advance(PlanMove move) {
         rest = move.rest();
         Op op = move.op();
         if (op != null) {
@@ -71,7 +71,7 @@ public final class CallInProgress {
      *
      * @return the move with which the call returns or leaves the model; null if it cannot go on, or the run is over
      */
-    public @Nullable Move finishIn(LiveRun run) {
+    public @Nullable PlanMove finishIn(LiveRun run) {
         return finish(run.machine(), (move, before) -> {
             make(move, run);
             return run.isOver() ? null : run.machine();
@@ -79,17 +79,17 @@ public final class CallInProgress {
     }
 
     /** Like {@link #finishIn}, on the specification alone. */
-    public @Nullable Move finishFrom(Machine start) {
+    public @Nullable PlanMove finishFrom(Machine start) {
         return finish(start, (move, before) -> {
             Op op = advance(move);
             return op == null ? before : op.apply(before).machine();
         });
     }
 
-    private @Nullable Move finish(Machine start, BiFunction<Move, Machine, @Nullable Machine> stateAfter) {
+    private @Nullable PlanMove finish(Machine start, BiFunction<PlanMove, Machine, @Nullable Machine> stateAfter) {
         Machine state = start;
         while (state != null) {
-            Move move = moves(state).stream().findFirst().orElse(null);
+            PlanMove move = moves(state).stream().findFirst().orElse(null);
             if (move == null || move.op() == null || move.leavesModel()) {
                 return move;
             }

@@ -1,9 +1,9 @@
 package dev.pagetwin.checker.linux.guest.calls;
 
 import dev.pagetwin.checker.common.host.Resource;
-import dev.pagetwin.spec.syscall.Call;
-import dev.pagetwin.spec.syscall.CallType;
-import dev.pagetwin.spec.syscall.Program;
+import dev.pagetwin.checker.litmus.syscall.Call;
+import dev.pagetwin.checker.litmus.syscall.CallType;
+import dev.pagetwin.checker.litmus.syscall.Program;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.HashMap;

@@ -1,9 +1,9 @@
 package dev.pagetwin.checker.linux.guest.calls;
 
+import dev.pagetwin.checker.litmus.syscall.Arg;
+import dev.pagetwin.checker.litmus.syscall.Call;
+import dev.pagetwin.checker.litmus.syscall.Program;
 import dev.pagetwin.spec.monitor.ContpteRule;
-import dev.pagetwin.spec.syscall.Arg;
-import dev.pagetwin.spec.syscall.Call;
-import dev.pagetwin.spec.syscall.Program;
 import java.util.Map;
 import org.checkerframework.checker.nullness.qual.Nullable;
 

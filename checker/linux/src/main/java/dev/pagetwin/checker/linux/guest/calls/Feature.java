@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.linux.guest.calls;
 
-import dev.pagetwin.spec.syscall.Arg;
-import dev.pagetwin.spec.syscall.Call;
+import dev.pagetwin.checker.litmus.syscall.Arg;
+import dev.pagetwin.checker.litmus.syscall.Call;
 import java.util.List;
 import java.util.function.Predicate;
 import java.util.stream.Stream;

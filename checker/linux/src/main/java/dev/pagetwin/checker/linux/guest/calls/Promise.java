@@ -1,9 +1,9 @@
 package dev.pagetwin.checker.linux.guest.calls;
 
 import dev.pagetwin.checker.common.host.Resource;
-import dev.pagetwin.spec.syscall.Arg;
-import dev.pagetwin.spec.syscall.Call;
-import dev.pagetwin.spec.syscall.Program;
+import dev.pagetwin.checker.litmus.syscall.Arg;
+import dev.pagetwin.checker.litmus.syscall.Call;
+import dev.pagetwin.checker.litmus.syscall.Program;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Matcher;

@@ -1,9 +1,9 @@
 package dev.pagetwin.checker.linux.guest.calls;
 
-import dev.pagetwin.spec.syscall.Arg;
-import dev.pagetwin.spec.syscall.Call;
-import dev.pagetwin.spec.syscall.CallType;
-import dev.pagetwin.spec.syscall.ThreadAbi;
+import dev.pagetwin.checker.litmus.syscall.Arg;
+import dev.pagetwin.checker.litmus.syscall.Call;
+import dev.pagetwin.checker.litmus.syscall.CallType;
+import dev.pagetwin.checker.litmus.syscall.ThreadAbi;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**

@@ -6,7 +6,7 @@ import dev.pagetwin.checker.linux.guest.observe.LeakCounter.Term;
 import dev.pagetwin.checker.linux.guest.observe.LeakCounter.Type;
 import dev.pagetwin.checker.linux.guest.vm.BootParameters;
 import dev.pagetwin.checker.linux.guest.vm.Protocol;
-import dev.pagetwin.spec.syscall.Arg;
+import dev.pagetwin.checker.litmus.syscall.Arg;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

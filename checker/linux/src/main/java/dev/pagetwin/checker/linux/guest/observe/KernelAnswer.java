@@ -2,11 +2,11 @@ package dev.pagetwin.checker.linux.guest.observe;
 
 import dev.pagetwin.checker.linux.guest.vm.Trace;
 import dev.pagetwin.checker.litmus.Answer;
-import dev.pagetwin.spec.syscall.Arg;
-import dev.pagetwin.spec.syscall.Call;
-import dev.pagetwin.spec.syscall.Errno;
-import dev.pagetwin.spec.syscall.Observation;
-import dev.pagetwin.spec.syscall.Program;
+import dev.pagetwin.checker.litmus.syscall.Arg;
+import dev.pagetwin.checker.litmus.syscall.Call;
+import dev.pagetwin.checker.litmus.syscall.Errno;
+import dev.pagetwin.checker.litmus.syscall.Observation;
+import dev.pagetwin.checker.litmus.syscall.Program;
 import java.util.List;
 import java.util.Map;
 import java.util.function.IntFunction;

@@ -2,10 +2,10 @@ package dev.pagetwin.checker.linux.guest.observe;
 
 import dev.pagetwin.checker.linux.guest.vm.Trace;
 import dev.pagetwin.checker.litmus.Answer;
-import dev.pagetwin.spec.syscall.Arg;
-import dev.pagetwin.spec.syscall.Call;
-import dev.pagetwin.spec.syscall.CallType;
-import dev.pagetwin.spec.syscall.Program;
+import dev.pagetwin.checker.litmus.syscall.Arg;
+import dev.pagetwin.checker.litmus.syscall.Call;
+import dev.pagetwin.checker.litmus.syscall.CallType;
+import dev.pagetwin.checker.litmus.syscall.Program;
 import java.util.EnumSet;
 import java.util.LinkedHashMap;
 import java.util.List;

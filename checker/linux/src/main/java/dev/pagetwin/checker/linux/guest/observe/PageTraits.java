@@ -3,7 +3,7 @@ package dev.pagetwin.checker.linux.guest.observe;
 import dev.pagetwin.checker.common.result.Output;
 import dev.pagetwin.checker.linux.guest.vm.GuestState;
 import dev.pagetwin.checker.linux.guest.vm.Trace;
-import dev.pagetwin.spec.syscall.Program;
+import dev.pagetwin.checker.litmus.syscall.Program;
 import java.util.Map;
 import java.util.Set;
 import java.util.SortedSet;

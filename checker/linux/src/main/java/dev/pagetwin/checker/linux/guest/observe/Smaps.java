@@ -1,6 +1,6 @@
 package dev.pagetwin.checker.linux.guest.observe;
 
-import dev.pagetwin.spec.syscall.Arg;
+import dev.pagetwin.checker.litmus.syscall.Arg;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;

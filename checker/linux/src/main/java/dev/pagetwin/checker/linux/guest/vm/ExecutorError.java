@@ -1,6 +1,6 @@
 package dev.pagetwin.checker.linux.guest.vm;
 
-import dev.pagetwin.spec.syscall.Errno;
+import dev.pagetwin.checker.litmus.syscall.Errno;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;

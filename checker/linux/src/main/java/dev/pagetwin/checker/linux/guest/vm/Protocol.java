@@ -1,14 +1,14 @@
 package dev.pagetwin.checker.linux.guest.vm;
 
+import dev.pagetwin.checker.litmus.syscall.Arg;
+import dev.pagetwin.checker.litmus.syscall.Call;
+import dev.pagetwin.checker.litmus.syscall.CallType;
+import dev.pagetwin.checker.litmus.syscall.Content;
+import dev.pagetwin.checker.litmus.syscall.Memory;
+import dev.pagetwin.checker.litmus.syscall.Observation;
+import dev.pagetwin.checker.litmus.syscall.Program;
+import dev.pagetwin.checker.litmus.syscall.ThreadAbi;
 import dev.pagetwin.spec.monitor.ContpteRule;
-import dev.pagetwin.spec.syscall.Arg;
-import dev.pagetwin.spec.syscall.Call;
-import dev.pagetwin.spec.syscall.CallType;
-import dev.pagetwin.spec.syscall.Content;
-import dev.pagetwin.spec.syscall.Memory;
-import dev.pagetwin.spec.syscall.Observation;
-import dev.pagetwin.spec.syscall.Program;
-import dev.pagetwin.spec.syscall.ThreadAbi;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;

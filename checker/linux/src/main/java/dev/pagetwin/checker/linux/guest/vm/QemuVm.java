@@ -2,10 +2,10 @@ package dev.pagetwin.checker.linux.guest.vm;
 
 import dev.pagetwin.checker.linux.guest.vm.Protocol.Request;
 import dev.pagetwin.checker.linux.guest.vm.Protocol.Snapshot;
-import dev.pagetwin.spec.syscall.Arg;
-import dev.pagetwin.spec.syscall.Call;
-import dev.pagetwin.spec.syscall.CallType;
-import dev.pagetwin.spec.syscall.Program;
+import dev.pagetwin.checker.litmus.syscall.Arg;
+import dev.pagetwin.checker.litmus.syscall.Call;
+import dev.pagetwin.checker.litmus.syscall.CallType;
+import dev.pagetwin.checker.litmus.syscall.Program;
 import java.util.ArrayList;
 import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;

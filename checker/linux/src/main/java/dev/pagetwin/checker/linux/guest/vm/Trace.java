@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.linux.guest.vm;
 
-import dev.pagetwin.spec.syscall.Content;
-import dev.pagetwin.spec.syscall.Observation;
+import dev.pagetwin.checker.litmus.syscall.Content;
+import dev.pagetwin.checker.litmus.syscall.Observation;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;

@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.linux.guest.vm;
 
-import dev.pagetwin.spec.syscall.Call;
-import dev.pagetwin.spec.syscall.Program;
+import dev.pagetwin.checker.litmus.syscall.Call;
+import dev.pagetwin.checker.litmus.syscall.Program;
 import java.util.BitSet;
 import java.util.function.Supplier;
 import org.checkerframework.checker.nullness.qual.Nullable;

@@ -1,9 +1,9 @@
 package dev.pagetwin.checker.linux.guest.vm;
 
 import dev.pagetwin.checker.common.host.Directories;
-import dev.pagetwin.spec.syscall.Arg;
-import dev.pagetwin.spec.syscall.Call;
-import dev.pagetwin.spec.syscall.Errno;
+import dev.pagetwin.checker.litmus.syscall.Arg;
+import dev.pagetwin.checker.litmus.syscall.Call;
+import dev.pagetwin.checker.litmus.syscall.Errno;
 import java.nio.file.Path;
 import java.util.BitSet;
 import java.util.LinkedHashMap;

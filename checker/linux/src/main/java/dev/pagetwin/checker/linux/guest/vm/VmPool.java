@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.linux.guest.vm;
 
-import dev.pagetwin.spec.syscall.Call;
-import dev.pagetwin.spec.syscall.CallType;
+import dev.pagetwin.checker.litmus.syscall.Call;
+import dev.pagetwin.checker.litmus.syscall.CallType;
 import java.util.ArrayDeque;
 import java.util.BitSet;
 import java.util.Deque;

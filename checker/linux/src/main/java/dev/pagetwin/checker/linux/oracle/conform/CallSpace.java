@@ -1,15 +1,15 @@
 package dev.pagetwin.checker.linux.oracle.conform;
 
 import dev.pagetwin.checker.common.host.Section;
+import dev.pagetwin.checker.litmus.plan.CallPlans;
+import dev.pagetwin.checker.litmus.plan.FolioSizes;
+import dev.pagetwin.checker.litmus.syscall.Arg;
+import dev.pagetwin.checker.litmus.syscall.Call;
+import dev.pagetwin.checker.litmus.syscall.CallType;
+import dev.pagetwin.checker.litmus.syscall.Program;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Profile;
-import dev.pagetwin.spec.plan.CallPlans;
-import dev.pagetwin.spec.plan.FolioSizes;
 import dev.pagetwin.spec.state.MmId;
-import dev.pagetwin.spec.syscall.Arg;
-import dev.pagetwin.spec.syscall.Call;
-import dev.pagetwin.spec.syscall.CallType;
-import dev.pagetwin.spec.syscall.Program;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;

@@ -3,19 +3,19 @@ package dev.pagetwin.checker.linux.oracle.conform;
 import dev.pagetwin.checker.common.result.Progress;
 import dev.pagetwin.checker.common.stop.Unsupported;
 import dev.pagetwin.checker.common.text.Phrases;
+import dev.pagetwin.checker.litmus.page.AbstractPage;
+import dev.pagetwin.checker.litmus.page.AbstractPage.Flag;
+import dev.pagetwin.checker.litmus.plan.Choosing;
+import dev.pagetwin.checker.litmus.plan.PlanLimit;
+import dev.pagetwin.checker.litmus.syscall.Call;
+import dev.pagetwin.checker.litmus.syscall.CallType;
+import dev.pagetwin.checker.litmus.syscall.Memory;
+import dev.pagetwin.checker.litmus.syscall.Program;
+import dev.pagetwin.checker.litmus.syscall.Step;
+import dev.pagetwin.checker.litmus.syscall.Vma;
 import dev.pagetwin.checker.model.report.diagram.SeenOnLinux;
 import dev.pagetwin.checker.model.report.diagram.Sighting;
 import dev.pagetwin.spec.Machine;
-import dev.pagetwin.spec.page.AbstractPage;
-import dev.pagetwin.spec.page.AbstractPage.Flag;
-import dev.pagetwin.spec.plan.Choosing;
-import dev.pagetwin.spec.plan.Limit;
-import dev.pagetwin.spec.syscall.Call;
-import dev.pagetwin.spec.syscall.CallType;
-import dev.pagetwin.spec.syscall.Memory;
-import dev.pagetwin.spec.syscall.Program;
-import dev.pagetwin.spec.syscall.Step;
-import dev.pagetwin.spec.syscall.Vma;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -81,7 +81,7 @@ public final class Conformance {
             List<AbstractPage> pages,
             Set<SpaceModel.State> model,
             Set<Flag> ignored,
-            Set<Limit> limits) {
+            Set<PlanLimit> limits) {
         Identity identity() {
             List<Vma> vmas = new ArrayList<>();
             for (int mm = 0; mm < Memory.PROCESSES; mm++) {
@@ -230,7 +230,7 @@ public final class Conformance {
         Map<List<AbstractPage>, Set<SpaceModel.State>> results = results(model, ends, node.ignored());
         results.keySet().forEach(result -> inModel.add(node.pages(), call, result));
         Set<SpaceModel.State> agreeing = results.get(observed);
-        Set<Limit> limits = ends.limits();
+        Set<PlanLimit> limits = ends.limits();
         limits.addAll(node.limits());
         if (agreeing == null) {
             Mismatch mismatch = Mismatch.closest(

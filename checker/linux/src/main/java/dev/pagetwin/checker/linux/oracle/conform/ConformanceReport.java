@@ -4,9 +4,9 @@ import dev.pagetwin.checker.common.report.Colours;
 import dev.pagetwin.checker.common.report.Table;
 import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.common.text.Wrap;
+import dev.pagetwin.checker.litmus.page.AbstractPage;
+import dev.pagetwin.checker.litmus.plan.PlanLimit;
 import dev.pagetwin.checker.model.script.litmus.ModelLimit;
-import dev.pagetwin.spec.page.AbstractPage;
-import dev.pagetwin.spec.plan.Limit;
 import dev.pagetwin.spec.preset.LinuxRelease;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -56,7 +56,7 @@ public record ConformanceReport(Conformance search, Map<ModelLimit, List<String>
     private List<Mismatch> unexplained(String title) {
         List<Mismatch> left = new ArrayList<>(mismatches(title));
         limits.forEach((limit, titles) -> {
-            Limit name = limit.name();
+            PlanLimit name = limit.name();
             if (titles.contains(title)) {
                 left.removeIf(mismatch -> name == null || mismatch.limitsMet().contains(name));
             }

@@ -4,11 +4,11 @@ import dev.pagetwin.checker.common.stop.Unsupported;
 import dev.pagetwin.checker.linux.guest.observe.PageState;
 import dev.pagetwin.checker.linux.guest.vm.GuestState;
 import dev.pagetwin.checker.linux.guest.vm.MmuTrace;
+import dev.pagetwin.checker.litmus.page.AbstractPage;
+import dev.pagetwin.checker.litmus.page.AbstractPage.Backing;
+import dev.pagetwin.checker.litmus.page.AbstractPage.Entry;
+import dev.pagetwin.checker.litmus.page.AbstractPage.Flag;
 import dev.pagetwin.spec.monitor.Descriptor;
-import dev.pagetwin.spec.page.AbstractPage;
-import dev.pagetwin.spec.page.AbstractPage.Backing;
-import dev.pagetwin.spec.page.AbstractPage.Entry;
-import dev.pagetwin.spec.page.AbstractPage.Flag;
 import java.util.Arrays;
 import org.checkerframework.checker.nullness.qual.Nullable;
 

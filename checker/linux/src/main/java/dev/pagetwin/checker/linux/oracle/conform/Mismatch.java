@@ -1,10 +1,10 @@
 package dev.pagetwin.checker.linux.oracle.conform;
 
-import dev.pagetwin.spec.page.AbstractPage;
-import dev.pagetwin.spec.page.AbstractPage.Flag;
-import dev.pagetwin.spec.plan.Limit;
-import dev.pagetwin.spec.syscall.Call;
-import dev.pagetwin.spec.syscall.Program;
+import dev.pagetwin.checker.litmus.page.AbstractPage;
+import dev.pagetwin.checker.litmus.page.AbstractPage.Flag;
+import dev.pagetwin.checker.litmus.plan.PlanLimit;
+import dev.pagetwin.checker.litmus.syscall.Call;
+import dev.pagetwin.checker.litmus.syscall.Program;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
@@ -28,7 +28,7 @@ record Mismatch(
         AbstractPage linux,
         @Nullable AbstractPage model,
         String failure,
-        Set<Limit> limitsMet) {
+        Set<PlanLimit> limitsMet) {
     /** The flags that count only if nothing else differs. After a difference in these, the search goes on without them. */
     static final Set<Flag> MINOR = Set.of(Flag.CONT, Flag.DIRTY_PTE, Flag.DIRTY_FOLIO);
 
@@ -44,7 +44,7 @@ record Mismatch(
             List<AbstractPage> before,
             List<AbstractPage> linux,
             Set<List<AbstractPage>> results,
-            Set<Limit> limitsMet) {
+            Set<PlanLimit> limitsMet) {
         if (results.isEmpty()) {
             return new Mismatch(program, addresses.get(0), before.get(0), linux.get(0), null, "", limitsMet);
         }

@@ -1,8 +1,8 @@
 package dev.pagetwin.checker.linux.oracle.conform;
 
 import dev.pagetwin.checker.common.stop.Unsupported;
-import dev.pagetwin.spec.page.AbstractPage;
-import dev.pagetwin.spec.syscall.Call;
+import dev.pagetwin.checker.litmus.page.AbstractPage;
+import dev.pagetwin.checker.litmus.syscall.Call;
 import java.util.List;
 
 /** A kernel that shows the state of its pages. */

@@ -1,5 +1,15 @@
 package dev.pagetwin.checker.linux.oracle.conform;
 
+import dev.pagetwin.checker.litmus.page.AbstractPage;
+import dev.pagetwin.checker.litmus.page.AbstractPage.Flag;
+import dev.pagetwin.checker.litmus.plan.CallPlans;
+import dev.pagetwin.checker.litmus.plan.Choosing;
+import dev.pagetwin.checker.litmus.plan.Plan;
+import dev.pagetwin.checker.litmus.plan.PlanLimit;
+import dev.pagetwin.checker.litmus.plan.PlanMove;
+import dev.pagetwin.checker.litmus.plan.Remark;
+import dev.pagetwin.checker.litmus.syscall.Arg;
+import dev.pagetwin.checker.litmus.syscall.Call;
 import dev.pagetwin.checker.model.design.Designs;
 import dev.pagetwin.checker.model.report.diagram.Arrow;
 import dev.pagetwin.checker.model.report.diagram.Projection;
@@ -13,19 +23,9 @@ import dev.pagetwin.spec.op.Finishing;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.Ops;
 import dev.pagetwin.spec.op.Shmem;
-import dev.pagetwin.spec.page.AbstractPage;
-import dev.pagetwin.spec.page.AbstractPage.Flag;
-import dev.pagetwin.spec.plan.CallPlans;
-import dev.pagetwin.spec.plan.Choosing;
-import dev.pagetwin.spec.plan.Limit;
-import dev.pagetwin.spec.plan.Move;
-import dev.pagetwin.spec.plan.Plan;
-import dev.pagetwin.spec.plan.Remark;
 import dev.pagetwin.spec.state.MmId;
 import dev.pagetwin.spec.state.Pte;
 import dev.pagetwin.spec.state.Va;
-import dev.pagetwin.spec.syscall.Arg;
-import dev.pagetwin.spec.syscall.Call;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.HashMap;
@@ -49,7 +49,7 @@ final class SpaceModel {
      * @param lacking what the model lacks for the other ways
      * @param limits the limits that any way has met
      */
-    record Ends(Map<State, Set<Sighting>> arrows, Set<String> lacking, Set<Limit> limits) {
+    record Ends(Map<State, Set<Sighting>> arrows, Set<String> lacking, Set<PlanLimit> limits) {
         /** The arrows that the call has taken, whichever of these states it has ended in. */
         Set<Sighting> surelyTaken(Set<State> states) {
             return states.stream()
@@ -90,7 +90,7 @@ final class SpaceModel {
     }
 
     Ends after(Set<State> states, Call call) {
-        Ends ends = new Ends(new LinkedHashMap<>(), new TreeSet<>(), EnumSet.noneOf(Limit.class));
+        Ends ends = new Ends(new LinkedHashMap<>(), new TreeSet<>(), EnumSet.noneOf(PlanLimit.class));
         Map<Point, Set<Sighting>> reached = new HashMap<>();
         Plan plan = plans.of(call);
         for (State state : states) {
@@ -111,10 +111,10 @@ final class SpaceModel {
             reached.put(point, sure);
         }
         State state = point.state();
-        for (Move move : point.rest().next(state.machine(), choices)) {
+        for (PlanMove move : point.rest().next(state.machine(), choices)) {
             for (Remark remark : move.remarks()) {
                 if (remark.kind() == Remark.Kind.LIMIT) {
-                    ends.limits().add(Limit.valueOf(remark.value()));
+                    ends.limits().add(PlanLimit.valueOf(remark.value()));
                 }
             }
             Op op = move.op();

@@ -6,7 +6,7 @@ import dev.pagetwin.checker.linux.oracle.Failure;
 import dev.pagetwin.checker.linux.oracle.Outcome;
 import dev.pagetwin.checker.linux.oracle.Regression;
 import dev.pagetwin.checker.linux.oracle.Runner;
-import dev.pagetwin.spec.syscall.Program;
+import dev.pagetwin.checker.litmus.syscall.Program;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.Collections;

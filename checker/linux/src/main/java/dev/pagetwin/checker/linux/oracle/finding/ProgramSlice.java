@@ -1,10 +1,10 @@
 package dev.pagetwin.checker.linux.oracle.finding;
 
-import dev.pagetwin.spec.syscall.Arg;
-import dev.pagetwin.spec.syscall.Call;
-import dev.pagetwin.spec.syscall.Program;
-import dev.pagetwin.spec.syscall.Range;
-import dev.pagetwin.spec.syscall.Step;
+import dev.pagetwin.checker.litmus.syscall.Arg;
+import dev.pagetwin.checker.litmus.syscall.Call;
+import dev.pagetwin.checker.litmus.syscall.Program;
+import dev.pagetwin.checker.litmus.syscall.Range;
+import dev.pagetwin.checker.litmus.syscall.Step;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;

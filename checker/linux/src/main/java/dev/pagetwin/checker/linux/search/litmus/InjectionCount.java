@@ -7,8 +7,8 @@ import dev.pagetwin.checker.linux.search.CounterGroup;
 import dev.pagetwin.checker.linux.search.Job;
 import dev.pagetwin.checker.linux.search.Worker;
 import dev.pagetwin.checker.litmus.Variant;
-import dev.pagetwin.spec.syscall.Arg;
-import dev.pagetwin.spec.syscall.Program;
+import dev.pagetwin.checker.litmus.syscall.Arg;
+import dev.pagetwin.checker.litmus.syscall.Program;
 
 /**
  * The job that counts, as {@link Counter#INJECTED}, the values of fail-nth that make something fail in a call.

@@ -9,7 +9,7 @@ import dev.pagetwin.checker.litmus.Answer;
 import dev.pagetwin.checker.litmus.CaseRuns;
 import dev.pagetwin.checker.litmus.Litmus;
 import dev.pagetwin.checker.litmus.Variant;
-import dev.pagetwin.spec.syscall.Program;
+import dev.pagetwin.checker.litmus.syscall.Program;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.HashMap;

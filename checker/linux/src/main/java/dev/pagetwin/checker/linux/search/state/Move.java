@@ -4,9 +4,9 @@ import dev.pagetwin.checker.common.result.Output;
 import dev.pagetwin.checker.linux.guest.calls.CallRow;
 import dev.pagetwin.checker.linux.guest.calls.CallTable;
 import dev.pagetwin.checker.linux.guest.calls.CallTable.Part;
-import dev.pagetwin.spec.syscall.Arg;
-import dev.pagetwin.spec.syscall.Call;
-import dev.pagetwin.spec.syscall.CallType;
+import dev.pagetwin.checker.litmus.syscall.Arg;
+import dev.pagetwin.checker.litmus.syscall.Call;
+import dev.pagetwin.checker.litmus.syscall.CallType;
 import java.util.Locale;
 
 /**

@@ -3,7 +3,7 @@ package dev.pagetwin.checker.linux.search.strategy;
 import dev.pagetwin.checker.linux.search.Transition;
 import dev.pagetwin.checker.linux.search.state.Dimension.Value;
 import dev.pagetwin.checker.linux.search.state.StartState;
-import dev.pagetwin.spec.syscall.CallType;
+import dev.pagetwin.checker.litmus.syscall.CallType;
 
 /** A type of call, with the two dimensions of its state that decide most about the code that it runs. */
 record CallOnFolio(CallType type, Value backing, Value folio, boolean ranPatch) {

@@ -4,7 +4,7 @@ import dev.pagetwin.checker.linux.guest.calls.CallRow;
 import dev.pagetwin.checker.linux.guest.calls.CallRow.Condition;
 import dev.pagetwin.checker.linux.guest.calls.CallTable;
 import dev.pagetwin.checker.linux.search.state.Dice;
-import dev.pagetwin.spec.syscall.CallType;
+import dev.pagetwin.checker.litmus.syscall.CallType;
 import java.util.List;
 import java.util.Set;
 

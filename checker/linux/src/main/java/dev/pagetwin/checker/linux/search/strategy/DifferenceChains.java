@@ -15,7 +15,7 @@ import dev.pagetwin.checker.linux.search.state.Dimension.Value;
 import dev.pagetwin.checker.linux.search.state.Move;
 import dev.pagetwin.checker.linux.search.state.StartState;
 import dev.pagetwin.checker.linux.search.state.State;
-import dev.pagetwin.spec.syscall.CallType;
+import dev.pagetwin.checker.litmus.syscall.CallType;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;

@@ -17,7 +17,7 @@ import dev.pagetwin.checker.linux.search.state.Move;
 import dev.pagetwin.checker.linux.search.state.Race;
 import dev.pagetwin.checker.linux.search.state.StartState;
 import dev.pagetwin.checker.linux.search.state.State;
-import dev.pagetwin.spec.syscall.Call;
+import dev.pagetwin.checker.litmus.syscall.Call;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;

@@ -13,7 +13,7 @@ import dev.pagetwin.checker.linux.search.Transition;
 import dev.pagetwin.checker.linux.search.Worker;
 import dev.pagetwin.checker.linux.search.state.Race;
 import dev.pagetwin.checker.linux.search.state.State;
-import dev.pagetwin.spec.syscall.Arg;
+import dev.pagetwin.checker.litmus.syscall.Arg;
 import java.util.List;
 import java.util.Map;
 

@@ -14,9 +14,9 @@ import dev.pagetwin.checker.linux.search.Worker;
 import dev.pagetwin.checker.linux.search.state.Dice;
 import dev.pagetwin.checker.linux.search.state.Race;
 import dev.pagetwin.checker.linux.search.state.State;
-import dev.pagetwin.spec.syscall.Arg;
-import dev.pagetwin.spec.syscall.Call;
-import dev.pagetwin.spec.syscall.CallType;
+import dev.pagetwin.checker.litmus.syscall.Arg;
+import dev.pagetwin.checker.litmus.syscall.Call;
+import dev.pagetwin.checker.litmus.syscall.CallType;
 import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 

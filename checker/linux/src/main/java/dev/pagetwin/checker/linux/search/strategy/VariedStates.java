@@ -5,7 +5,7 @@ import dev.pagetwin.checker.linux.search.Transition;
 import dev.pagetwin.checker.linux.search.TryCounts;
 import dev.pagetwin.checker.linux.search.Visit.Plan;
 import dev.pagetwin.checker.linux.search.state.Dimension.Value;
-import dev.pagetwin.spec.syscall.CallType;
+import dev.pagetwin.checker.litmus.syscall.CallType;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;

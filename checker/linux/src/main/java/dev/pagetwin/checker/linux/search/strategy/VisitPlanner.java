@@ -14,7 +14,7 @@ import dev.pagetwin.checker.linux.search.state.Dimension.Value;
 import dev.pagetwin.checker.linux.search.state.Move;
 import dev.pagetwin.checker.linux.search.state.StartState;
 import dev.pagetwin.checker.linux.search.state.State;
-import dev.pagetwin.spec.syscall.Arg;
+import dev.pagetwin.checker.litmus.syscall.Arg;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;

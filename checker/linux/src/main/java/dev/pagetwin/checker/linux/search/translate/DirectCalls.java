@@ -1,5 +1,10 @@
 package dev.pagetwin.checker.linux.search.translate;
 
+import dev.pagetwin.checker.litmus.plan.OpCalls;
+import dev.pagetwin.checker.litmus.syscall.Arg;
+import dev.pagetwin.checker.litmus.syscall.Call;
+import dev.pagetwin.checker.litmus.syscall.CallType;
+import dev.pagetwin.checker.litmus.syscall.Content;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.op.Age;
 import dev.pagetwin.spec.op.Cow;
@@ -18,14 +23,9 @@ import dev.pagetwin.spec.op.TagRange;
 import dev.pagetwin.spec.op.Unpin;
 import dev.pagetwin.spec.op.Willneed;
 import dev.pagetwin.spec.op.ZeroPage;
-import dev.pagetwin.spec.plan.OpCalls;
 import dev.pagetwin.spec.state.MmId;
 import dev.pagetwin.spec.state.Offset;
 import dev.pagetwin.spec.state.Va;
-import dev.pagetwin.spec.syscall.Arg;
-import dev.pagetwin.spec.syscall.Call;
-import dev.pagetwin.spec.syscall.CallType;
-import dev.pagetwin.spec.syscall.Content;
 import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 

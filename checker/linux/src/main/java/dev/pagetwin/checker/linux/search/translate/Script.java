@@ -1,15 +1,15 @@
 package dev.pagetwin.checker.linux.search.translate;
 
+import dev.pagetwin.checker.litmus.syscall.Arg;
+import dev.pagetwin.checker.litmus.syscall.Call;
+import dev.pagetwin.checker.litmus.syscall.CallType;
+import dev.pagetwin.checker.litmus.syscall.Memory;
+import dev.pagetwin.checker.litmus.syscall.Program;
+import dev.pagetwin.checker.litmus.syscall.Range;
+import dev.pagetwin.checker.litmus.syscall.Step;
+import dev.pagetwin.checker.litmus.syscall.Vma;
 import dev.pagetwin.spec.state.MmId;
 import dev.pagetwin.spec.state.Va;
-import dev.pagetwin.spec.syscall.Arg;
-import dev.pagetwin.spec.syscall.Call;
-import dev.pagetwin.spec.syscall.CallType;
-import dev.pagetwin.spec.syscall.Memory;
-import dev.pagetwin.spec.syscall.Program;
-import dev.pagetwin.spec.syscall.Range;
-import dev.pagetwin.spec.syscall.Step;
-import dev.pagetwin.spec.syscall.Vma;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;

@@ -2,6 +2,10 @@ package dev.pagetwin.checker.linux.search.translate;
 
 import dev.pagetwin.checker.linux.guest.calls.Capabilities;
 import dev.pagetwin.checker.linux.guest.calls.Feature;
+import dev.pagetwin.checker.litmus.syscall.Arg;
+import dev.pagetwin.checker.litmus.syscall.Call;
+import dev.pagetwin.checker.litmus.syscall.CallType;
+import dev.pagetwin.checker.litmus.syscall.Program;
 import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Profile;
@@ -10,10 +14,6 @@ import dev.pagetwin.spec.op.Large;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.Pmd;
 import dev.pagetwin.spec.op.Split;
-import dev.pagetwin.spec.syscall.Arg;
-import dev.pagetwin.spec.syscall.Call;
-import dev.pagetwin.spec.syscall.CallType;
-import dev.pagetwin.spec.syscall.Program;
 import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 

@@ -1,6 +1,9 @@
 package dev.pagetwin.checker.linux.search.translate;
 
 import dev.pagetwin.checker.linux.guest.calls.Capabilities;
+import dev.pagetwin.checker.litmus.syscall.Arg;
+import dev.pagetwin.checker.litmus.syscall.CallType;
+import dev.pagetwin.checker.litmus.syscall.Range;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.op.Batch;
 import dev.pagetwin.spec.op.Collapse;
@@ -27,9 +30,6 @@ import dev.pagetwin.spec.state.Pfn;
 import dev.pagetwin.spec.state.Pte;
 import dev.pagetwin.spec.state.SlotId;
 import dev.pagetwin.spec.state.Va;
-import dev.pagetwin.spec.syscall.Arg;
-import dev.pagetwin.spec.syscall.CallType;
-import dev.pagetwin.spec.syscall.Range;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.BiPredicate;

@@ -2,7 +2,7 @@ package dev.pagetwin.checker.linux.series.coverage;
 
 import dev.pagetwin.checker.common.result.RunContext;
 import dev.pagetwin.checker.linux.series.coverage.ChangedLine.Status;
-import dev.pagetwin.spec.syscall.Program;
+import dev.pagetwin.checker.litmus.syscall.Program;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.HashSet;

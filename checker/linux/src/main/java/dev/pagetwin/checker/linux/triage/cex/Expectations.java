@@ -1,16 +1,16 @@
 package dev.pagetwin.checker.linux.triage.cex;
 
-import dev.pagetwin.spec.syscall.Arg;
-import dev.pagetwin.spec.syscall.Call;
-import dev.pagetwin.spec.syscall.CallType;
-import dev.pagetwin.spec.syscall.Content;
-import dev.pagetwin.spec.syscall.Memory;
-import dev.pagetwin.spec.syscall.Observation;
-import dev.pagetwin.spec.syscall.Oracle;
-import dev.pagetwin.spec.syscall.Program;
-import dev.pagetwin.spec.syscall.Step;
-import dev.pagetwin.spec.syscall.Violation;
-import dev.pagetwin.spec.syscall.Vma;
+import dev.pagetwin.checker.litmus.syscall.Arg;
+import dev.pagetwin.checker.litmus.syscall.Call;
+import dev.pagetwin.checker.litmus.syscall.CallType;
+import dev.pagetwin.checker.litmus.syscall.Content;
+import dev.pagetwin.checker.litmus.syscall.Memory;
+import dev.pagetwin.checker.litmus.syscall.Observation;
+import dev.pagetwin.checker.litmus.syscall.Program;
+import dev.pagetwin.checker.litmus.syscall.Step;
+import dev.pagetwin.checker.litmus.syscall.SyscallOracle;
+import dev.pagetwin.checker.litmus.syscall.Violation;
+import dev.pagetwin.checker.litmus.syscall.Vma;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -32,7 +32,7 @@ final class Expectations {
 
     static List<ReproducerCheck> of(Program program) {
         List<ReproducerCheck> checks = new ArrayList<>();
-        Oracle oracle = Oracle.initial(program.setup());
+        SyscallOracle oracle = SyscallOracle.initial(program.setup());
         for (int index = 1; index <= program.calls().size(); index++) {
             Call call = program.calls().get(index - 1);
             Memory memory = oracle.memory();
@@ -79,7 +79,7 @@ final class Expectations {
                 : Observation.Fault.SIGSEGV;
     }
 
-    private static Oracle after(Oracle oracle, Call call, List<Observation.Fault> faults) {
+    private static SyscallOracle after(SyscallOracle oracle, Call call, List<Observation.Fault> faults) {
         List<Observation.Access> pages = faults.stream()
                 .map(fault -> new Observation.Access(fault, Content.ZERO))
                 .toList();

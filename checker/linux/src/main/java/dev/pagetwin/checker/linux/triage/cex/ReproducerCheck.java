@@ -1,10 +1,10 @@
 package dev.pagetwin.checker.linux.triage.cex;
 
-import dev.pagetwin.spec.syscall.Arg;
-import dev.pagetwin.spec.syscall.Call;
-import dev.pagetwin.spec.syscall.Observation;
-import dev.pagetwin.spec.syscall.Program;
-import dev.pagetwin.spec.syscall.Violation;
+import dev.pagetwin.checker.litmus.syscall.Arg;
+import dev.pagetwin.checker.litmus.syscall.Call;
+import dev.pagetwin.checker.litmus.syscall.Observation;
+import dev.pagetwin.checker.litmus.syscall.Program;
+import dev.pagetwin.checker.litmus.syscall.Violation;
 import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.LongStream;

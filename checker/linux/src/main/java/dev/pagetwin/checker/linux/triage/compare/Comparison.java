@@ -8,7 +8,7 @@ import dev.pagetwin.checker.linux.search.Corpus;
 import dev.pagetwin.checker.linux.search.JobResult;
 import dev.pagetwin.checker.linux.search.Transition;
 import dev.pagetwin.checker.linux.search.Worker;
-import dev.pagetwin.spec.syscall.CallType;
+import dev.pagetwin.checker.litmus.syscall.CallType;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;

@@ -5,7 +5,7 @@ import dev.pagetwin.checker.linux.guest.observe.Costs.Metric;
 import dev.pagetwin.checker.linux.search.Transition;
 import dev.pagetwin.checker.linux.search.state.Dimension;
 import dev.pagetwin.checker.linux.search.state.StartState;
-import dev.pagetwin.spec.syscall.CallType;
+import dev.pagetwin.checker.litmus.syscall.CallType;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.LinkedHashMap;

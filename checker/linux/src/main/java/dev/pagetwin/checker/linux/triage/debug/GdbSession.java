@@ -9,7 +9,7 @@ import dev.pagetwin.checker.linux.guest.vm.Trace;
 import dev.pagetwin.checker.linux.guest.vm.Vm;
 import dev.pagetwin.checker.linux.guest.vm.VmConfig;
 import dev.pagetwin.checker.linux.oracle.Runner;
-import dev.pagetwin.spec.syscall.Program;
+import dev.pagetwin.checker.litmus.syscall.Program;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

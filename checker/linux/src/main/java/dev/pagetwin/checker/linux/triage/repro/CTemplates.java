@@ -2,8 +2,8 @@ package dev.pagetwin.checker.linux.triage.repro;
 
 import dev.pagetwin.checker.common.csyntax.Lexer;
 import dev.pagetwin.checker.common.host.Resource;
-import dev.pagetwin.spec.syscall.Arg;
-import dev.pagetwin.spec.syscall.Call;
+import dev.pagetwin.checker.litmus.syscall.Arg;
+import dev.pagetwin.checker.litmus.syscall.Call;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

@@ -1,12 +1,12 @@
 package dev.pagetwin.checker.linux.triage.timeline;
 
 import dev.pagetwin.checker.linux.oracle.finding.Finding;
-import dev.pagetwin.spec.syscall.Arg;
-import dev.pagetwin.spec.syscall.Call;
-import dev.pagetwin.spec.syscall.Memory;
-import dev.pagetwin.spec.syscall.Range;
-import dev.pagetwin.spec.syscall.Step;
-import dev.pagetwin.spec.syscall.Violation;
+import dev.pagetwin.checker.litmus.syscall.Arg;
+import dev.pagetwin.checker.litmus.syscall.Call;
+import dev.pagetwin.checker.litmus.syscall.Memory;
+import dev.pagetwin.checker.litmus.syscall.Range;
+import dev.pagetwin.checker.litmus.syscall.Step;
+import dev.pagetwin.checker.litmus.syscall.Violation;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.LinkedHashSet;

@@ -2,10 +2,10 @@ package dev.pagetwin.checker.linux.guest.calls;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.pagetwin.spec.syscall.Arg;
-import dev.pagetwin.spec.syscall.Call;
-import dev.pagetwin.spec.syscall.CallType;
-import dev.pagetwin.spec.syscall.Program;
+import dev.pagetwin.checker.litmus.syscall.Arg;
+import dev.pagetwin.checker.litmus.syscall.Call;
+import dev.pagetwin.checker.litmus.syscall.CallType;
+import dev.pagetwin.checker.litmus.syscall.Program;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.EnumSet;

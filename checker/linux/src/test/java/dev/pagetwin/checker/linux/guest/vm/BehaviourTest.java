@@ -3,7 +3,7 @@ package dev.pagetwin.checker.linux.guest.vm;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.pagetwin.checker.linux.guest.observe.Behaviour;
-import dev.pagetwin.spec.syscall.Program;
+import dev.pagetwin.checker.litmus.syscall.Program;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.List;

@@ -1,18 +1,18 @@
 package dev.pagetwin.checker.linux.guest.vm;
 
-import dev.pagetwin.spec.syscall.Arg;
-import dev.pagetwin.spec.syscall.Call;
-import dev.pagetwin.spec.syscall.Compatibility;
-import dev.pagetwin.spec.syscall.Content;
-import dev.pagetwin.spec.syscall.Content.Field;
-import dev.pagetwin.spec.syscall.Memory;
-import dev.pagetwin.spec.syscall.Observation;
-import dev.pagetwin.spec.syscall.Observation.Access;
-import dev.pagetwin.spec.syscall.Observation.Fault;
-import dev.pagetwin.spec.syscall.Oracle;
-import dev.pagetwin.spec.syscall.Step;
-import dev.pagetwin.spec.syscall.Violation;
-import dev.pagetwin.spec.syscall.Vma;
+import dev.pagetwin.checker.litmus.syscall.Arg;
+import dev.pagetwin.checker.litmus.syscall.Call;
+import dev.pagetwin.checker.litmus.syscall.Compatibility;
+import dev.pagetwin.checker.litmus.syscall.Content;
+import dev.pagetwin.checker.litmus.syscall.Content.Field;
+import dev.pagetwin.checker.litmus.syscall.Memory;
+import dev.pagetwin.checker.litmus.syscall.Observation;
+import dev.pagetwin.checker.litmus.syscall.Observation.Access;
+import dev.pagetwin.checker.litmus.syscall.Observation.Fault;
+import dev.pagetwin.checker.litmus.syscall.Step;
+import dev.pagetwin.checker.litmus.syscall.SyscallOracle;
+import dev.pagetwin.checker.litmus.syscall.Violation;
+import dev.pagetwin.checker.litmus.syscall.Vma;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
@@ -24,10 +24,10 @@ final class CorrectAnswers {
     private static final Comparator<Content> PREFERENCE =
             Comparator.<Content, Boolean>comparing(Content.ZERO::equals).thenComparing(Content::hashCode);
 
-    private Oracle oracle;
+    private SyscallOracle oracle;
 
     CorrectAnswers(Call setup) {
-        oracle = Oracle.initial(setup);
+        oracle = SyscallOracle.initial(setup);
     }
 
     /** Makes a call. Those of a race run in sequence, which is one of the orders that are allowed. */

@@ -2,7 +2,7 @@ package dev.pagetwin.checker.linux.guest.vm;
 
 import dev.pagetwin.checker.common.result.Output;
 import dev.pagetwin.checker.linux.guest.observe.LeakCounter;
-import dev.pagetwin.spec.syscall.Call;
+import dev.pagetwin.checker.litmus.syscall.Call;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;

@@ -1,8 +1,8 @@
 package dev.pagetwin.checker.linux.guest.vm;
 
-import dev.pagetwin.spec.syscall.Arg;
-import dev.pagetwin.spec.syscall.Call;
-import dev.pagetwin.spec.syscall.CallType;
+import dev.pagetwin.checker.litmus.syscall.Arg;
+import dev.pagetwin.checker.litmus.syscall.Call;
+import dev.pagetwin.checker.litmus.syscall.CallType;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;

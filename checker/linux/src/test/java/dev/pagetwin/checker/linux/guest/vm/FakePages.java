@@ -1,9 +1,9 @@
 package dev.pagetwin.checker.linux.guest.vm;
 
 import dev.pagetwin.checker.linux.guest.observe.PageState;
-import dev.pagetwin.spec.syscall.Arg;
-import dev.pagetwin.spec.syscall.Call;
-import dev.pagetwin.spec.syscall.Memory;
+import dev.pagetwin.checker.litmus.syscall.Arg;
+import dev.pagetwin.checker.litmus.syscall.Call;
+import dev.pagetwin.checker.litmus.syscall.Memory;
 import java.util.Arrays;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;

@@ -1,6 +1,6 @@
 package dev.pagetwin.checker.linux.guest.vm;
 
-import dev.pagetwin.spec.syscall.Arg;
+import dev.pagetwin.checker.litmus.syscall.Arg;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;

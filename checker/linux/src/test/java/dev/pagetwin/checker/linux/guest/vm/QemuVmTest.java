@@ -10,7 +10,7 @@ import dev.pagetwin.checker.linux.guest.setup.FakeCache;
 import dev.pagetwin.checker.linux.guest.setup.KernelCache;
 import dev.pagetwin.checker.linux.guest.setup.Mirror;
 import dev.pagetwin.checker.linux.guest.setup.Setup;
-import dev.pagetwin.spec.syscall.Program;
+import dev.pagetwin.checker.litmus.syscall.Program;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

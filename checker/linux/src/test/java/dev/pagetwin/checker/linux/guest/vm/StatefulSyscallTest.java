@@ -2,12 +2,12 @@ package dev.pagetwin.checker.linux.guest.vm;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.pagetwin.spec.syscall.Arg;
-import dev.pagetwin.spec.syscall.Call;
-import dev.pagetwin.spec.syscall.Oracle;
-import dev.pagetwin.spec.syscall.Program;
-import dev.pagetwin.spec.syscall.Step;
-import dev.pagetwin.spec.syscall.Violation;
+import dev.pagetwin.checker.litmus.syscall.Arg;
+import dev.pagetwin.checker.litmus.syscall.Call;
+import dev.pagetwin.checker.litmus.syscall.Program;
+import dev.pagetwin.checker.litmus.syscall.Step;
+import dev.pagetwin.checker.litmus.syscall.SyscallOracle;
+import dev.pagetwin.checker.litmus.syscall.Violation;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
@@ -109,7 +109,7 @@ class StatefulSyscallTest {
     private static final class Lockstep {
         private final Vm vm;
         private final List<Call> calls = new ArrayList<>();
-        private Oracle oracle = Oracle.initial(SETUP);
+        private SyscallOracle oracle = SyscallOracle.initial(SETUP);
 
         Lockstep(Vm vm) {
             this.vm = vm;

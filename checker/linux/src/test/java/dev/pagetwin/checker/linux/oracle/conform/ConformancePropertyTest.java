@@ -7,12 +7,12 @@ import dev.pagetwin.checker.common.stop.Stop;
 import dev.pagetwin.checker.litmus.Answer;
 import dev.pagetwin.checker.litmus.Fact;
 import dev.pagetwin.checker.litmus.Litmus;
+import dev.pagetwin.checker.litmus.plan.PlanLimit;
 import dev.pagetwin.checker.model.check.litmus.DesignColumn;
 import dev.pagetwin.checker.model.design.Designs;
 import dev.pagetwin.checker.model.script.litmus.CaseResult;
 import dev.pagetwin.checker.model.script.litmus.ModelLimit;
 import dev.pagetwin.checker.model.twin.Compare;
-import dev.pagetwin.spec.plan.Limit;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -44,7 +44,7 @@ class ConformancePropertyTest {
     /** The facts that a program sees without {@code observe}. */
     private static final Set<String> VISIBLE = Set.of(Answer.RESULT, Answer.SIGNAL, "data", "tag");
 
-    private static final Set<Limit> BUGS_OF_LINUX = Set.of(Limit.SPLIT_OF_PARTLY_TAGGED, Limit.FREE_OF_SHARED_PAGE);
+    private static final Set<PlanLimit> BUGS_OF_LINUX = Set.of(PlanLimit.SPLIT_OF_PARTLY_TAGGED, PlanLimit.FREE_OF_SHARED_PAGE);
 
     private static final Map<String, StockColumn> KERNELS = new HashMap<>();
 

@@ -11,19 +11,19 @@ import dev.pagetwin.checker.linux.guest.observe.PageState;
 import dev.pagetwin.checker.linux.guest.vm.GuestState;
 import dev.pagetwin.checker.linux.verdict.ComparisonEvidence.ModelComparison;
 import dev.pagetwin.checker.linux.verdict.VerdictTable;
+import dev.pagetwin.checker.litmus.page.AbstractPage;
+import dev.pagetwin.checker.litmus.page.AbstractPage.Backing;
+import dev.pagetwin.checker.litmus.page.AbstractPage.Entry;
+import dev.pagetwin.checker.litmus.page.AbstractPage.Flag;
+import dev.pagetwin.checker.litmus.plan.PlanLimit;
+import dev.pagetwin.checker.litmus.plan.UsualChoices;
+import dev.pagetwin.checker.litmus.syscall.Call;
+import dev.pagetwin.checker.litmus.syscall.Program;
 import dev.pagetwin.checker.model.report.diagram.Arrow;
 import dev.pagetwin.checker.model.report.diagram.DiagramState;
 import dev.pagetwin.checker.model.report.diagram.Sighting;
 import dev.pagetwin.checker.model.script.litmus.ModelLimit;
-import dev.pagetwin.spec.page.AbstractPage;
-import dev.pagetwin.spec.page.AbstractPage.Backing;
-import dev.pagetwin.spec.page.AbstractPage.Entry;
-import dev.pagetwin.spec.page.AbstractPage.Flag;
-import dev.pagetwin.spec.plan.Limit;
-import dev.pagetwin.spec.plan.UsualChoices;
 import dev.pagetwin.spec.preset.LinuxRelease;
-import dev.pagetwin.spec.syscall.Call;
-import dev.pagetwin.spec.syscall.Program;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashSet;
@@ -178,11 +178,11 @@ class ConformanceTest {
     @Test
     void aListedDifferenceFailsIfTheModelHasNotMetItsLimit() {
         Conformance search = afterStore("madvise.pageout", SWAPPED.with(Flag.SAVED_TAGS, false));
-        assertThat(new ConformanceReport(search, listed(Limit.SHORT_RECLAIM)).unlisted())
+        assertThat(new ConformanceReport(search, listed(PlanLimit.SHORT_RECLAIM)).unlisted())
                 .containsExactly(NO_SAVED_TAGS);
     }
 
-    private static Map<ModelLimit, List<String>> listed(Limit name) {
+    private static Map<ModelLimit, List<String>> listed(PlanLimit name) {
         ModelLimit limit = new ModelLimit("known", "", name, Set.of(), /* onlyInSwap= */ false, List.of());
         return Map.of(limit, List.of(NO_SAVED_TAGS));
     }

@@ -3,7 +3,7 @@ package dev.pagetwin.checker.linux.oracle.finding;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.pagetwin.checker.linux.oracle.Failure;
-import dev.pagetwin.spec.syscall.Program;
+import dev.pagetwin.checker.litmus.syscall.Program;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;

@@ -8,7 +8,7 @@ import dev.pagetwin.checker.linux.search.FakeSearch;
 import dev.pagetwin.checker.linux.search.SearchBudget;
 import dev.pagetwin.checker.linux.search.Strategy;
 import dev.pagetwin.checker.linux.search.Visit.Checks;
-import dev.pagetwin.spec.syscall.CallType;
+import dev.pagetwin.checker.litmus.syscall.CallType;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;

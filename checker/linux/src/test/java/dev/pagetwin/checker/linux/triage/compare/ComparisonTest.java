@@ -14,7 +14,7 @@ import dev.pagetwin.checker.linux.search.Transition;
 import dev.pagetwin.checker.linux.search.Transition.Result;
 import dev.pagetwin.checker.linux.search.Visit.Checks;
 import dev.pagetwin.checker.linux.search.state.State;
-import dev.pagetwin.spec.syscall.CallType;
+import dev.pagetwin.checker.litmus.syscall.CallType;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;

@@ -11,8 +11,8 @@ import dev.pagetwin.checker.linux.search.state.AddressSpace;
 import dev.pagetwin.checker.linux.search.state.Race;
 import dev.pagetwin.checker.linux.search.state.State;
 import dev.pagetwin.checker.linux.search.strategy.RaceComparison;
-import dev.pagetwin.spec.syscall.Call;
-import dev.pagetwin.spec.syscall.CallType;
+import dev.pagetwin.checker.litmus.syscall.Call;
+import dev.pagetwin.checker.litmus.syscall.CallType;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 

@@ -6,7 +6,7 @@ import dev.pagetwin.checker.linux.guest.vm.Hooks;
 import dev.pagetwin.checker.linux.guest.vm.SnapshotTest;
 import dev.pagetwin.checker.linux.guest.vm.Trace;
 import dev.pagetwin.checker.linux.oracle.Runner;
-import dev.pagetwin.spec.syscall.Program;
+import dev.pagetwin.checker.litmus.syscall.Program;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;

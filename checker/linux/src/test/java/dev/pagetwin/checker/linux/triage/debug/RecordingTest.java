@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.pagetwin.checker.linux.guest.vm.Hooks;
 import dev.pagetwin.checker.linux.oracle.Failure;
-import dev.pagetwin.spec.syscall.Program;
+import dev.pagetwin.checker.litmus.syscall.Program;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;

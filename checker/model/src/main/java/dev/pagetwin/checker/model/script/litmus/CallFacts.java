@@ -1,6 +1,10 @@
 package dev.pagetwin.checker.model.script.litmus;
 
 import dev.pagetwin.checker.litmus.Answer;
+import dev.pagetwin.checker.litmus.plan.ReclaimPlans;
+import dev.pagetwin.checker.litmus.plan.Remark;
+import dev.pagetwin.checker.litmus.syscall.Arg;
+import dev.pagetwin.checker.litmus.syscall.Call;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.op.LargeSwapIn;
 import dev.pagetwin.spec.op.Migrate;
@@ -10,12 +14,8 @@ import dev.pagetwin.spec.op.Reclaim;
 import dev.pagetwin.spec.op.Storage;
 import dev.pagetwin.spec.op.SwapIn;
 import dev.pagetwin.spec.op.Willneed;
-import dev.pagetwin.spec.plan.ReclaimPlans;
-import dev.pagetwin.spec.plan.Remark;
 import dev.pagetwin.spec.state.Pfn;
 import dev.pagetwin.spec.state.Va;
-import dev.pagetwin.spec.syscall.Arg;
-import dev.pagetwin.spec.syscall.Call;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;

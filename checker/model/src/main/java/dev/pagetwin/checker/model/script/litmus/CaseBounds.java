@@ -1,17 +1,17 @@
 package dev.pagetwin.checker.model.script.litmus;
 
+import dev.pagetwin.checker.litmus.plan.CallPlans;
+import dev.pagetwin.checker.litmus.plan.FolioSizes;
+import dev.pagetwin.checker.litmus.syscall.Arg;
+import dev.pagetwin.checker.litmus.syscall.Call;
+import dev.pagetwin.checker.litmus.syscall.CallType;
+import dev.pagetwin.checker.litmus.syscall.Content;
+import dev.pagetwin.checker.litmus.syscall.Program;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Profile;
-import dev.pagetwin.spec.plan.CallPlans;
-import dev.pagetwin.spec.plan.FolioSizes;
 import dev.pagetwin.spec.state.Pfn;
 import dev.pagetwin.spec.state.Va;
-import dev.pagetwin.spec.syscall.Arg;
-import dev.pagetwin.spec.syscall.Call;
-import dev.pagetwin.spec.syscall.CallType;
-import dev.pagetwin.spec.syscall.Content;
-import dev.pagetwin.spec.syscall.Program;
 import dev.pagetwin.spec.tagstorage.Region;
 import java.util.List;
 import java.util.stream.Stream;

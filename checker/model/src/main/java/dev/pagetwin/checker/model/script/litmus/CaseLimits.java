@@ -1,13 +1,13 @@
 package dev.pagetwin.checker.model.script.litmus;
 
 import dev.pagetwin.checker.litmus.Litmus;
+import dev.pagetwin.checker.litmus.plan.CallPlans;
+import dev.pagetwin.checker.litmus.syscall.Arg;
+import dev.pagetwin.checker.litmus.syscall.Call;
+import dev.pagetwin.checker.litmus.syscall.CallType;
+import dev.pagetwin.checker.litmus.syscall.Program;
+import dev.pagetwin.checker.litmus.syscall.Step;
 import dev.pagetwin.spec.Bounds;
-import dev.pagetwin.spec.plan.CallPlans;
-import dev.pagetwin.spec.syscall.Arg;
-import dev.pagetwin.spec.syscall.Call;
-import dev.pagetwin.spec.syscall.CallType;
-import dev.pagetwin.spec.syscall.Program;
-import dev.pagetwin.spec.syscall.Step;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;

@@ -2,6 +2,12 @@ package dev.pagetwin.checker.model.script.litmus;
 
 import dev.pagetwin.checker.litmus.Answer;
 import dev.pagetwin.checker.litmus.Litmus;
+import dev.pagetwin.checker.litmus.plan.PlanLimit;
+import dev.pagetwin.checker.litmus.plan.PlanMove;
+import dev.pagetwin.checker.litmus.plan.Remark;
+import dev.pagetwin.checker.litmus.syscall.Arg;
+import dev.pagetwin.checker.litmus.syscall.Call;
+import dev.pagetwin.checker.litmus.syscall.CallType;
 import dev.pagetwin.checker.model.script.CallInProgress;
 import dev.pagetwin.checker.model.twin.LiveRun;
 import dev.pagetwin.spec.Machine;
@@ -11,13 +17,7 @@ import dev.pagetwin.spec.op.Mprotect;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.Readahead;
 import dev.pagetwin.spec.op.Shmem;
-import dev.pagetwin.spec.plan.Limit;
-import dev.pagetwin.spec.plan.Move;
-import dev.pagetwin.spec.plan.Remark;
 import dev.pagetwin.spec.state.MmId;
-import dev.pagetwin.spec.syscall.Arg;
-import dev.pagetwin.spec.syscall.Call;
-import dev.pagetwin.spec.syscall.CallType;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -118,7 +118,7 @@ final class CaseRun {
         boolean hasStarted = false;
         while (!(first.isDone() && second.isDone()) && !run.isOver()) {
             Task other = running == first ? second : first;
-            List<Move> moves = moves(running);
+            List<PlanMove> moves = moves(running);
             int own = moves.size();
             if (own != 1 || running.current == null || isPreemptible(moves.get(0))) {
                 moves.addAll(moves(other));
@@ -137,7 +137,7 @@ final class CaseRun {
     }
 
     /** A call holds {@code mmap_lock} from unmapping a range to mapping it again, and from one VMA to the next. And nothing depends on when it returns. */
-    private static boolean isPreemptible(Move move) {
+    private static boolean isPreemptible(PlanMove move) {
         Op op = move.op();
         if (op == null) {
             return move.remarks().stream()
@@ -147,8 +147,8 @@ final class CaseRun {
         return !(op instanceof Mmap || op instanceof Shmem.Mmap || op instanceof Mprotect);
     }
 
-    private List<Move> moves(Task task) {
-        List<Move> moves = new ArrayList<>();
+    private List<PlanMove> moves(Task task) {
+        List<PlanMove> moves = new ArrayList<>();
         if (!task.isDone()) {
             choosing.allowFailure(task.call == testCase.injected() && !hasInjected);
             moves.addAll(callOf(task).moves(run.machine()));
@@ -161,7 +161,7 @@ final class CaseRun {
         return current != null ? current : new CallInProgress(settings.plans().of(calls.get(task.call)), choosing);
     }
 
-    private void make(Task task, Move move) throws ModelLacks {
+    private void make(Task task, PlanMove move) throws ModelLacks {
         CallFacts shown = facts.get(task.call);
         for (Remark remark : move.remarks()) {
             if (remark.kind() == Remark.Kind.LACKS) {
@@ -172,7 +172,7 @@ final class CaseRun {
                 effects.addInjectedRun();
             }
             if (remark.kind() == Remark.Kind.LIMIT) {
-                limits.add(Limit.valueOf(remark.value()));
+                limits.add(PlanLimit.valueOf(remark.value()));
             }
             shown.add(remark);
         }
@@ -194,7 +194,7 @@ final class CaseRun {
         current.make(move, run);
         Call call = calls.get(task.call);
         if (run.machine().bounds().order() > 0 && vmaOrigins.divideAFolio(run.machine())) {
-            limits.add(Limit.UNMERGED_VMAS);
+            limits.add(PlanLimit.UNMERGED_VMAS);
         }
         if (call.type() == CallType.FREE) {
             limits.afterMadvFree();

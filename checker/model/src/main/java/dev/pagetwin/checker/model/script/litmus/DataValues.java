@@ -1,11 +1,11 @@
 package dev.pagetwin.checker.model.script.litmus;
 
 import dev.pagetwin.checker.litmus.Answer;
-import dev.pagetwin.spec.plan.CallPlans;
-import dev.pagetwin.spec.syscall.Arg;
-import dev.pagetwin.spec.syscall.Call;
-import dev.pagetwin.spec.syscall.CallType;
-import dev.pagetwin.spec.syscall.Program;
+import dev.pagetwin.checker.litmus.plan.CallPlans;
+import dev.pagetwin.checker.litmus.syscall.Arg;
+import dev.pagetwin.checker.litmus.syscall.Call;
+import dev.pagetwin.checker.litmus.syscall.CallType;
+import dev.pagetwin.checker.litmus.syscall.Program;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;

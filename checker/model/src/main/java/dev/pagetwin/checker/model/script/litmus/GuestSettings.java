@@ -1,6 +1,12 @@
 package dev.pagetwin.checker.model.script.litmus;
 
 import dev.pagetwin.checker.litmus.Answer;
+import dev.pagetwin.checker.litmus.plan.CallPlans;
+import dev.pagetwin.checker.litmus.plan.FolioSizes;
+import dev.pagetwin.checker.litmus.syscall.Arg;
+import dev.pagetwin.checker.litmus.syscall.Call;
+import dev.pagetwin.checker.litmus.syscall.CallType;
+import dev.pagetwin.checker.litmus.syscall.Program;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.op.Collapse;
@@ -13,14 +19,8 @@ import dev.pagetwin.spec.op.Pmd;
 import dev.pagetwin.spec.op.Reclaim;
 import dev.pagetwin.spec.op.Shmem;
 import dev.pagetwin.spec.op.ZeroPage;
-import dev.pagetwin.spec.plan.CallPlans;
-import dev.pagetwin.spec.plan.FolioSizes;
 import dev.pagetwin.spec.state.Call.SwappingIn;
 import dev.pagetwin.spec.state.Va;
-import dev.pagetwin.spec.syscall.Arg;
-import dev.pagetwin.spec.syscall.Call;
-import dev.pagetwin.spec.syscall.CallType;
-import dev.pagetwin.spec.syscall.Program;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;

@@ -2,7 +2,7 @@ package dev.pagetwin.checker.model.script.litmus;
 
 import dev.pagetwin.checker.litmus.Answer;
 import dev.pagetwin.checker.litmus.CallMeasure;
-import dev.pagetwin.spec.plan.Limit;
+import dev.pagetwin.checker.litmus.plan.PlanLimit;
 import java.util.EnumSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -13,24 +13,24 @@ import java.util.Set;
 final class MetLimits {
     private static final Set<String> CONTENT = Set.of("data", "tag");
 
-    private final Set<Limit> met = EnumSet.noneOf(Limit.class);
-    private final Set<Limit> metBeforeMadvFree = EnumSet.noneOf(Limit.class);
+    private final Set<PlanLimit> met = EnumSet.noneOf(PlanLimit.class);
+    private final Set<PlanLimit> metBeforeMadvFree = EnumSet.noneOf(PlanLimit.class);
     private final Map<ModelLimit, Set<String>> hidden = new LinkedHashMap<>();
 
-    void add(Limit limit) {
+    void add(PlanLimit limit) {
         met.add(limit);
     }
 
     /** MADV_FREE keeps or discards whole folios. So if their sizes are unknown, what a process reads afterwards is unknown too. */
     void afterMadvFree() {
-        for (Limit name : met) {
+        for (PlanLimit name : met) {
             if (ModelLimit.of(name).facts().containsAll(Set.of("head", "tail"))) {
                 metBeforeMadvFree.add(name);
             }
         }
     }
 
-    Set<Limit> met() {
+    Set<PlanLimit> met() {
         return met;
     }
 
@@ -46,7 +46,7 @@ final class MetLimits {
      */
     String valueOf(String fact, String value, boolean isInSwap) {
         String known = value;
-        for (Limit name : met) {
+        for (PlanLimit name : met) {
             ModelLimit limit = ModelLimit.of(name);
             boolean touches = limit.facts().contains(fact) && (isInSwap || !limit.onlyInSwap());
             boolean mayBeDiscarded = metBeforeMadvFree.contains(name) && CONTENT.contains(fact);

@@ -2,11 +2,11 @@ package dev.pagetwin.checker.model.script.litmus;
 
 import dev.pagetwin.checker.common.host.Section;
 import dev.pagetwin.checker.litmus.Answer;
-import dev.pagetwin.spec.plan.Limit;
+import dev.pagetwin.checker.litmus.plan.PlanLimit;
+import dev.pagetwin.checker.litmus.syscall.Arg;
+import dev.pagetwin.checker.litmus.syscall.Call;
+import dev.pagetwin.checker.litmus.syscall.CallType;
 import dev.pagetwin.spec.preset.LinuxRelease;
-import dev.pagetwin.spec.syscall.Arg;
-import dev.pagetwin.spec.syscall.Call;
-import dev.pagetwin.spec.syscall.CallType;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -27,7 +27,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 public record ModelLimit(
         String difference,
         String reason,
-        @Nullable Limit name,
+        @Nullable PlanLimit name,
         Set<String> facts,
         boolean onlyInSwap,
         List<String> titles) {
@@ -47,13 +47,13 @@ public record ModelLimit(
         return new ModelLimit(
                 section.heading(),
                 String.join(" ", section.values("why")),
-                names.isEmpty() ? null : Limit.valueOf(names.get(0).toUpperCase(Locale.ROOT)),
+                names.isEmpty() ? null : PlanLimit.valueOf(names.get(0).toUpperCase(Locale.ROOT)),
                 Set.copyOf(facts),
                 section.values("pages").contains("in swap"),
                 section.values("title"));
     }
 
-    static ModelLimit of(Limit name) {
+    static ModelLimit of(PlanLimit name) {
         return ALL.stream().filter(limit -> limit.name == name).findFirst().orElseThrow();
     }
 

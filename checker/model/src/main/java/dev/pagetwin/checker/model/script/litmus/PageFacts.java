@@ -1,10 +1,10 @@
 package dev.pagetwin.checker.model.script.litmus;
 
 import dev.pagetwin.checker.litmus.Answer;
+import dev.pagetwin.checker.litmus.plan.Allocation;
 import dev.pagetwin.checker.model.twin.LiveRun;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.op.Willneed;
-import dev.pagetwin.spec.plan.Allocation;
 import dev.pagetwin.spec.state.Folio;
 import dev.pagetwin.spec.state.MmId;
 import dev.pagetwin.spec.state.Offset;

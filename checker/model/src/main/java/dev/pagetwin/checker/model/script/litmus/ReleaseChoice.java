@@ -1,12 +1,12 @@
 package dev.pagetwin.checker.model.script.litmus;
 
+import dev.pagetwin.checker.litmus.plan.Choosing;
+import dev.pagetwin.checker.litmus.plan.PlanLimit;
+import dev.pagetwin.checker.litmus.syscall.Arg;
+import dev.pagetwin.checker.litmus.syscall.Call;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.op.Op;
-import dev.pagetwin.spec.plan.Choosing;
-import dev.pagetwin.spec.plan.Limit;
 import dev.pagetwin.spec.preset.LinuxRelease;
-import dev.pagetwin.spec.syscall.Arg;
-import dev.pagetwin.spec.syscall.Call;
 import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
@@ -86,7 +86,7 @@ final class ReleaseChoice implements Choosing {
     }
 
     @Override
-    public boolean hasMet(Limit limit) {
+    public boolean hasMet(PlanLimit limit) {
         return limits.met().contains(limit);
     }
 

@@ -1,10 +1,10 @@
 package dev.pagetwin.checker.model.script.litmus;
 
+import dev.pagetwin.checker.litmus.syscall.Arg;
+import dev.pagetwin.checker.litmus.syscall.Call;
+import dev.pagetwin.checker.litmus.syscall.Program;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.state.Folio;
-import dev.pagetwin.spec.syscall.Arg;
-import dev.pagetwin.spec.syscall.Call;
-import dev.pagetwin.spec.syscall.Program;
 import java.util.ArrayList;
 import java.util.List;
 

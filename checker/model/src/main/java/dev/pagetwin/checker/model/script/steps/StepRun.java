@@ -1,6 +1,9 @@
 package dev.pagetwin.checker.model.script.steps;
 
 import dev.pagetwin.checker.common.result.BadInput;
+import dev.pagetwin.checker.litmus.plan.Choosing;
+import dev.pagetwin.checker.litmus.plan.PlanMove;
+import dev.pagetwin.checker.litmus.plan.UsualChoices;
 import dev.pagetwin.checker.model.cex.OpText;
 import dev.pagetwin.checker.model.script.CallInProgress;
 import dev.pagetwin.checker.model.twin.LiveRun;
@@ -10,9 +13,6 @@ import dev.pagetwin.spec.id.Rejection;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.Raced;
 import dev.pagetwin.spec.op.Swapoff;
-import dev.pagetwin.spec.plan.Choosing;
-import dev.pagetwin.spec.plan.Move;
-import dev.pagetwin.spec.plan.UsualChoices;
 import dev.pagetwin.spec.preset.LinuxRelease;
 import java.util.List;
 import java.util.Objects;
@@ -87,7 +87,7 @@ final class StepRun {
     }
 
     private void finish(WrittenStep step, CallInProgress call) {
-        Move last = call.finishIn(run);
+        PlanMove last = call.finishIn(run);
         if (!run.isOver() && (last == null || last.leavesModel())) {
             throw impossible(step, step.kind() + " cannot end after the choices of this design");
         }

@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.model.script.steps;
 
+import dev.pagetwin.checker.litmus.page.AbstractPage;
 import dev.pagetwin.checker.model.cex.OpText;
 import dev.pagetwin.checker.model.cex.Printer;
 import dev.pagetwin.checker.model.twin.LiveRun;
@@ -7,7 +8,6 @@ import dev.pagetwin.checker.model.twin.Twin;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.op.Op;
-import dev.pagetwin.spec.page.AbstractPage;
 import dev.pagetwin.spec.state.MmId;
 import dev.pagetwin.spec.state.Va;
 import java.util.Collections;

@@ -1,5 +1,10 @@
 package dev.pagetwin.checker.model.script.steps;
 
+import dev.pagetwin.checker.litmus.plan.Choosing;
+import dev.pagetwin.checker.litmus.plan.PlanMove;
+import dev.pagetwin.checker.litmus.syscall.Arg;
+import dev.pagetwin.checker.litmus.syscall.Call;
+import dev.pagetwin.checker.litmus.syscall.CallType;
 import dev.pagetwin.checker.model.script.CallInProgress;
 import dev.pagetwin.checker.model.twin.ValueText;
 import dev.pagetwin.spec.Machine;
@@ -8,14 +13,9 @@ import dev.pagetwin.spec.op.Mremap;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.OpKind;
 import dev.pagetwin.spec.op.Ops;
-import dev.pagetwin.spec.plan.Choosing;
-import dev.pagetwin.spec.plan.Move;
 import dev.pagetwin.spec.state.Id;
 import dev.pagetwin.spec.state.Pfn;
 import dev.pagetwin.spec.state.Va;
-import dev.pagetwin.spec.syscall.Arg;
-import dev.pagetwin.spec.syscall.Call;
-import dev.pagetwin.spec.syscall.CallType;
 import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
@@ -44,7 +44,7 @@ final class WholeCalls {
             return null;
         }
         CallInProgress trial = CallInProgress.on(start.bounds(), call, choosing);
-        Move last = trial.finishFrom(start);
+        PlanMove last = trial.finishFrom(start);
         boolean hasNothingToDo = trial.steps().isEmpty() && op.guard(start) == null;
         boolean doesTheStep = last != null
                 && !last.leavesModel()

@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.model.script.steps;
 
+import dev.pagetwin.checker.litmus.syscall.CallType;
 import dev.pagetwin.checker.model.cex.CexException;
 import dev.pagetwin.checker.model.cex.StepReader;
 import dev.pagetwin.checker.model.cex.Word;
@@ -11,7 +12,6 @@ import dev.pagetwin.spec.op.OpKind;
 import dev.pagetwin.spec.op.Ops;
 import dev.pagetwin.spec.op.Raced;
 import dev.pagetwin.spec.state.MmId;
-import dev.pagetwin.spec.syscall.CallType;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;

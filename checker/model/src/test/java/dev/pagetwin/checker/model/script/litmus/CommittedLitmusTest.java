@@ -3,9 +3,9 @@ package dev.pagetwin.checker.model.script.litmus;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.pagetwin.checker.litmus.Litmus;
+import dev.pagetwin.checker.litmus.plan.FolioSizes;
 import dev.pagetwin.checker.model.design.Designs;
 import dev.pagetwin.checker.model.twin.Compare;
-import dev.pagetwin.spec.plan.FolioSizes;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

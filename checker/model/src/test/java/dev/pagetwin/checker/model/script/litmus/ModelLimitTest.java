@@ -4,12 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.pagetwin.checker.litmus.Answer;
 import dev.pagetwin.checker.litmus.Litmus;
+import dev.pagetwin.checker.litmus.plan.PlanLimit;
+import dev.pagetwin.checker.litmus.syscall.Arg;
+import dev.pagetwin.checker.litmus.syscall.Call;
+import dev.pagetwin.checker.litmus.syscall.CallType;
 import dev.pagetwin.checker.model.design.Designs;
 import dev.pagetwin.checker.model.twin.Compare;
-import dev.pagetwin.spec.plan.Limit;
-import dev.pagetwin.spec.syscall.Arg;
-import dev.pagetwin.spec.syscall.Call;
-import dev.pagetwin.spec.syscall.CallType;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -23,7 +23,7 @@ class ModelLimitTest {
     private static final String EMPTY_SWAP_CACHE = "reclaim len=256 wait=100000; ";
 
     /** Calls that meet a limit. The compiler asks for a new limit's. */
-    private static String meeting(Limit limit) {
+    private static String meeting(PlanLimit limit) {
         return switch (limit) {
             case UNMERGED_VMAS -> BLOCK + "mlock len=2; fork child=B";
             case FREE_OF_SHARED_PAGE -> "mmap; store data=1; madvise.pageout; load; fork child=B; madvise.free";
@@ -54,8 +54,8 @@ class ModelLimitTest {
     }
 
     @ParameterizedTest
-    @EnumSource(Limit.class)
-    void aRunNamesTheLimitThatItMeets(Limit limit) {
+    @EnumSource(PlanLimit.class)
+    void aRunNamesTheLimitThatItMeets(PlanLimit limit) {
         CaseResult result = run(meeting(limit) + "; observe");
         assertThat(result.failures()).isEmpty();
         assertThat(result.limits().keySet()).extracting(ModelLimit::name).containsExactly(limit);
@@ -74,13 +74,13 @@ class ModelLimitTest {
     })
     void aLargeFolioMeetsALimitOnlyAcrossVmasOfDifferentOrigins(String calls, boolean meets) {
         CaseResult result = run("setup order=2; " + calls + "; observe");
-        assertThat(result.limits().containsKey(ModelLimit.of(Limit.UNMERGED_VMAS)))
+        assertThat(result.limits().containsKey(ModelLimit.of(PlanLimit.UNMERGED_VMAS)))
                 .isEqualTo(meets);
     }
 
     @Test
     void dataIsUnknownOnlyIfMadvFreeFollowsFoliosOfUnknownSize() {
-        String calls = meeting(Limit.UNMERGED_VMAS) + "; munlock len=2; ";
+        String calls = meeting(PlanLimit.UNMERGED_VMAS) + "; munlock len=2; ";
         assertThat(run(calls + "load").limits()).isEmpty();
         assertThat(run(calls + "madvise.free len=4; load").limits().values()).containsExactly(Set.of("data"));
     }

@@ -1,0 +1,224 @@
+package dev.pagetwin.checker.litmus.page;
+
+import dev.pagetwin.spec.Machine;
+import dev.pagetwin.spec.id.Prot;
+import dev.pagetwin.spec.state.Folio;
+import dev.pagetwin.spec.state.MmId;
+import dev.pagetwin.spec.state.Offset;
+import dev.pagetwin.spec.state.Pfn;
+import dev.pagetwin.spec.state.Pte;
+import dev.pagetwin.spec.state.SlotId;
+import dev.pagetwin.spec.state.Va;
+import java.util.ArrayList;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Set;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * The state of one virtual page of one process: its PTE, and the folio and swap slot that the PTE leads to. It leaves
+ * out the numbers of frames and slots, data and tag values, and young bits. {@code PTE_CONT} and the dirty bits are
+ * there only if the caller adds them.
+ *
+ * @param mapcount the PTEs of all processes that map the same page; 0 unless this PTE maps a normal page
+ * @param swapCount the swap entries of all processes for the page's slot; 0 if it has no slot
+ */
+public record AbstractPage(Entry pte, Backing folio, Set<Flag> flags, int mapcount, int swapCount) {
+    /** An address with no PTE and no page. */
+    public static final AbstractPage EMPTY = new AbstractPage(Entry.NO_PTE, Backing.NO_FOLIO, Set.of(), 0, 0);
+
+    /** What the page table holds. */
+    public enum Entry {
+        NO_PTE,
+        SWAP_ENTRY,
+        MIGRATION_ENTRY,
+        PROT_NONE,
+        READ_ONLY,
+        /** {@code pte_write}: a store needs no fault, whether or not the PTE is dirty. */
+        WRITABLE;
+
+        /** The entry of a present PTE with these permissions. */
+        public static Entry of(Prot prot) {
+            return switch (prot) {
+                case NONE -> PROT_NONE;
+                case RO -> READ_ONLY;
+                case RW -> WRITABLE;
+            };
+        }
+    }
+
+    /** The kind of folio that holds the page's content. */
+    public enum Backing {
+        NO_FOLIO,
+        /** The PTE is not present, but a fault would find the folio in memory, as mincore(2) reports. */
+        RESIDENT,
+        ZERO_PAGE,
+        /** Anonymous and swap-backed. This includes KSM pages. */
+        ANON,
+        /** Anonymous, after {@code MADV_FREE}. */
+        LAZYFREE,
+        SHMEM
+    }
+
+    /** What else is true of the PTE, of the folio that it maps, and of the slot. */
+    public enum Flag {
+        /** The page is part of a PMD mapping. */
+        PMD("PMD"),
+        /** The PTE is accessible, and has the tagged memory attribute. */
+        TAGGED_PTE("tagged-pte"),
+        LARGE("large"),
+        /** {@code PageAnonExclusive}, or the same bit of a swap or migration entry. */
+        EXCLUSIVE("exclusive"),
+        MTE_TAGGED("PG_mte_tagged"),
+        /** The mapped folio is in the swap cache. */
+        SWAP_CACHE("swap-cache"),
+        /** Tags are saved for the page's slot. */
+        SAVED_TAGS("saved-tags"),
+        /** The PTE is part of a contpte block. Only an implementation can tell. */
+        CONT("PTE_CONT"),
+        /** {@code pte_dirty}, which holds for a whole contpte block if it holds for one of its PTEs. */
+        DIRTY_PTE("dirty-pte"),
+        DIRTY_FOLIO("PG_dirty");
+
+        private final String text;
+
+        Flag(String text) {
+            this.text = text;
+        }
+
+        /** The flag's word among {@link AbstractPage#words}. */
+        public String text() {
+            return text;
+        }
+    }
+
+    public AbstractPage {
+        flags = Set.copyOf(flags);
+    }
+
+    /** A page without flags and counts. */
+    public static AbstractPage of(Entry pte, Backing folio) {
+        return new AbstractPage(pte, folio, Set.of(), 0, 0);
+    }
+
+    /** A page whose PTE is not present. */
+    public static AbstractPage absent(Entry pte, boolean resident) {
+        return of(pte, resident ? Backing.RESIDENT : Backing.NO_FOLIO);
+    }
+
+    /** The state of an address in the model. Every address of a process that does not exist is {@link #EMPTY}. */
+    public static AbstractPage of(Machine m, MmId mm, Va va) {
+        if (!m.alive(mm)) {
+            return EMPTY;
+        }
+        Pte pte = m.mm(mm).ptes().get(va);
+        boolean pmd = m.mm(mm).leafOf(va) != null;
+        if (pte instanceof Pte.Present present) {
+            return mapped(m, present).with(Flag.PMD, pmd);
+        }
+        if (pte instanceof Pte.Zero zero) {
+            return of(Entry.of(zero.prot()), Backing.ZERO_PAGE).with(Flag.TAGGED_PTE, zero.tagged() && zero.readable());
+        }
+        if (pte instanceof Pte.Swap swap) {
+            return absent(Entry.SWAP_ENTRY, m.cachedAt(swap.slot()) != null)
+                    .with(Flag.EXCLUSIVE, swap.exclusive())
+                    .withSlot(m, swap.slot());
+        }
+        if (pte instanceof Pte.Migration migration) {
+            boolean exclusive = migration.exclusive() && m.offset(mm, va) == null;
+            return absent(Entry.MIGRATION_ENTRY, true)
+                    .with(Flag.EXCLUSIVE, exclusive)
+                    .with(Flag.PMD, pmd);
+        }
+        Offset offset = m.offset(mm, va);
+        return absent(Entry.NO_PTE, offset != null && isResident(m, offset));
+    }
+
+    private static AbstractPage mapped(Machine m, Pte.Present pte) {
+        Pfn page = pte.page();
+        Folio folio = m.folio(page);
+        Backing anonymous = folio.lazyFree() ? Backing.LAZYFREE : Backing.ANON;
+        return of(Entry.of(pte.prot()), m.file().holds(page) ? Backing.SHMEM : anonymous)
+                .with(Flag.TAGGED_PTE, pte.exposesTags())
+                .with(Flag.LARGE, folio.large())
+                .with(Flag.EXCLUSIVE, m.page(page).exclusive())
+                .with(Flag.MTE_TAGGED, m.page(page).tagged())
+                .with(Flag.SWAP_CACHE, folio.cached())
+                .withMapcount(m.mappings(page))
+                .withSlot(m, m.slotOf(page));
+    }
+
+    private static boolean isResident(Machine m, Offset offset) {
+        SlotId slot = m.file().swapped(offset);
+        return m.file().resident(offset) != null || slot != null && m.cachedAt(slot) != null;
+    }
+
+    private AbstractPage withSlot(Machine m, @Nullable SlotId slot) {
+        return slot == null
+                ? this
+                : withSlot(m.users(slot), m.slot(slot).expected().tagged());
+    }
+
+    /** This page with a swap slot that has this swap count. */
+    public AbstractPage withSlot(int count, boolean savedTags) {
+        return new AbstractPage(pte, folio, flags, mapcount, count).with(Flag.SAVED_TAGS, savedTags);
+    }
+
+    public AbstractPage withMapcount(int count) {
+        return new AbstractPage(pte, folio, flags, count, swapCount);
+    }
+
+    /** This page with a flag set or cleared. */
+    public AbstractPage with(Flag flag, boolean value) {
+        if (has(flag) == value) {
+            return this;
+        }
+        Set<Flag> changed = EnumSet.of(flag);
+        changed.addAll(flags);
+        if (!value) {
+            changed.remove(flag);
+        }
+        return new AbstractPage(pte, folio, changed, mapcount, swapCount);
+    }
+
+    /** This page with some flags cleared. */
+    public AbstractPage without(Set<Flag> cleared) {
+        AbstractPage page = this;
+        for (Flag flag : cleared) {
+            page = page.with(flag, false);
+        }
+        return page;
+    }
+
+    public boolean has(Flag flag) {
+        return flags.contains(flag);
+    }
+
+    /** One word for the PTE, the folio, each flag and each count but 0. Different states have different words. */
+    public List<String> words() {
+        List<String> words = new ArrayList<>(List.of(word(pte), word(folio)));
+        for (Flag flag : Flag.values()) {
+            if (has(flag)) {
+                words.add(flag.text);
+            }
+        }
+        if (mapcount != 0) {
+            words.add("mapcount=" + mapcount);
+        }
+        if (swapCount != 0) {
+            words.add("swap-count=" + swapCount);
+        }
+        return words;
+    }
+
+    private static String word(Enum<?> value) {
+        return value.name().toLowerCase(Locale.ROOT).replace('_', '-');
+    }
+
+    /** The words on one line, such as {@code swap-entry no-folio exclusive saved-tags swap-count=1}. */
+    @Override
+    public String toString() {
+        return String.join(" ", words());
+    }
+}

@@ -1,0 +1,211 @@
+package dev.pagetwin.checker.litmus.plan;
+
+import static dev.pagetwin.checker.litmus.plan.Plans.DONE;
+import static dev.pagetwin.checker.litmus.plan.Plans.NEVER;
+import static dev.pagetwin.checker.litmus.plan.Plans.WAIT;
+import static dev.pagetwin.checker.litmus.plan.Plans.attempt;
+import static dev.pagetwin.checker.litmus.plan.Plans.byRelease;
+import static dev.pagetwin.checker.litmus.plan.Plans.first;
+import static dev.pagetwin.checker.litmus.plan.Plans.forEach;
+import static dev.pagetwin.checker.litmus.plan.Plans.given;
+import static dev.pagetwin.checker.litmus.plan.Plans.meets;
+import static dev.pagetwin.checker.litmus.plan.Plans.orFailing;
+import static dev.pagetwin.checker.litmus.plan.Plans.prefer;
+import static dev.pagetwin.checker.litmus.plan.Plans.sequence;
+import static dev.pagetwin.checker.litmus.plan.Plans.show;
+import static dev.pagetwin.checker.litmus.plan.Plans.take;
+import static dev.pagetwin.checker.litmus.plan.Plans.when;
+
+import dev.pagetwin.spec.Machine;
+import dev.pagetwin.spec.id.Prot;
+import dev.pagetwin.spec.op.Cow;
+import dev.pagetwin.spec.op.DirtyPte;
+import dev.pagetwin.spec.op.Fault;
+import dev.pagetwin.spec.op.Large;
+import dev.pagetwin.spec.op.LargeReuse;
+import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.op.Pmd;
+import dev.pagetwin.spec.op.Shmem;
+import dev.pagetwin.spec.op.Unshare;
+import dev.pagetwin.spec.op.ZeroPage;
+import dev.pagetwin.spec.state.MmId;
+import dev.pagetwin.spec.state.Offset;
+import dev.pagetwin.spec.state.Pte;
+import dev.pagetwin.spec.state.Va;
+import dev.pagetwin.spec.state.Vma;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.Function;
+
+/**
+ * The page faults of one access ({@code handle_mm_fault}).
+ *
+ * @param outOfMemory what follows a failed allocation; if nothing, the fault is taken again
+ */
+record FaultPlans(MmId mm, Va va, boolean write, FolioSizes sizes, Plan outOfMemory) {
+    /** The default of {@code fault_around_bytes} is 16 pages. */
+    private static final int FAULT_AROUND_ORDER = 4;
+
+    /** Faults until the PTE permits the access, which then follows at once. {@code refused} gets the name of the signal. */
+    Plan then(Plan access, Function<String, Plan> refused) {
+        return sequence(when(m -> !ptePermits(m), show(Remark.Kind.FAULT, "")), resolve(access, refused));
+    }
+
+    private Plan resolve(Plan access, Function<String, Plan> refused) {
+        return given(m -> {
+            if (ptePermits(m)) {
+                return access;
+            }
+            if (m.mmapLocked(mm)) {
+                return WAIT;
+            }
+            Vma vma = m.mm(mm).vmas().get(va);
+            if (vma == null || !permits(vma.prot())) {
+                return refused.apply("SIGSEGV");
+            }
+            Plan again = resolve(access, refused);
+            Pte.Present pte = m.mm(mm).present(va);
+            if (pte != null && pte.waits()) {
+                return new StoragePlans(mm, va, pte.page()).fault(again, refused.apply("SIGBUS"));
+            }
+            return sequence(handler(m, vma), again);
+        });
+    }
+
+    private boolean ptePermits(Machine m) {
+        Pte.Mapped pte = m.mm(mm).mapped(va);
+        return pte != null && permits(pte.prot());
+    }
+
+    private boolean permits(Prot prot) {
+        return write ? prot.writable() : prot.readable();
+    }
+
+    private Plan handler(Machine m, Vma vma) {
+        Pte pte = m.mm(mm).ptes().get(va);
+        Offset offset = vma.offset();
+        if (pte instanceof Pte.Migration) {
+            return WAIT;
+        } else if (pte instanceof Pte.Swap) {
+            return new SwapInPlans(mm, va, write, sizes, outOfMemory).anonymous();
+        } else if (pte instanceof Pte.Zero) {
+            return Allocation.page(page -> new ZeroPage.Cow(mm, va, page), outOfMemory);
+        } else if (pte != null) {
+            return copyOnWrite(m);
+        } else if (offset != null) {
+            return shmem(offset, vma);
+        }
+        return write ? firstWrite() : firstRead();
+    }
+
+    private Plan firstRead() {
+        return sequence(
+                when(m -> sizes.pmd() && isInEmptyPmd(m), meets(PlanLimit.HUGE_ZERO_PAGE)),
+                take(new ZeroPage.Fault(mm, va)));
+    }
+
+    private boolean isInEmptyPmd(Machine m) {
+        Va first = FolioSizes.alignDown(va, sizes.order());
+        Vma vma = m.mm(mm).vmas().at(va);
+        return m.bounds().inRange(first, 1 << sizes.order())
+                && new Span(mm, first, 1 << sizes.order())
+                        .pages().stream()
+                                .allMatch(page ->
+                                        Objects.equals(vma, m.mm(mm).vmas().get(page))
+                                                && !m.mm(mm).ptes().has(page));
+    }
+
+    private Plan firstWrite() {
+        Plan small = Allocation.page(page -> new Fault(mm, va, /* write= */ true, page), outOfMemory);
+        Plan large = sizes.largest(order -> orFailing(
+                Allocation.folio(order, page -> new Large.Fault(mm, FolioSizes.alignDown(va, order), order, page)),
+                sequence(take(new Large.Fault(mm, FolioSizes.alignDown(va, order), order, null)), first(small, DONE))));
+        Va start = FolioSizes.alignDown(va, sizes.order());
+        Plan huge = orFailing(
+                Allocation.folio(sizes.order(), page -> new Pmd.Fault(mm, start, page)),
+                sequence(take(new Pmd.Fault(mm, start, null)), first(large, small, DONE)));
+        return prefer(sizes.pmd() ? huge : NEVER, large, small);
+    }
+
+    private Plan copyOnWrite(Machine m) {
+        Va pmd = m.mm(mm).leafOf(va);
+        if (pmd != null) {
+            return first(take(new Pmd.Reuse(mm, pmd)), take(new Pmd.Split(mm, pmd, /* freeze= */ false)));
+        }
+        Plan copy = sequence(
+                Allocation.page(page -> new Cow.Copy(mm, va, page, /* busy= */ false), outOfMemory),
+                attempt(new Cow.Map(mm)));
+        return first(take(new Cow.Reuse(mm, va)), prefer(take(new LargeReuse(mm, va)), copy));
+    }
+
+    /** A read maps the resident neighbours too ({@code do_fault_around}). */
+    private Plan shmem(Offset offset, Vma vma) {
+        Op map = new Shmem.Fault(mm, va, write);
+        Plan around = forEach(
+                m -> neighbours(m, offset, vma), page -> attempt(new Shmem.Fault(mm, page, /* write= */ false)));
+        Plan fault = first(
+                take(map),
+                sequence(Allocation.page(page -> new Shmem.Add(offset, page), outOfMemory), attempt(map)),
+                sequence(new SwapInPlans(mm, va, write, sizes, outOfMemory).shmem(), attempt(map)));
+        if (write) {
+            return fault;
+        }
+        // set_pte_range() of Linux 7.3 saves the hardware an update if the folio is dirty anyway.
+        return given(before -> sequence(fault, prefer(around, DONE), given(m -> {
+            List<Va> ofDirtyFolios = newCleanPtes(mm, before, m).stream()
+                    .filter(page -> m.folio(m.mm(mm).presentAt(page).page()).dirty())
+                    .toList();
+            return ofDirtyFolios.isEmpty() ? DONE : byRelease(DONE, dirty(mm, ofDirtyFolios));
+        })));
+    }
+
+    /** The addresses at which a fault has installed a clean, writable PTE. */
+    static List<Va> newCleanPtes(MmId mm, Machine before, Machine after) {
+        List<Va> pages = new ArrayList<>();
+        for (Va page : after.mm(mm).ptes().keys()) {
+            Pte.Present pte = after.mm(mm).present(page);
+            if (pte != null
+                    && pte.prot().writable()
+                    && !pte.dirty()
+                    && before.mm(mm).present(page) == null) {
+                pages.add(page);
+            }
+        }
+        return pages;
+    }
+
+    static Plan dirty(MmId mm, List<Va> pages) {
+        return forEach(m -> pages, page -> attempt(new DirtyPte(mm, page)));
+    }
+
+    private List<Va> neighbours(Machine m, Offset offset, Vma vma) {
+        List<Va> neighbours = new ArrayList<>();
+        for (Va page : m.mm(mm).vmas().keys()) {
+            int distance = page.index() - va.index();
+            int inFile = offset.index() + distance;
+            if (page.index() >> FAULT_AROUND_ORDER == va.index() >> FAULT_AROUND_ORDER
+                    && inFile >= 0
+                    && inFile < m.bounds().offsets()
+                    && m.mm(mm).vmas().at(page).equals(vma.plus(distance))) {
+                neighbours.add(page);
+            }
+        }
+        return neighbours;
+    }
+
+    /** Makes the page exclusive without making it writable, if it is mapped and shared. */
+    Plan unshare() {
+        Plan copy = Allocation.page(page -> new Unshare.Copy(mm, va, page, /* busy= */ false), outOfMemory);
+        Plan map = first(sequence(take(new Cow.Map(mm)), byRelease(dirty(mm, List.of(va)), DONE)), DONE);
+        Plan notReused = when(this::isSoleOwnerOfLargeFolio, byRelease(DONE, meets(PlanLimit.LARGE_FOLIO_UNSHARE)));
+        return first(take(new Unshare.Reuse(mm, va)), sequence(notReused, copy, map), DONE);
+    }
+
+    private boolean isSoleOwnerOfLargeFolio(Machine m) {
+        Pte.Present pte = m.mm(mm).present(va);
+        return pte != null
+                && m.folio(pte.page()).large()
+                && !Rmap.of(m, pte.page()).isShared(m);
+    }
+}

@@ -1,0 +1,48 @@
+package dev.pagetwin.checker.litmus.plan;
+
+import static dev.pagetwin.checker.litmus.plan.Plans.first;
+
+import dev.pagetwin.checker.litmus.syscall.Arg;
+import dev.pagetwin.checker.litmus.syscall.Call;
+import dev.pagetwin.spec.Bounds;
+import dev.pagetwin.spec.state.Va;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.IntFunction;
+
+/**
+ * The sizes of anonymous folios that are enabled.
+ *
+ * @param order the largest order, or 0
+ * @param smaller whether the orders from 2 up to it are enabled too
+ * @param pmd whether a PMD maps a folio of the largest order
+ */
+public record FolioSizes(int order, boolean smaller, boolean pmd) {
+    /** No large folios. */
+    public static final FolioSizes SMALL = new FolioSizes(0, /* smaller= */ false, /* pmd= */ false);
+
+    /** Linux has no anonymous folios of order 1. */
+    static final int LEAST_ORDER = 2;
+
+    /** The sizes that a call {@code setup} or {@code thp} enables, with 4K pages. */
+    public static FolioSizes of(Call call) {
+        int order = call.get(Arg.ORDER);
+        return new FolioSizes(order < LEAST_ORDER ? 0 : order, call.has(Arg.SMALLER), order == Bounds.MAX_ORDER);
+    }
+
+    /** The plan of the largest enabled order that is mapped with PTEs, and for which the plan is enabled. */
+    Plan largest(IntFunction<Plan> plan) {
+        List<Plan> plans = new ArrayList<>();
+        if (order > 0 && !pmd) {
+            plans.add(plan.apply(order));
+        }
+        for (int lower = order - 1; smaller && lower >= LEAST_ORDER; lower--) {
+            plans.add(plan.apply(lower));
+        }
+        return first(plans.toArray(Plan[]::new));
+    }
+
+    static Va alignDown(Va va, int order) {
+        return Va.of(va.index() >> order << order);
+    }
+}

@@ -1,0 +1,122 @@
+package dev.pagetwin.checker.litmus.plan;
+
+import static dev.pagetwin.checker.litmus.plan.Plans.DONE;
+import static dev.pagetwin.checker.litmus.plan.Plans.NEVER;
+import static dev.pagetwin.checker.litmus.plan.Plans.attempt;
+import static dev.pagetwin.checker.litmus.plan.Plans.first;
+import static dev.pagetwin.checker.litmus.plan.Plans.forEach;
+import static dev.pagetwin.checker.litmus.plan.Plans.given;
+import static dev.pagetwin.checker.litmus.plan.Plans.meets;
+import static dev.pagetwin.checker.litmus.plan.Plans.orFailing;
+import static dev.pagetwin.checker.litmus.plan.Plans.prefer;
+import static dev.pagetwin.checker.litmus.plan.Plans.repeat;
+import static dev.pagetwin.checker.litmus.plan.Plans.repeatWhile;
+import static dev.pagetwin.checker.litmus.plan.Plans.returns;
+import static dev.pagetwin.checker.litmus.plan.Plans.sequence;
+import static dev.pagetwin.checker.litmus.plan.Plans.take;
+import static dev.pagetwin.checker.litmus.plan.Plans.when;
+
+import dev.pagetwin.spec.Machine;
+import dev.pagetwin.spec.op.Migrate;
+import dev.pagetwin.spec.op.Pmd;
+import dev.pagetwin.spec.op.SoftOffline;
+import dev.pagetwin.spec.op.Split;
+import dev.pagetwin.spec.op.ZeroPage;
+import dev.pagetwin.spec.state.Pfn;
+import java.util.function.BiPredicate;
+
+/** Migration and splitting of one folio. Each plan ends with the folio unlocked. */
+final class MigrationPlans {
+    private MigrationPlans() {}
+
+    /** As {@link #migrate}, but a folio that Linux has queued as partly mapped is split, and its pages move one by one. */
+    static Plan migrateOrSplit(Pfn folio, int node, Plan ifStays) {
+        return given(m -> {
+            Plan whole = migrate(folio, node, ifStays);
+            Plan inPieces =
+                    sequence(split(folio, 0), forEach(now -> m.pagesOf(folio), page -> migrate(page, node, DONE)));
+            return Rmap.of(m, folio).isQueuedForSplit(m) ? prefer(inPieces, whole) : prefer(whole, inPieces);
+        });
+    }
+
+    /** Migrates a folio to a node. {@code ifStays} runs if it cannot move. */
+    private static Plan migrate(Pfn folio, int node, Plan ifStays) {
+        return first(
+                sequence(
+                        take(new Migrate.Isolate(folio)),
+                        move(folio, (m, page) -> Allocation.nodeOf(m, page) == node),
+                        when(m -> !m.folio(folio).moved(), ifStays),
+                        take(new Migrate.Finish(folio))),
+                ifStays);
+    }
+
+    /** Migrates a single page within its node, and retires its frame. */
+    static Plan softOffline(Pfn page) {
+        Plan migration = sequence(
+                take(new Migrate.Isolate(page)),
+                move(page, (m, to) -> Allocation.nodeOf(m, to) == Allocation.nodeOf(m, page)),
+                first(take(new SoftOffline(page)), sequence(take(new Migrate.Finish(page)), returns("EBUSY"))));
+        // The split frees a page of zeroes, which then needs no migration.
+        return sequence(first(split(page, 0), DONE), when(m -> !m.free(page), first(migration, returns("EBUSY"))));
+    }
+
+    /** Migrates an isolated folio to frames whose tag storage holds no data. */
+    static Plan evacuate(Pfn folio) {
+        return sequence(
+                move(folio, (m, page) -> m.taggable(page) && m.empty(m.block(page))), take(new Migrate.Finish(folio)));
+    }
+
+    /** The steps between isolation and the end of a migration. */
+    private static Plan move(Pfn folio, BiPredicate<Machine, Pfn> wanted) {
+        return given(m -> {
+            Rmap rmap = Rmap.of(m, folio);
+            Plan copy = Allocation.folio(m.folio(folio).order(), wanted, to -> new Migrate.Copy(folio, to));
+            return sequence(
+                    unmap(rmap),
+                    first(orFailing(copy, take(new Migrate.Copy(folio, null))), DONE),
+                    attempt(new Migrate.Move(folio, /* busy= */ false)),
+                    attempt(new Migrate.Undo(folio)),
+                    remap(rmap));
+        });
+    }
+
+    /** Splits a folio into folios of an order; zero-filled pages give way to the zero page. Not enabled unless it is larger. */
+    static Plan split(Pfn page, int order) {
+        return given(m -> {
+            if (m.free(page) || m.folio(page).order() <= order || m.pinsOfFolio(page) > 0) {
+                return NEVER;
+            }
+            Rmap rmap = Rmap.of(m, page);
+            return sequence(
+                    take(new Migrate.Isolate(rmap.head())),
+                    isPartlyTagged(m, rmap.head()) ? meets(PlanLimit.SPLIT_OF_PARTLY_TAGGED) : DONE,
+                    splitPmds(rmap),
+                    unmap(rmap),
+                    attempt(new Split(rmap.head(), /* busy= */ false, order, /* uneven= */ false)),
+                    prefer(rmap.walk((mm, va) -> attempt(new ZeroPage.Remap(mm, va))), DONE),
+                    remap(rmap),
+                    forEach(now -> m.pagesOf(page), piece -> attempt(new Migrate.Finish(piece))));
+        });
+    }
+
+    private static boolean isPartlyTagged(Machine m, Pfn head) {
+        return m.pagesOf(head).stream()
+                .anyMatch(page -> m.page(page).tagged() != m.page(head).tagged());
+    }
+
+    static Plan splitPmds(Rmap rmap) {
+        return rmap.walk((mm, va) -> attempt(new Pmd.Split(mm, va, /* freeze= */ false)));
+    }
+
+    /** A pin fails the unmapping, so a pinned folio gets only one attempt. */
+    private static Plan unmap(Rmap rmap) {
+        Plan next = rmap.atFirst((mm, va) -> first(take(new Pmd.Unmap(mm, va)), take(new Migrate.Unmap(mm, va))));
+        return sequence(repeat(when(m -> m.pinsOfFolio(rmap.head()) == 0, next, NEVER)), first(next, DONE));
+    }
+
+    private static Plan remap(Rmap rmap) {
+        return repeatWhile(
+                rmap::hasMigrationEntries,
+                rmap.atFirst((mm, va) -> first(take(new Pmd.Remap(mm, va)), take(new Migrate.Remap(mm, va)))));
+    }
+}

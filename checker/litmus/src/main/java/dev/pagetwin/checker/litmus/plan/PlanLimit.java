@@ -1,0 +1,23 @@
+package dev.pagetwin.checker.litmus.plan;
+
+/**
+ * A known way in which Linux may differ from the model. A run notes the limit where it meets it, and goes on. The checker's
+ * {@code limits.txt} has the reason for each, and the facts that it makes unknown.
+ */
+public enum PlanLimit {
+    UNMERGED_VMAS,
+    FREE_OF_SHARED_PAGE,
+    FALLOCATED_PAGE,
+    SWAP_IN_TAKEOVER,
+    LARGE_FOLIO_UNSHARE,
+    COLLAPSE_TO_PMD,
+    HUGE_ZERO_PAGE,
+    EXCLUSIVE_BIT_OF_PMD,
+    KSM_PAGE_IN_SWAP,
+    FOLD_AFTER_TAGGING,
+    SPLIT_OF_PARTLY_TAGGED,
+    ORDER_OF_SLOTS,
+    SHORT_RECLAIM,
+    WIDE_READAHEAD,
+    WIDE_READAHEAD_FROM_RAM
+}

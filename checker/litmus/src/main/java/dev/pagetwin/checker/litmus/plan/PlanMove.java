@@ -1,0 +1,42 @@
+package dev.pagetwin.checker.litmus.plan;
+
+import static dev.pagetwin.checker.litmus.plan.Plans.DONE;
+import static dev.pagetwin.checker.litmus.plan.Plans.WAIT;
+
+import dev.pagetwin.spec.op.Op;
+import java.util.ArrayList;
+import java.util.List;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * One way in which a plan goes on.
+ *
+ * @param remarks what the call has shown since its last operation
+ * @param op an enabled operation, or null if the call has ended or {@link #waits}
+ * @param rest the plan after the operation
+ */
+public record PlanMove(List<Remark> remarks, @Nullable Op op, Plan rest) {
+    /** Whether the call cannot go on until another task releases a lock. */
+    public boolean waits() {
+        return op == null && rest == WAIT;
+    }
+
+    /** Whether the call has come to something that the model cannot express. */
+    public boolean leavesModel() {
+        return remarks.stream().anyMatch(remark -> remark.kind() == Remark.Kind.LACKS);
+    }
+
+    /** Whether this part of a plan is complete, so that the next part begins. */
+    boolean completes() {
+        return op == null && rest == DONE;
+    }
+
+    PlanMove after(List<Remark> earlier) {
+        if (earlier.isEmpty()) {
+            return this;
+        }
+        List<Remark> joined = new ArrayList<>(earlier);
+        joined.addAll(remarks);
+        return new PlanMove(joined, op, rest);
+    }
+}

@@ -1,0 +1,77 @@
+package dev.pagetwin.checker.litmus.plan;
+
+import static dev.pagetwin.checker.litmus.plan.Plans.DONE;
+import static dev.pagetwin.checker.litmus.plan.Plans.either;
+import static dev.pagetwin.checker.litmus.plan.Plans.forEach;
+import static dev.pagetwin.checker.litmus.plan.Plans.meets;
+
+import dev.pagetwin.spec.Machine;
+import dev.pagetwin.spec.Profile;
+import dev.pagetwin.spec.op.Readahead;
+import dev.pagetwin.spec.state.MmId;
+import dev.pagetwin.spec.state.Pte;
+import dev.pagetwin.spec.state.SlotId;
+import dev.pagetwin.spec.state.Va;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * The neighbours that a swap fault reads along with its own page ({@code swapin_readahead}). Linux sizes its window by earlier
+ * hits, and its slots are in another order than the model's. So each neighbour may be read or not.
+ */
+record ReadaheadPlans(MmId mm, Va va) {
+    /** The default {@code vm.page-cluster} allows windows of 8 pages. */
+    private static final int WINDOW = 8;
+
+    /** Each further neighbour doubles the number of outcomes. */
+    private static final int MOST_NEIGHBOURS = 3;
+
+    /** What follows the read of a fault's own page into the swap cache. */
+    Plan afterRead() {
+        return (m, choosing) -> plan(m, choosing).next(m, choosing);
+    }
+
+    private Plan plan(Machine m, Choosing choosing) {
+        boolean isShmem = m.offset(mm, va) != null;
+        List<SlotId> slots = switch (choosing.readahead()) {
+            case NONE -> List.of();
+            case BY_ADDRESS -> isShmem ? m.bounds().slotIds() : slotsNearby(m);
+            case BY_SLOT -> m.bounds().slotIds();
+        };
+        List<SlotId> neighbours = slots.stream()
+                .distinct()
+                .filter(slot -> isOnlyOnDevice(m, slot))
+                .toList();
+        boolean isSynchronous = m.bounds().profile().device() == Profile.Device.SYNC;
+        // Linux 7.3 reads nothing ahead from a synchronous device.
+        if (neighbours.isEmpty() || isSynchronous && choosing.isRecent()) {
+            return DONE;
+        }
+        // On such a device, a later fault on an anonymous page takes another path if it finds the page in the swap
+        // cache.
+        boolean changesFaults =
+                isSynchronous && m.mms().any(space -> space.ptes().any(Pte.Swap.class::isInstance));
+        PlanLimit limit = changesFaults ? PlanLimit.WIDE_READAHEAD_FROM_RAM : PlanLimit.WIDE_READAHEAD;
+        if (neighbours.size() > MOST_NEIGHBOURS || choosing.hasMet(limit)) {
+            return meets(limit);
+        }
+        return forEach(
+                now -> neighbours,
+                slot -> either(DONE, Allocation.forSwapRead(slot, 0, page -> new Readahead(slot, page))));
+    }
+
+    private List<SlotId> slotsNearby(Machine m) {
+        List<SlotId> slots = new ArrayList<>();
+        for (Va page : m.mm(mm).ptes().keys()) {
+            Pte.Swap entry = m.mm(mm).swap(page);
+            if (entry != null && Math.abs(page.index() - va.index()) < WINDOW) {
+                slots.add(entry.slot());
+            }
+        }
+        return slots;
+    }
+
+    private static boolean isOnlyOnDevice(Machine m, SlotId slot) {
+        return m.users(slot) > 0 && m.cachedAt(slot) == null && !m.claimed(slot);
+    }
+}

@@ -1,0 +1,219 @@
+package dev.pagetwin.checker.litmus.plan;
+
+import static dev.pagetwin.checker.litmus.plan.Plans.DONE;
+import static dev.pagetwin.checker.litmus.plan.Plans.NEVER;
+import static dev.pagetwin.checker.litmus.plan.Plans.attempt;
+import static dev.pagetwin.checker.litmus.plan.Plans.byRelease;
+import static dev.pagetwin.checker.litmus.plan.Plans.either;
+import static dev.pagetwin.checker.litmus.plan.Plans.first;
+import static dev.pagetwin.checker.litmus.plan.Plans.forEach;
+import static dev.pagetwin.checker.litmus.plan.Plans.given;
+import static dev.pagetwin.checker.litmus.plan.Plans.lacks;
+import static dev.pagetwin.checker.litmus.plan.Plans.meets;
+import static dev.pagetwin.checker.litmus.plan.Plans.orFailing;
+import static dev.pagetwin.checker.litmus.plan.Plans.prefer;
+import static dev.pagetwin.checker.litmus.plan.Plans.repeatWhile;
+import static dev.pagetwin.checker.litmus.plan.Plans.returns;
+import static dev.pagetwin.checker.litmus.plan.Plans.sequence;
+import static dev.pagetwin.checker.litmus.plan.Plans.take;
+import static dev.pagetwin.checker.litmus.plan.Plans.usuallyIf;
+import static dev.pagetwin.checker.litmus.plan.Plans.when;
+
+import dev.pagetwin.spec.Machine;
+import dev.pagetwin.spec.id.FolioLock;
+import dev.pagetwin.spec.op.Batch;
+import dev.pagetwin.spec.op.FreeSwap;
+import dev.pagetwin.spec.op.LazyFree;
+import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.op.Pageout;
+import dev.pagetwin.spec.op.Readahead;
+import dev.pagetwin.spec.op.Reclaim;
+import dev.pagetwin.spec.op.Shmem;
+import dev.pagetwin.spec.op.Swapoff;
+import dev.pagetwin.spec.op.Swapon;
+import dev.pagetwin.spec.op.Unuse;
+import dev.pagetwin.spec.state.MmId;
+import dev.pagetwin.spec.state.Offset;
+import dev.pagetwin.spec.state.Pfn;
+import dev.pagetwin.spec.state.Pte;
+import dev.pagetwin.spec.state.SlotId;
+import dev.pagetwin.spec.state.SwapDeviceId;
+import dev.pagetwin.spec.state.Va;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.IntStream;
+
+/** Reclaim and swapoff. */
+public final class ReclaimPlans {
+    /** The most pages that the executor itself has in the cgroup, and the same if all smaller folio sizes are enabled. */
+    private static final int EXECUTOR_PAGES = 32, EXECUTOR_PAGES_IN_FOLIOS = 160;
+
+    /** The time in which reclaim comes to every page of a litmus test, and its I/O ends. */
+    private static final int THOROUGH_MICROSECONDS = 10_000;
+
+    /** Each further folio that may stay doubles the number of outcomes. */
+    private static final int MOST_DOUBTFUL_FOLIOS = 3;
+
+    private ReclaimPlans() {}
+
+    /** Whether all data of a folio is zero. Linux swaps such a folio without I/O, whatever its tags. */
+    public static boolean isZeroFilled(Machine m, Pfn folio) {
+        return m.pagesOf(folio).stream().allMatch(page -> m.page(page).data() == 0);
+    }
+
+    /**
+     * {@code memory.reclaim}. A second pass frees what the first has written. A short call may end before it comes to a mapped
+     * folio, since the executor's own pages use up its amount or its time.
+     *
+     * @param microseconds for how much longer the call may try
+     */
+    static Plan reclaimAll(int pages, int microseconds, FolioSizes sizes) {
+        int ofExecutor = sizes.smaller() ? EXECUTOR_PAGES_IN_FOLIOS : EXECUTOR_PAGES;
+        return given(start -> {
+            int inUse = start.folios().sum(folio -> folio.lock() == FolioLock.OFFLINE ? 0 : folio.pages());
+            boolean isShort = pages < inUse + ofExecutor || microseconds < THOROUGH_MICROSECONDS;
+            List<Pfn> doubtful = start.folios().keys().stream()
+                    .filter(folio -> isShort && start.mappingsOfFolio(folio) > 0)
+                    .toList();
+            boolean areMany = doubtful.size() > MOST_DOUBTFUL_FOLIOS;
+            Plan pass = forEach(m -> m.folios().keys(), folio -> {
+                Plan turn = usuallyIf(m -> !Rmap.of(m, folio).isMlocked(m), reclaim(folio));
+                return !areMany && doubtful.contains(folio) ? either(turn, DONE) : turn;
+            });
+            return sequence(
+                    usuallyIf(
+                            m -> inUse > pages, lacks("the order of the LRU lists, for a reclaim of only some pages")),
+                    areMany ? meets(PlanLimit.SHORT_RECLAIM) : DONE,
+                    forEach(m -> m.folios().keys(), folio -> shrinkDeferredSplit(folio, isShort)),
+                    pass,
+                    pass);
+        });
+    }
+
+    private static Plan shrinkDeferredSplit(Pfn folio, boolean mayEndBefore) {
+        Plan split = usuallyIf(m -> Rmap.of(m, folio).isPartlyMapped(m), MigrationPlans.split(folio, 0));
+        return mayEndBefore ? when(m -> Rmap.of(m, folio).isPartlyMapped(m), either(split, DONE), split) : split;
+    }
+
+    /** One turn of a folio in {@code shrink_folio_list}. A lazyfree folio that was written again stays until the next. */
+    static Plan reclaim(Pfn folio) {
+        return given(m -> {
+            if (m.free(folio)) {
+                return DONE;
+            }
+            Rmap rmap = Rmap.of(m, folio);
+            if (m.file().holds(folio)) {
+                return swapOutShmem(folio, rmap);
+            }
+            Plan whole = swapOut(folio, m.folio(folio).order(), rmap);
+            Plan inPieces = sequence(
+                    MigrationPlans.split(folio, 0),
+                    forEach(now -> m.pagesOf(folio), page -> first(reclaim(page), DONE)));
+            Plan swapOut = rmap.isQueuedForSplit(m) && !m.folio(folio).cached() ? prefer(inPieces, whole) : whole;
+            if (!m.folio(folio).lazyFree()) {
+                return swapOut;
+            }
+            // A PMD mapping that cannot be discarded as a whole is split, and its PTEs are tried.
+            boolean isDirty = m.folio(folio).dirty() || rmap.hasDirtyPte(m);
+            boolean stays = isDirty || m.pinsOfFolio(folio) > 0;
+            Plan discard = sequence(
+                    stays ? prefer(MigrationPlans.splitPmds(rmap), DONE) : DONE, discard(rmap), prefer(DONE, swapOut));
+            // Linux 7.3 leaves a clean folio lazyfree if only a reference keeps it.
+            return stays && !isDirty ? byRelease(discard, DONE) : discard;
+        });
+    }
+
+    private static Plan discard(Rmap rmap) {
+        return rmap.walk((mm, va) -> {
+            Plan single = take(new LazyFree.Discard(mm, va, /* busy= */ false));
+            Plan batch = take(new Batch.Discard(mm, va, /* busy= */ false));
+            return byRelease(first(single, batch, DONE), first(batch, single, DONE));
+        });
+    }
+
+    private static Plan swapOut(Pfn folio, int order, Rmap rmap) {
+        Plan unmap = rmap.walkUntilLocked((mm, va) -> orFailing(
+                attempt(new Reclaim.Unmap(mm, va, Op.Alloc.OK, Op.Alloc.OK)),
+                either(
+                        take(new Reclaim.Unmap(mm, va, Op.Alloc.FAILS, Op.Alloc.OK)),
+                        take(new Reclaim.Unmap(mm, va, Op.Alloc.OK, Op.Alloc.FAILS)))));
+        return sequence(
+                first(
+                        take(new Reclaim.Isolate(folio)),
+                        given(m -> Allocation.slots(
+                                order, rmap.firstAddress(m), slot -> new Reclaim.AddToSwap(folio, slot)))),
+                MigrationPlans.splitPmds(rmap),
+                when(m -> m.folio(folio).ksm() && m.mappings(folio) > 1, meets(PlanLimit.KSM_PAGE_IN_SWAP)),
+                unmap,
+                writeAndFree(folio));
+    }
+
+    private static Plan swapOutShmem(Pfn folio, Rmap rmap) {
+        Plan toSwapCache = orFailing(
+                Allocation.slots(0, slot -> new Pageout.Writepage(folio, slot, Op.Alloc.OK)),
+                Allocation.slots(0, slot -> new Pageout.Writepage(folio, slot, Op.Alloc.FAILS)));
+        return sequence(
+                take(new Pageout.Isolate(folio)),
+                rmap.walk((mm, va) -> attempt(new Pageout.Unmap(mm, va))),
+                prefer(
+                        take(new Pageout.Drop(folio)),
+                        sequence(toSwapCache, writeAndFree(folio)),
+                        take(new Pageout.Putback(folio))));
+    }
+
+    /** After asynchronous I/O a folio stays in the swap cache, until reclaim comes to it again. */
+    private static Plan writeAndFree(Pfn folio) {
+        Plan endOfIo = sequence(
+                take(new Reclaim.EndWriteback(folio)),
+                usuallyIf(m -> isZeroFilled(m, folio), take(new Reclaim.Isolate(folio))));
+        return sequence(
+                orFailing(attempt(new Reclaim.Writeback(folio, Op.Alloc.OK)), given(m -> failToSaveTags(m, folio))),
+                first(endOfIo, DONE),
+                prefer(take(new Reclaim.Drop(folio, /* busy= */ false)), attempt(new Reclaim.Putback(folio))));
+    }
+
+    private static Plan failToSaveTags(Machine m, Pfn folio) {
+        long tagged =
+                m.pagesOf(folio).stream().filter(page -> m.page(page).tagged()).count();
+        return either(IntStream.rangeClosed(1, (int) Math.max(1, tagged))
+                .mapToObj(nth -> take(new Reclaim.Writeback(folio, Op.Alloc.failsFrom(nth))))
+                .toArray(Plan[]::new));
+    }
+
+    /** The call {@code swapoff}, which includes the swapon. */
+    static Plan swapoff() {
+        return sequence(
+                take(new Swapoff()),
+                repeatWhile(m -> m.anySlotInUse(SwapDeviceId.FIRST), given(ReclaimPlans::unuseNext)),
+                take(new Swapoff.Finish()),
+                take(new Swapon()));
+    }
+
+    /** The next step of {@code try_to_unuse}: shmem, then each process, then what is left in the swap cache. */
+    private static Plan unuseNext(Machine m) {
+        List<Plan> steps = new ArrayList<>();
+        for (Offset offset : m.file().entries().keys()) {
+            SlotId slot = m.file().swapped(offset);
+            if (slot != null) {
+                steps.add(first(take(new Shmem.Unuse(offset)), readForSwapoff(slot)));
+            }
+        }
+        for (MmId mm : m.mms().keys()) {
+            for (Va va : m.mm(mm).ptes().keys()) {
+                Pte.Swap entry = m.mm(mm).swap(va);
+                if (entry != null) {
+                    steps.add(first(take(new Unuse(mm, va)), readForSwapoff(entry.slot())));
+                }
+            }
+        }
+        m.folios().keys().forEach(folio -> steps.add(take(new FreeSwap(folio))));
+        return first(steps.toArray(Plan[]::new));
+    }
+
+    private static Plan readForSwapoff(SlotId slot) {
+        Plan read = orFailing(
+                Allocation.forSwapRead(slot, 0, page -> new Readahead(slot, page)),
+                sequence(take(new Swapoff.Interrupt()), returns("ENOMEM")));
+        return when(m -> m.cachedAt(slot) == null, read, NEVER);
+    }
+}

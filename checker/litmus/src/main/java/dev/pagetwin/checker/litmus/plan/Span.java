@@ -1,0 +1,136 @@
+package dev.pagetwin.checker.litmus.plan;
+
+import static dev.pagetwin.checker.litmus.plan.Plans.DONE;
+import static dev.pagetwin.checker.litmus.plan.Plans.WAIT;
+import static dev.pagetwin.checker.litmus.plan.Plans.forEach;
+import static dev.pagetwin.checker.litmus.plan.Plans.given;
+import static dev.pagetwin.checker.litmus.plan.Plans.returns;
+import static dev.pagetwin.checker.litmus.plan.Plans.sequence;
+import static dev.pagetwin.checker.litmus.plan.Plans.show;
+
+import dev.pagetwin.checker.litmus.syscall.Call;
+import dev.pagetwin.spec.Machine;
+import dev.pagetwin.spec.state.IdMap;
+import dev.pagetwin.spec.state.Mm;
+import dev.pagetwin.spec.state.MmId;
+import dev.pagetwin.spec.state.Pfn;
+import dev.pagetwin.spec.state.Pte;
+import dev.pagetwin.spec.state.Va;
+import dev.pagetwin.spec.state.Vma;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.BiFunction;
+import java.util.function.Function;
+import java.util.function.IntPredicate;
+import java.util.function.Predicate;
+import java.util.stream.IntStream;
+
+/** The pages of one process that a call works on. */
+record Span(MmId mm, Va va, int len) {
+    static Span of(Call call) {
+        return new Span(MmId.of(call.mm()), Va.of(call.va()), call.len());
+    }
+
+    /** The private VMA around a page. The model has no VMA boundary between pages with equal attributes. */
+    static Span ofVma(Machine m, MmId mm, Va va) {
+        IdMap<Va, Vma> vmas = m.mm(mm).vmas();
+        int first = va.index();
+        int end = va.index() + 1;
+        while (first > 0 && Objects.equals(vmas.get(Va.of(first - 1)), vmas.get(va))) {
+            first--;
+        }
+        while (end < m.bounds().vas() && Objects.equals(vmas.get(Va.of(end)), vmas.get(va))) {
+            end++;
+        }
+        return new Span(mm, Va.of(first), end - first);
+    }
+
+    List<Va> pages() {
+        return Va.first(va.index() + len).subList(va.index(), va.index() + len);
+    }
+
+    Plan eachPage(Function<Va, Plan> plan) {
+        return forEach(m -> pages(), plan);
+    }
+
+    /** Runs a plan for the first page of each folio that is mapped here. */
+    Plan eachFolio(Function<Pfn, Plan> plan) {
+        return forEach(m -> folios(m).stream().distinct().toList(), plan);
+    }
+
+    /** Whether one VMA maps all of a folio here, in order. Only then does madvise(2) see it as one batch. */
+    boolean mapsWhole(Machine m, Pfn folio) {
+        Mm space = m.mm(mm);
+        int size = m.pagesOf(folio).size();
+        for (Va start : pages().subList(0, Math.max(0, len - size + 1))) {
+            IntPredicate continues = i -> space.ptes().get(start.plus(i)) instanceof Pte.Present pte
+                    && pte.page().equals(folio.plus(i))
+                    && Objects.equals(
+                            space.vmas().get(start.plus(i)), space.vmas().get(start));
+            if (IntStream.range(0, size).allMatch(continues)) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    private List<Pfn> folios(Machine m) {
+        List<Pfn> folios = new ArrayList<>();
+        for (Va page : pages()) {
+            Pte.Present pte = m.mm(mm).present(page);
+            if (pte != null) {
+                folios.add(m.head(pte.page()));
+            }
+        }
+        return folios;
+    }
+
+    /** As madvise(2): a VMA that refuses ends the call with EINVAL, and a hole is passed over but gives ENOMEM. */
+    Plan advise(Predicate<Vma> refuses, Function<Span, Plan> plan) {
+        return eachPart(refuses, plan, show(Remark.Kind.RESULT, "ENOMEM"));
+    }
+
+    /** As mprotect(2): the first hole ends the call with ENOMEM. */
+    Plan untilHole(Function<Span, Plan> plan) {
+        return eachPart(vma -> false, plan, returns("ENOMEM"));
+    }
+
+    /** As munmap(2): holes do not matter. */
+    Plan whereMapped(Function<Span, Plan> plan) {
+        return eachPart(vma -> false, plan, DONE);
+    }
+
+    /** Runs a plan for each VMA's part of these pages. */
+    Plan eachVma(BiFunction<Vma, Span, Plan> plan) {
+        return given(m -> {
+            IdMap<Va, Vma> vmas = m.mm(mm).vmas();
+            Vma vma = vmas.get(va);
+            int size = 1;
+            while (vma != null && size < len && Objects.equals(vma.plus(size), vmas.get(va.plus(size)))) {
+                size++;
+            }
+            return sequence(
+                    vma == null ? DONE : plan.apply(vma, new Span(mm, va, size)),
+                    size == len ? DONE : new Span(mm, va.plus(size), len - size).eachVma(plan));
+        });
+    }
+
+    private Plan eachPart(Predicate<Vma> refuses, Function<Span, Plan> plan, Plan atHole) {
+        return given(m -> {
+            if (m.mmapLocked(mm)) {
+                return WAIT;
+            }
+            IdMap<Va, Vma> vmas = m.mm(mm).vmas();
+            boolean hole = !vmas.has(va);
+            Predicate<Va> belongs = page -> hole ? !vmas.has(page) : vmas.has(page) && !refuses.test(vmas.at(page));
+            int size = (int) pages().stream().takeWhile(belongs).count();
+            if (size == 0) {
+                return returns("EINVAL");
+            }
+            return sequence(
+                    hole ? atHole : plan.apply(new Span(mm, va, size)),
+                    size == len ? DONE : new Span(mm, va.plus(size), len - size).eachPart(refuses, plan, atHole));
+        });
+    }
+}

@@ -1,0 +1,220 @@
+package dev.pagetwin.checker.litmus.plan;
+
+import static dev.pagetwin.checker.litmus.plan.Plans.DONE;
+import static dev.pagetwin.checker.litmus.plan.Plans.WAIT;
+import static dev.pagetwin.checker.litmus.plan.Plans.byRelease;
+import static dev.pagetwin.checker.litmus.plan.Plans.either;
+import static dev.pagetwin.checker.litmus.plan.Plans.first;
+import static dev.pagetwin.checker.litmus.plan.Plans.given;
+import static dev.pagetwin.checker.litmus.plan.Plans.lacks;
+import static dev.pagetwin.checker.litmus.plan.Plans.meets;
+import static dev.pagetwin.checker.litmus.plan.Plans.orFailing;
+import static dev.pagetwin.checker.litmus.plan.Plans.repeat;
+import static dev.pagetwin.checker.litmus.plan.Plans.repeatWhile;
+import static dev.pagetwin.checker.litmus.plan.Plans.returns;
+import static dev.pagetwin.checker.litmus.plan.Plans.sequence;
+import static dev.pagetwin.checker.litmus.plan.Plans.take;
+import static dev.pagetwin.checker.litmus.plan.Plans.when;
+
+import dev.pagetwin.checker.litmus.syscall.Arg;
+import dev.pagetwin.checker.litmus.syscall.Call;
+import dev.pagetwin.spec.Machine;
+import dev.pagetwin.spec.id.Advice;
+import dev.pagetwin.spec.id.ForkAdvice;
+import dev.pagetwin.spec.id.Prot;
+import dev.pagetwin.spec.id.Rejection;
+import dev.pagetwin.spec.op.Batch;
+import dev.pagetwin.spec.op.Exit;
+import dev.pagetwin.spec.op.Fork;
+import dev.pagetwin.spec.op.ForkCopy;
+import dev.pagetwin.spec.op.Madvise;
+import dev.pagetwin.spec.op.MadviseFork;
+import dev.pagetwin.spec.op.Mmap;
+import dev.pagetwin.spec.op.Mprotect;
+import dev.pagetwin.spec.op.Mremap;
+import dev.pagetwin.spec.op.Munmap;
+import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.op.Shmem;
+import dev.pagetwin.spec.op.Zap;
+import dev.pagetwin.spec.op.ZeroPage;
+import dev.pagetwin.spec.state.Call.Forking;
+import dev.pagetwin.spec.state.Folio;
+import dev.pagetwin.spec.state.IdMap;
+import dev.pagetwin.spec.state.MmId;
+import dev.pagetwin.spec.state.Offset;
+import dev.pagetwin.spec.state.Pte;
+import dev.pagetwin.spec.state.Va;
+import dev.pagetwin.spec.state.Vma;
+import java.util.List;
+import java.util.Locale;
+import java.util.function.UnaryOperator;
+
+/** The calls that change VMAs and processes. After an injected failure a call is made again, as the executor does. */
+final class VmaPlans {
+    private VmaPlans() {}
+
+    static Prot prot(Call call) {
+        return Prot.valueOf(call.word(Arg.PROT).toUpperCase(Locale.ROOT));
+    }
+
+    /** With {@code MAP_FIXED}. */
+    static Plan mmap(Call call, Span at) {
+        Op map = call.is(Arg.MAP, "shared")
+                ? new Shmem.Mmap(
+                        at.mm(), at.va(), at.len(), Offset.of(call.get(Arg.OFF)), prot(call), call.has(Arg.MTE))
+                : new Mmap(at.mm(), at.va(), at.len(), prot(call), call.has(Arg.MTE));
+        return sequence(munmap(at), take(map));
+    }
+
+    static Plan munmap(Span span) {
+        return span.whereMapped(part -> sequence(take(new Munmap(part.mm(), part.va(), part.len())), zap(part.mm())));
+    }
+
+    static Plan munmapAll(MmId mm) {
+        return given(m -> munmap(new Span(mm, Va.of(0), m.bounds().vas())));
+    }
+
+    static Plan dontneed(Span at) {
+        return sequence(take(new Madvise(at.mm(), at.va(), at.len(), Advice.DONTNEED)), zap(at.mm()));
+    }
+
+    /** The model's last process cannot exit, so it only gives up its memory. */
+    static Plan exit(MmId mm) {
+        return first(sequence(take(new Exit(mm)), zap(mm)), munmapAll(mm));
+    }
+
+    private static Plan zap(MmId mm) {
+        return repeat(first(take(new Batch.Zap(mm)), take(new Zap(mm))));
+    }
+
+    /** Linux takes one VMA at a time, and leaves the PTEs of one alone if that does not change. */
+    static Plan mprotect(Span at, Prot prot, boolean mte) {
+        MmId mm = at.mm();
+        Plan single = first(take(new Mprotect.ClearTags(mm)), take(new Mprotect.ChangePte(mm)));
+        return at.eachVma((vma, part) -> vma.prot() == prot && (vma.mte() || !mte)
+                ? DONE
+                : sequence(
+                        take(new Mprotect(mm, part.va(), part.len(), prot, mte)),
+                        eachPte(new Batch.Protect(mm), single, Plans::repeat),
+                        when(
+                                m -> mte && !vma.mte() && continuesFolio(m, part),
+                                byRelease(DONE, meets(PlanLimit.FOLD_AFTER_TAGGING)))));
+    }
+
+    /** Whether the range begins within a large folio, whose page before it has the same protection and tagging. */
+    private static boolean continuesFolio(Machine m, Span at) {
+        Pte.Present first = m.mm(at.mm()).present(at.va());
+        Pte.Present before =
+                at.va().index() == 0 ? null : m.mm(at.mm()).present(at.va().plus(-1));
+        return first != null
+                && before != null
+                && m.head(first.page()).equals(m.head(before.page()))
+                && first.prot() == before.prot()
+                && first.tagged() == before.tagged();
+    }
+
+    /** mprotect and mremap take the PTEs of a large folio in batches in Linux 7.3, and singly in 6.12. */
+    private static Plan eachPte(Op batch, Plan single, UnaryOperator<Plan> loop) {
+        return when(
+                m -> m.folios().any(Folio::large),
+                byRelease(loop.apply(single), loop.apply(first(take(batch), single))),
+                loop.apply(single));
+    }
+
+    static Plan mremap(Call call, Span at) {
+        MmId mm = at.mm();
+        Va to = call.get(Arg.TO) == call.va() ? null : Va.of(call.get(Arg.TO));
+        Op begin = new Mremap(mm, at.va(), at.len(), call.destination().len(), to);
+        return given(m -> {
+            Rejection rejection = begin.guard(m);
+            if (rejection != null) {
+                return switch (rejection) {
+                    case MMAP_LOCKED -> WAIT;
+                    case NOT_MAPPED -> returns("EFAULT");
+                    case ALREADY_MAPPED -> returns("ENOMEM");
+                    case OVERLAPS -> mremapInTwoMoves(m, call);
+                    default -> lacks("an mremap that is " + rejection.text());
+                };
+            }
+            Op batch = new Batch.Move(mm);
+            Plan single = take(new Mremap.MovePte(mm, Op.Alloc.OK));
+            Plan rollBack =
+                    sequence(take(new Mremap.MovePte(mm, Op.Alloc.FAILS)), eachPte(batch, single, Plans::repeat));
+            Plan failed = sequence(rollBack, mremap(call, at));
+            Plan moved = call.has(Arg.DONTUNMAP) ? mapAgain(at, m.mm(mm).vmas().at(at.va())) : DONE;
+            Plan moveAll = eachPte(batch, single, moveNext -> moveOrFail(moveNext, moved, failed));
+            return sequence(take(begin), zap(mm), repeat(take(new Mremap.Clear(mm))), moveAll);
+        });
+    }
+
+    /** {@code move_page_tables} can fail wherever the destination needs a new page table. In the model that is at every PTE or batch. */
+    private static Plan moveOrFail(Plan moveNext, Plan moved, Plan failed) {
+        return first(orFailing(sequence(moveNext, given(m -> moveOrFail(moveNext, moved, failed))), failed), moved);
+    }
+
+    /**
+     * Linux refuses overlapping ranges, so the executor moves the pages by way of a free address. Here that is the
+     * highest address that keeps their alignment in a folio.
+     */
+    private static Plan mremapInTwoMoves(Machine m, Call call) {
+        int folioPages = 1 << m.bounds().order();
+        int temporary = call.va() + (m.bounds().vas() - call.range().end()) / folioPages * folioPages;
+        Call away = call.with(Arg.TO, temporary).with(Arg.SHRINK, 0);
+        Call back = call.with(Arg.VA, temporary);
+        Span parked = Span.of(back);
+        boolean isFree = temporary >= call.destination().end()
+                && parked.pages().stream().noneMatch(m.mm(parked.mm()).vmas()::has);
+        if (!isFree || call.has(Arg.GROW) || call.has(Arg.DONTUNMAP)) {
+            return lacks("this mremap to an overlapping range");
+        }
+        return sequence(mremap(away, Span.of(call)), mremap(back, parked));
+    }
+
+    private static Plan mapAgain(Span at, Vma vma) {
+        return vma.equals(new Vma(vma.prot(), vma.mte()))
+                ? take(new Mmap(at.mm(), at.va(), at.len(), vma.prot(), vma.mte()))
+                : lacks("dontunmap=yes on a shared, locked or advised VMA");
+    }
+
+    static Plan fork(MmId mm, MmId child) {
+        Plan copyNext = first(
+                take(new Batch.Fork(mm)),
+                orFailing(
+                        take(new Fork.CopyPte(mm, Op.Alloc.OK)),
+                        sequence(take(new Fork.CopyPte(mm, Op.Alloc.FAILS)), zap(child))),
+                Allocation.page(page -> new ForkCopy(mm, page), zap(child)));
+        return repeatWhile(
+                m -> !m.alive(child),
+                sequence(take(new Fork(mm, child)), repeatWhile(m -> m.beingForked(child), skipOr(copyNext, mm))));
+    }
+
+    /** fork copies no PTEs of a VMA without an {@code anon_vma}. One that maps only the zero page may have one from earlier. */
+    private static Plan skipOr(Plan copyNext, MmId mm) {
+        Plan skip = take(new ZeroPage.Skip(mm));
+        return (m, choosing) -> {
+            if (new ZeroPage.Skip(mm).guard(m) != null) {
+                return copyNext.next(m, choosing);
+            }
+            Forking fork = m.call(mm, Forking.class);
+            IdMap<Va, Pte> ptes = m.mm(mm).ptes();
+            List<Va> populated = Span.ofVma(m, mm, fork.next()).pages().stream()
+                    .filter(ptes::has)
+                    .toList();
+            Plan plan;
+            if (!populated.stream().allMatch(va -> ptes.at(va) instanceof Pte.Zero)) {
+                plan = copyNext;
+            } else if (!populated.get(0).equals(fork.next())) {
+                plan = m.mm(fork.child()).ptes().has(populated.get(0)) ? copyNext : skip;
+            } else {
+                plan = choosing.hasAllocatedPages() ? either(skip, copyNext) : skip;
+            }
+            return plan.next(m, choosing);
+        };
+    }
+
+    static Plan adviseFork(Span span, ForkAdvice advice) {
+        return span.advise(
+                vma -> advice == ForkAdvice.WIPEONFORK && vma.shared(),
+                part -> take(new MadviseFork(part.mm(), part.va(), part.len(), advice)));
+    }
+}

@@ -1,0 +1,216 @@
+package dev.pagetwin.checker.litmus.syscall;
+
+import java.util.List;
+import java.util.Locale;
+
+/** An argument of a call: a small integer, or one of some words. The least value is the default. */
+public enum Arg {
+    MM("the calling process", "A B C"),
+    CHILD("the new process", "A B C"),
+    VA("the first page, counted from the start of the test range", 0, 8191),
+    OFF("the first page in the file", 0, 8191),
+    LEN("the number of pages, by default 1", 1, 8192),
+    TO("the first page of the destination", 0, 8191),
+    GROW("the pages that mremap() adds", 0, 8191),
+    SHRINK("the pages that mremap() unmaps at the end", 0, 8191),
+    DONTUNMAP("MREMAP_DONTUNMAP"),
+    PROT("the protection, by default read and write", "rw ro none rx"),
+    MTE("PROT_MTE"),
+    MAP("anonymous, the file shared or private, or MAP_DROPPABLE", "anon shared private droppable"),
+    POPULATE("faults the pages in at once"),
+    NORESERVE("MAP_NORESERVE"),
+    GROWSDOWN("MAP_GROWSDOWN"),
+    DEVICE("maps device memory through /dev/mem"),
+    WIDE("the mapping goes on for 4 GiB, and so owns whole page tables"),
+    BEYOND("the mapping ends past the largest file size"),
+    GRANULE("the first granule in each page", 0, Content.GRANULES - 1),
+    GRANULES("the number of granules in each page", 1, Content.GRANULES),
+    DATA("the byte that fills a granule; noise from " + Content.NOISE + " on", 0, Content.TORN - 1),
+    TAG("the MTE tag", 0, Content.TAGS - 1),
+    VARY("the value counts up by page, or also by granule", "no by-page by-granule"),
+    IO("the I/O is buffered, O_DIRECT on the whole page, or RWF_DONTCACHE", "buffered direct dontcache"),
+    MODE("the userfaultfd mode", "missing wp missing+wp minor"),
+    /** The registration ends the mode for write protection, which some kernels refuse. */
+    ENDS_WP("the range may be in WP mode before"),
+    WP("write-protects"),
+    SCAN("uses PAGEMAP_SCAN in place of read()"),
+    LOG("the guest's memory slot logs dirty pages, and a write must show in that log"),
+    CUT("the buffer ends before the tags of the last page"),
+    FLAW(
+            "what is wrong, by default the flags of KVM_ARM_MTE_COPY_TAGS",
+            "flags reserved-0 reserved-1 address length too-long no-slot peek-buffer poke-buffer"
+                    + " logging no-mte late-mte file-slot"),
+    ENABLE("PR_TAGGED_ADDR_ENABLE"),
+    CHECKS("the tag check modes that the thread asks for", "none sync async both"),
+    STORE_ONLY("PR_MTE_STORE_ONLY"),
+    INCLUDE("the include mask, with one bit for each tag", 0, (1 << Content.TAGS) - 1),
+    TCO("PSTATE.TCO is set"),
+    PREFERRED("the CPU's mte_tcf_preferred", "unchanged async sync asymm"),
+    /**
+     * In {@code switch} a thread with other settings runs, and in {@code preempt} it does so after an interrupt. {@code move}
+     * goes to the CPU that has the preference. With {@code ptrace} a tracer makes the settings, in place of prctl().
+     */
+    ACROSS(
+            "what comes between the settings and the observation",
+            "nothing switch preempt move clone fork exec handler sigreturn ptrace"),
+    SHOW(
+            "what is returned, by default PR_GET_TAGGED_ADDR_CTRL",
+            "control regset tco generated-tags initial-tags hwcap async-faults preferred boot-preferred"),
+    BY("the access, by default a load; the kernel's are write() and read()", "load store kernel-load kernel-store"),
+    AMID("the kernel's access is in the middle of a buffer whose other tags match"),
+    SIGSEGV("how the thread takes SIGSEGV; tag-bits is SA_EXPOSE_TAGBITS", "handled tag-bits blocked ignored"),
+    IN(
+            "where the pointer goes, by default to mprotect()",
+            "mprotect madvise mlock msync mincore munmap mremap mremap-to mmap brk uffd-range uffd-dst"
+                    + " mmap-hint shmat shmdt"),
+    OF(
+            "what is wrong, by default the unused arguments of prctl()",
+            "set-arguments get-arguments disabled-abi peek-hole poke-hole peek-untagged poke-untagged"
+                    + " peek-buffer poke-buffer peek-short poke-short kernel-buffer iovec read-only-iovec"
+                    + " undumpable unknown-bit preference store-only"),
+    NODE("the NUMA node", 0, 1),
+    VIA("the system call that migrates, by default move_pages()", "move_pages mbind migrate_pages"),
+    MOVE("the pages that may move: MPOL_MF_MOVE_ALL or MPOL_MF_MOVE", "all exclusive"),
+    WALK(
+            "the interface, by default pagemap",
+            "pagemap mincore smaps numa_maps clear_refs pagemap_scan move_pages get_mempolicy"
+                    + " futex msync lseek cachestat swaps"),
+    KNOB(
+            "the sysfs or debugfs setting, by default KSM's use_zero_pages",
+            "ksm-zero-pages ksm-per-node ksm-sharing thp-zero-page thp-defrag"
+                    + " thp-max-ptes-none fault-around ksm-smart-scan zswap-shrinker proactive-compaction"
+                    + " hugetlb-pool"),
+    VIEW(
+            "what is reported: three pages, the process's VMAs, the system's counters, the file's holes, each page,"
+                    + " or the THP counters of every size",
+            "pages process system file each thp"),
+    PFN("if not 0, the frame that is reported for a page without one", 0, 999_999_999),
+    WAIT("microseconds to sleep, or for which reclaim may try longer", 0, 1_000_000),
+    COUNT("the number of children", 1, 200),
+    NO_ROOM("the swap device is too small for the image"),
+    PAGES("the size of the test range and of the program's file", 1, 8192),
+    BELOW("the pages of the range below a page table boundary", 0, 8191),
+    HUGETLB("if not 0, each page is a hugetlb page of this order", 0, 13),
+    /** The range starts at address 0, where arithmetic on addresses wraps. It has at most 32 base pages. */
+    LOW("the test range starts at address 0"),
+    TAGGED("system calls get tagged pointers"),
+    /** On {@code large-blocks} a block has 64 KB, which gives the page cache a minimum folio order. */
+    FILE("the file is a memfd, or on ext4; text is mapped executable", "memfd disk text large-blocks"),
+    /** If not 0, the memfd's pages under test straddle the file offset 2^origin bytes. */
+    ORIGIN("the file's pages lie around byte 2 to the power of this", 0, 62),
+    SEALED("the memfd has F_SEAL_SHRINK"),
+    /** The swap device: synchronous (zram, brd), asynchronous (loop), one that soon is full, a file, a zram that reuses its only slot, or one with a backing device. */
+    SWAP("the swap device; tiny (loop) and one-slot (zram) fill up", "zram brd loop tiny file one-slot zram-backed"),
+    ORDER("the folio order", 0, 13),
+    SMALLER("all smaller folio orders are enabled too"),
+    ZSWAP("zswap is enabled"),
+    MGLRU("the multi-gen LRU is enabled"),
+    READAHEAD("the swap readahead, by default VMA-based", "vma cluster none"),
+    LIMIT("if not 0, memory.max in pages", 0, 4096),
+    SLOW_IO("asynchronous I/O advances only while the program waits"),
+    /** The model has neither I/O that outlasts a call nor LRU batches, so a kernel is compared with it in this way. */
+    SETTLED("I/O ends and the LRU batches are drained before each call"),
+    IO_ERRORS("fail-nth also counts swap reads and writes"),
+    /** With 2, the second thread of a race has its own CPU and TLB, and can run while the first holds a spinlock. */
+    CPUS("the second thread of a race has its own CPU", 1, 2),
+    /** The kernel charges its own memory to cgroups, which is its default. Decided at boot, like {@link #CPUS}. */
+    KMEM("kernel memory is charged to the cgroup, and free pages are poisoned"),
+    /** The guest's memory size, which is decided at boot. */
+    RAM("the guest has room to hibernate, or for gigantic hugetlb pages", "usual large gigantic"),
+    /**
+     * The program may make calls and races that the specification does not define. Only {@link Compatibility} judges
+     * what it reads. The kernel must not crash, stall or leak.
+     */
+    UNCHECKED("reads are judged only against the base; crashes and leaks count"),
+    HANDLER("what a thread does about userfaults, in place of SIGBUS", "none fill unregister register"),
+    TRACKING("userfaultfd has UFFD_FEATURE_WP_UNPOPULATED, or WP_ASYNC", "plain unpopulated async"),
+    POOL("the hugetlb pool is too small, or has only surplus pages", "ample tight surplus"),
+    /**
+     * The call's n-th allocation fails. If the call then fails, it is repeated without injection, and must complete.
+     */
+    FAIL_NTH("the n-th allocation in the call fails", 0, 1000),
+    /** The call must return this error, and change nothing. See {@link Errors}. */
+    ERROR("the call must fail with this error", "none EPERM ENOMEM EACCES EFAULT EINVAL"),
+    /** Any call that {@link CallType#passesAddress}, in an unchecked program. Only {@link Compatibility} judges it. */
+    VA_TAG("the tag on the address of page va=; needs unchecked=yes", 0, Content.TAGS - 1),
+    TO_TAG("the tag on the address of page to=; needs unchecked=yes", 0, Content.TAGS - 1),
+    RACE("this many following calls run in a second thread", 0, 4),
+    KILL("the process gets SIGKILL during the call"),
+    DELAY("nanoseconds (instructions in QEMU) until the race or SIGKILL", 0, 100_000_000),
+    /** The second preemption of a race. It has no effect on a call outside the second thread, or with two CPUs. */
+    RESUME("nanoseconds into this racing call until the first thread goes on", 0, 100_000_000),
+    RESUME_FLUSH("on two CPUs, the first thread goes on while this racing call's n-th TLB flush is under way", 0, 999);
+
+    /** The arguments that every call but the setup takes. */
+    public static final List<Arg> COMMON =
+            List.of(MM, FAIL_NTH, ERROR, VA_TAG, TO_TAG, RACE, KILL, DELAY, RESUME, RESUME_FLUSH);
+
+    private final String meaning;
+    private final int min;
+    private final int max;
+    private final List<String> words;
+
+    Arg(String meaning) {
+        this(meaning, "no yes");
+    }
+
+    Arg(String meaning, String words) {
+        this.meaning = meaning;
+        this.words = List.of(words.split(" "));
+        this.min = 0;
+        this.max = this.words.size() - 1;
+    }
+
+    Arg(String meaning, int min, int max) {
+        this.meaning = meaning;
+        this.words = List.of();
+        this.min = min;
+        this.max = max;
+    }
+
+    static Arg named(String text) {
+        return valueOf(text.toUpperCase(Locale.ROOT).replace('-', '_'));
+    }
+
+    /** A phrase for legends and lists. */
+    public String meaning() {
+        return meaning;
+    }
+
+    public int min() {
+        return min;
+    }
+
+    public int max() {
+        return max;
+    }
+
+    /** The names of the values from 0 on; empty for a number. */
+    public List<String> words() {
+        return words;
+    }
+
+    /** The name in a counterexample, such as {@code fail-nth}. */
+    public String text() {
+        return name().toLowerCase(Locale.ROOT).replace('_', '-');
+    }
+
+    /** A value as a counterexample spells it. */
+    public String text(int value) {
+        return words.isEmpty() ? Integer.toString(value) : words.get(value);
+    }
+
+    /**
+     * The inverse of {@link #text(int)}.
+     *
+     * @throws IllegalArgumentException if the text is no value of this argument
+     */
+    public int parse(String text) {
+        int value = words.isEmpty() && text.matches("\\d{1,9}") ? Integer.parseInt(text) : words.indexOf(text);
+        if (value < min || value > max) {
+            String expected = words.isEmpty() ? min + " to " + max : String.join(", ", words);
+            throw new IllegalArgumentException("found " + text() + "=" + text + ", expected " + expected);
+        }
+        return value;
+    }
+}

@@ -1,0 +1,167 @@
+package dev.pagetwin.checker.litmus.syscall;
+
+import java.util.Arrays;
+import java.util.EnumSet;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/** One system call or memory access with its arguments, such as {@code munmap mm=A va=2 len=4}. Immutable. */
+public final class Call {
+    private static final int[] DEFAULTS =
+            Stream.of(Arg.values()).mapToInt(Arg::min).toArray();
+    private static final Set<Arg> ALWAYS_SHOWN =
+            EnumSet.of(Arg.MM, Arg.CHILD, Arg.VA, Arg.TO, Arg.DATA, Arg.TAG, Arg.MODE, Arg.SWAP);
+
+    private final CallType type;
+    private final int[] values;
+
+    private Call(CallType type, int[] values) {
+        this.type = type;
+        this.values = values;
+    }
+
+    /** A call whose arguments all have their defaults. */
+    public static Call of(CallType type) {
+        return new Call(type, DEFAULTS);
+    }
+
+    /**
+     * The inverse of {@link #toString()}.
+     *
+     * @throws IllegalArgumentException with what was found and what was expected
+     */
+    public static Call parse(String text) {
+        String[] words = text.strip().split("\\s+");
+        CallType type = CallType.named(words[0]);
+        List<String> names = type.args().stream().map(Arg::text).toList();
+        Set<String> unused = new LinkedHashSet<>(names);
+        Call call = of(type);
+        for (String word : List.of(words).subList(1, words.length)) {
+            String[] pair = word.split("=", 2);
+            if (pair.length < 2 || !unused.remove(pair[0])) {
+                throw new IllegalArgumentException(
+                        "found " + word + ", expected one of " + String.join("=, ", unused) + "=");
+            }
+            call = call.with(type.args().get(names.indexOf(pair[0])), pair[1]);
+        }
+        return call;
+    }
+
+    public CallType type() {
+        return type;
+    }
+
+    /** The value of an argument; its default if this type of call does not take it. */
+    public int get(Arg arg) {
+        return values[arg.ordinal()];
+    }
+
+    /** Whether an argument differs from its default. */
+    public boolean has(Arg arg) {
+        return get(arg) != arg.min();
+    }
+
+    /** The value of an argument as a counterexample spells it. */
+    public String word(Arg arg) {
+        return arg.text(get(arg));
+    }
+
+    public boolean is(Arg arg, String word) {
+        return get(arg) == arg.parse(word);
+    }
+
+    /** This call with one argument changed; unchanged if it does not take that argument. */
+    public Call with(Arg arg, int value) {
+        if (!type.takes(arg) || get(arg) == value) {
+            return this;
+        }
+        int[] changed = values.clone();
+        changed[arg.ordinal()] = value;
+        return new Call(type, changed);
+    }
+
+    public Call with(Arg arg, String word) {
+        return with(arg, arg.parse(word));
+    }
+
+    public Call with(Arg arg, boolean value) {
+        return with(arg, value ? 1 : 0);
+    }
+
+    /** A call of another type, with the arguments that both types take. */
+    public Call as(CallType other) {
+        Call call = of(other);
+        for (Arg arg : other.args()) {
+            call = call.with(arg, get(arg));
+        }
+        return call;
+    }
+
+    /** Whether the call puts a tag on one of its addresses, which the kernel may refuse. */
+    public boolean tagsAddress() {
+        return has(Arg.VA_TAG) || has(Arg.TO_TAG);
+    }
+
+    Rule rule() {
+        return has(Arg.ERROR) ? Errors.RULE : type.rule();
+    }
+
+    public int mm() {
+        return get(Arg.MM);
+    }
+
+    public int va() {
+        return get(Arg.VA);
+    }
+
+    public int len() {
+        return get(Arg.LEN);
+    }
+
+    /** The data or tag that the call writes to a granule of its i-th page. */
+    public int written(int i, int granule) {
+        boolean tags = type.takes(Arg.TAG);
+        int first = get(tags ? Arg.TAG : Arg.DATA) + (has(Arg.VARY) ? i : 0);
+        // The quotient keeps the tags of a page from repeating every 16 granules.
+        int step = is(Arg.VARY, "by-granule") ? granule + granule / Content.TAGS : 0;
+        return (first + step) % (tags ? Content.TAGS : Content.TORN);
+    }
+
+    /** The pages that the call names. */
+    public Range range() {
+        return new Range(mm(), va(), len());
+    }
+
+    /** The pages that the call moves to. */
+    public Range destination() {
+        return new Range(mm(), get(Arg.TO), len() + get(Arg.GROW) - get(Arg.SHRINK));
+    }
+
+    @Override
+    public boolean equals(@Nullable Object other) {
+        return other instanceof Call call && type == call.type && Arrays.equals(values, call.values);
+    }
+
+    @Override
+    public int hashCode() {
+        return type.ordinal() + Arrays.hashCode(values);
+    }
+
+    @Override
+    public String toString() {
+        return shownArgs().stream()
+                .map(arg -> " " + arg.text() + "=" + arg.text(get(arg)))
+                .collect(Collectors.joining("", type.text(), ""));
+    }
+
+    /** The arguments that the text of this call names, in order. */
+    public List<Arg> shownArgs() {
+        return type.args().stream()
+                .filter(arg -> has(arg) || ALWAYS_SHOWN.contains(arg))
+                .toList();
+    }
+}

@@ -1,0 +1,233 @@
+package dev.pagetwin.checker.litmus.syscall;
+
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Stream;
+
+/**
+ * Every call that a program can make: its syntax, its rule, and how it behaves in races. {@code pagetwin list calls} says
+ * what each means.
+ */
+public enum CallType {
+    /** The settings with which a program starts; not a step. */
+    SETUP(
+            "setup pages below hugetlb low tagged file origin sealed swap order smaller zswap mglru"
+                    + " readahead limit slow-io settled io-errors cpus kmem ram unchecked handler tracking pool",
+            Rule.UNDEFINED),
+
+    READ("read va len", Reads.READ, CallFlag.READS_DATA, CallFlag.READS_TAGS),
+    LOAD("load va granule", Reads.LOAD, CallFlag.READS_DATA),
+    LDG("ldg va granule", Reads.LDG, CallFlag.READS_TAGS),
+    CHECKED_LOAD("checked-load va granule tag", Reads.CHECKED_LOAD),
+    VM_READ("vm.read va granule", Reads.LOAD, CallFlag.TEARS, CallFlag.READS_DATA),
+    MEM_READ("mem.read va granule", Reads.MEM_READ, CallFlag.TEARS, CallFlag.READS_DATA),
+    DIRECT_WRITE("direct.write va granule", Reads.DIRECT_WRITE, CallFlag.HOLDS_PAGE, CallFlag.READS_DATA),
+    PTRACE_PEEK("ptrace.peek va granule", Reads.PTRACE_PEEK, CallFlag.READS_TAGS),
+    COREDUMP("coredump va len", Images.COREDUMP, CallFlag.READS_DATA, CallFlag.READS_TAGS),
+    STORE("store va len granule granules data vary", Writes.STORE),
+    STG("stg va len granule granules tag vary", Writes.STG),
+    VM_WRITE("vm.write va granule data", Writes.STORE, CallFlag.TEARS),
+    MEM_WRITE("mem.write va granule data", Writes.MEM_WRITE, CallFlag.TEARS),
+    DIRECT_READ("direct.read va granule data", Writes.DIRECT_READ, CallFlag.HOLDS_PAGE),
+    PTRACE_POKE("ptrace.poke va granule tag", Writes.PTRACE_POKE),
+    PTRACE_PEEK_RANGE("ptrace.peek-range va len granule", TagRanges.COPY, CallFlag.READS_TAGS),
+    PTRACE_POKE_RANGE("ptrace.poke-range va len granule tag vary", TagRanges.COPY),
+    PIN("pin va", Pins.PIN),
+    DMA("dma va granule data", Pins.DMA, CallFlag.TEARS),
+    UNPIN("unpin", Pins.UNPIN),
+
+    GUEST_LDG("guest.ldg va len granule log", KvmGuests.LDG, CallFlag.BY_GUEST, CallFlag.READS_TAGS),
+    GUEST_STG("guest.stg va len granule tag vary log", KvmGuests.WRITE, CallFlag.BY_GUEST),
+    GUEST_STORE("guest.store va len granule data vary log", KvmGuests.WRITE, CallFlag.BY_GUEST),
+    GUEST_PEEK("guest.peek va granule log", KvmGuests.LDG, CallFlag.BY_GUEST, CallFlag.READS_TAGS),
+    GUEST_POKE("guest.poke va granule tag log", KvmGuests.POKE, CallFlag.BY_GUEST),
+    GUEST_PEEK_RANGE("guest.peek-range va len log cut", KvmGuests.COPY, CallFlag.BY_GUEST, CallFlag.READS_TAGS),
+    GUEST_POKE_RANGE("guest.poke-range va len tag vary log cut", KvmGuests.COPY, CallFlag.BY_GUEST),
+
+    MMAP("mmap va len prot mte map off populate noreserve growsdown device wide beyond", Mappings.MMAP),
+    MUNMAP("munmap va len", Mappings.MUNMAP),
+    MUNMAP_ALL("munmap.all", Mappings.MUNMAP_ALL),
+    MPROTECT("mprotect va len prot mte", Mappings.MPROTECT),
+    MREMAP("mremap va len to grow shrink dontunmap", Mappings.MREMAP),
+    MREMAP_FAR("mremap.far va off", Mappings.MREMAP_FAR),
+    MLOCK("mlock va len populate", MemoryLocks.MLOCK),
+    MUNLOCK("munlock va len", MemoryLocks.MUNLOCK),
+    VMLCK("vmlck", MemoryLocks.VMLCK),
+    FORK("fork child", Processes.FORK),
+    EXIT("exit", Processes.EXIT),
+
+    DONTNEED("madvise.dontneed va len", Madvise.DONTNEED),
+    DONTNEED_LOCKED("madvise.dontneed-locked va len", Madvise.DONTNEED_LOCKED),
+    FREE("madvise.free va len", Madvise.FREE),
+    DONTFORK("madvise.dontfork va len", Madvise.DONTFORK),
+    DOFORK("madvise.dofork va len", Madvise.DOFORK),
+    WIPEONFORK("madvise.wipeonfork va len", Madvise.WIPEONFORK),
+    KEEPONFORK("madvise.keeponfork va len", Madvise.KEEPONFORK),
+    GUARD_INSTALL("madvise.guard-install va len", Madvise.GUARD_INSTALL),
+    GUARD_REMOVE("madvise.guard-remove va len", Madvise.GUARD_REMOVE),
+
+    REMOVE("madvise.remove va len", FileCalls.REMOVE),
+    PUNCH("punch off len granule", FileCalls.PUNCH),
+    TRUNCATE("truncate off granule", FileCalls.TRUNCATE),
+    FILE_READ("file.read off granule io", FileCalls.READ, CallFlag.TEARS),
+    FILE_SPLICE("file.splice off granule", FileCalls.SPLICE, CallFlag.HOLDS_PAGE),
+    FILE_UDMABUF("file.udmabuf off granule", FileCalls.UDMABUF, CallFlag.HOLDS_PAGE),
+    FILE_WRITE("file.write off granule data io", FileCalls.WRITE, CallFlag.TEARS),
+
+    UFFD_REGISTER("uffd.register va len mode ends-wp", Userfaultfd.REGISTER),
+    UFFD_UNREGISTER("uffd.unregister va len", Userfaultfd.UNREGISTER),
+    UFFD_PROTECT("uffd.protect va len wp", WriteProtection.PROTECT),
+    UFFD_SCAN("uffd.scan va len", WriteProtection.SCAN),
+    UFFD_PROTECTED("uffd.protected va len scan", WriteProtection.COUNT),
+    UFFD_COPY("uffd.copy va len wp", Userfaultfd.COPY, CallFlag.FILLS),
+    UFFD_ZERO("uffd.zero va len", Userfaultfd.ZERO, CallFlag.FILLS),
+    UFFD_CONTINUE("uffd.continue va len", Userfaultfd.CONTINUE),
+    UFFD_MOVE("uffd.move va len to", Userfaultfd.MOVE, CallFlag.FILLS),
+
+    MTE_STATE("mte.state enable checks store-only include tco preferred across show", ThreadAbi.STATE),
+    MTE_ACCESS("mte.access enable checks store-only tco preferred across by amid tag sigsegv", ThreadAbi.ACCESS),
+    MTE_POINTER("mte.pointer enable in tag", ThreadAbi.POINTER),
+    GUEST_REFUSAL("guest.refusal flaw", KvmGuests.REFUSAL),
+    MTE_REFUSAL("mte.refusal of", ThreadAbi.REFUSAL),
+
+    // Only unchecked programs make these.
+    UFFD_POISON("uffd.poison va len", Rule.UNDEFINED),
+    UFFD_CLOSE("uffd.close", Rule.UNDEFINED),
+    HWPOISON("hwpoison va", Rule.UNDEFINED),
+    FILE_RESIZE("file.resize off", Rule.UNDEFINED),
+    FILE_SEAL("file.seal", Rule.UNDEFINED),
+    REMAP_FILE_PAGES("remap-file-pages va len off", Rule.UNDEFINED),
+
+    // No process may notice any of the following, whatever they return.
+    PAGEOUT("madvise.pageout va len", Rule.INVISIBLE),
+    PROCESS_MADVISE("process-madvise va len", Rule.INVISIBLE),
+    COLD("madvise.cold va len", Rule.INVISIBLE),
+    WILLNEED("madvise.willneed va len", Rule.INVISIBLE),
+    POPULATE_READ("madvise.populate-read va len", Rule.INVISIBLE),
+    POPULATE_WRITE("madvise.populate-write va len", Rule.INVISIBLE),
+    HUGEPAGE("madvise.hugepage va len", Rule.INVISIBLE),
+    NOHUGEPAGE("madvise.nohugepage va len", Rule.INVISIBLE),
+    UNMERGEABLE("madvise.unmergeable va len", Rule.INVISIBLE),
+    COLLAPSE("collapse va len", Rule.INVISIBLE),
+    SOFT_OFFLINE("soft-offline va", Rule.INVISIBLE),
+    KSM("ksm va len", Rule.INVISIBLE),
+    SPLIT("split va order", Rule.SPLIT),
+    MIGRATE("migrate va len node via move", Rule.INVISIBLE),
+    INSPECT("inspect va len walk", Rule.INVISIBLE),
+    VMSPLICE("vmsplice va len", Rule.INVISIBLE),
+    VMSPLICE_CLOSE("vmsplice.close", Rule.INVISIBLE),
+    FALLOCATE("fallocate off len", Rule.INVISIBLE),
+    FILE_SYNC("file.sync", Rule.INVISIBLE),
+    RECLAIM("reclaim len wait", Rule.INVISIBLE),
+    CGROUP_MOVE("cgroup.move", Rule.INVISIBLE),
+    CGROUP_REMOVE("cgroup.remove", Rule.INVISIBLE),
+    KSWAPD("kswapd wait", Rule.INVISIBLE),
+    DIRECT_RECLAIM("direct-reclaim", Rule.INVISIBLE),
+    MEMORY_HOG("memory-hog", Rule.INVISIBLE),
+    ZRAM_WRITEBACK("zram.writeback", Rule.INVISIBLE),
+    SWAPOFF("swapoff swap", Rule.INVISIBLE),
+    HIBERNATE("hibernate no-room", Images.HIBERNATE),
+    THP("thp order smaller", Rule.INVISIBLE),
+    ZSWAP("zswap zswap", Rule.INVISIBLE),
+    TUNE("tune knob", Rule.INVISIBLE),
+    FORK_IDLE("fork.idle count", Rule.INVISIBLE),
+    NUMA_SCAN("numa.scan", Rule.INVISIBLE),
+    KHUGEPAGED("khugepaged", Rule.INVISIBLE),
+    COMPACT("compact", Rule.INVISIBLE),
+    SHRINK_SLAB("shrink-slab", Rule.INVISIBLE),
+    SLEEP("sleep wait", Rule.INVISIBLE),
+    OBSERVE("observe va len view pfn", Rule.INVISIBLE);
+
+    private final String text;
+    private final Rule rule;
+    private final Set<Arg> args;
+    private final List<Arg> argsInOrder;
+    private final Set<CallFlag> flags;
+
+    /** @param syntax the name, and the arguments other than {@link Arg#COMMON} */
+    CallType(String syntax, Rule rule, CallFlag... flags) {
+        String[] words = syntax.split(" ");
+        this.text = words[0];
+        this.rule = rule;
+        this.flags = Set.of(flags);
+        this.args = text.equals("setup") ? EnumSet.noneOf(Arg.class) : EnumSet.copyOf(Arg.COMMON);
+        Stream.of(words).skip(1).map(Arg::named).forEach(args::add);
+        this.argsInOrder = List.copyOf(args);
+    }
+
+    /**
+     * The inverse of {@link #text()}.
+     *
+     * @throws IllegalArgumentException if there is no such call
+     */
+    public static CallType named(String text) {
+        return Stream.of(values())
+                .filter(type -> type.text.equals(text))
+                .findFirst()
+                .orElseThrow(() -> new IllegalArgumentException("found " + text + ", expected a call such as mmap"));
+    }
+
+    /** The name in a counterexample. */
+    public String text() {
+        return text;
+    }
+
+    public List<Arg> args() {
+        return argsInOrder;
+    }
+
+    public boolean takes(Arg arg) {
+        return args.contains(arg);
+    }
+
+    /** Whether the call must leave all data, tags and VMAs as they are, and only {@link Compatibility} limits its result. */
+    public boolean invisible() {
+        return rule.judge() == Rule.INVISIBLE.judge();
+    }
+
+    /** Whether the specification lets the call return an error wherever it is made. */
+    public boolean mayReturnError() {
+        return invisible() || rule.judge() == Rule.ANY_RESULT || has(CallFlag.FILLS);
+    }
+
+    /** Whether the call is a memory access, whose result tells when it took effect. */
+    public boolean access() {
+        return rule.effect() == Rule.NO_EFFECT && (this == READ || this == COREDUMP || byGuest() || takes(Arg.GRANULE));
+    }
+
+    /** Whether the call is an access that reports this field of a granule. */
+    public boolean reads(Content.Field field) {
+        boolean readsFile = access() && takes(Arg.OFF) && !takes(Arg.DATA);
+        return readsMapped(field) || readsFile && field == Content.Field.DATA;
+    }
+
+    /** Whether the call reports this field of a granule that it reaches by its address. */
+    public boolean readsMapped(Content.Field field) {
+        return has(field == Content.Field.TAG ? CallFlag.READS_TAGS : CallFlag.READS_DATA);
+    }
+
+    /** Whether the access is a KVM guest's, or made on its behalf. It sees tags whatever the VMA. */
+    public boolean byGuest() {
+        return has(CallFlag.BY_GUEST);
+    }
+
+    /** Whether the call works on an address of the caller: not of a guest or another task, and not only to select pages of a report. */
+    public boolean passesAddress() {
+        boolean ofAnotherTask = byGuest() || this == COREDUMP || text.startsWith("ptrace.");
+        return takes(Arg.VA) && !ofAnotherTask && this != OBSERVE;
+    }
+
+    /** Whether the call is made in order to be refused. */
+    public boolean refusal() {
+        return this == MTE_REFUSAL || this == GUEST_REFUSAL;
+    }
+
+    boolean has(CallFlag flag) {
+        return flags.contains(flag);
+    }
+
+    Rule rule() {
+        return rule;
+    }
+}

@@ -1,0 +1,229 @@
+package dev.pagetwin.checker.litmus.syscall;
+
+import dev.pagetwin.checker.litmus.syscall.Observation.Fault;
+import dev.pagetwin.checker.litmus.syscall.Violation.Kind;
+import dev.pagetwin.checker.litmus.syscall.Violation.Mismatch;
+import java.util.BitSet;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Predicate;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * A patch must not break user space: a call that works on the base must not raise a signal, return an error or read
+ * other data or tags. That also holds for calls that no {@link Rule} defines. Nor may a call accept a tagged address
+ * that the base refuses. This class and {@link MemoryFailure} have every exception.
+ */
+public final class Compatibility {
+    /** The calls that the kernel may decline because of any reference, lock or shortage. */
+    private static final Set<CallType> BEST_EFFORT = Set.of(
+            CallType.COLLAPSE,
+            CallType.SPLIT,
+            CallType.SOFT_OFFLINE,
+            CallType.KSWAPD,
+            CallType.DIRECT_RECLAIM,
+            CallType.MEMORY_HOG,
+            CallType.ZRAM_WRITEBACK);
+
+    private Compatibility() {}
+
+    /** The number of calls before the first whose outcome a race, SIGKILL, injected failure or memory limit decides. */
+    public static int comparableCalls(Program program) {
+        return (int) program.calls().stream()
+                .takeWhile(call -> !program.setup().has(Arg.LIMIT))
+                .takeWhile(call -> !call.has(Arg.RACE) && !call.has(Arg.KILL) && !call.has(Arg.FAIL_NTH))
+                .count();
+    }
+
+    /**
+     * Compares two runs of a program up to their first difference. After an allowed one the two are in different states, and
+     * only a read of a poisoned frame still counts.
+     *
+     * @param base an observation for each call that completed, with 0 in the granules and fields that it does not read
+     * @return the regression, with its call counted from 0 and the base's value as the allowed one; or null
+     */
+    public static @Nullable Violation regression(Program program, List<Observation> base, List<Observation> patched) {
+        int calls = Math.min(comparableCalls(program), Math.min(base.size(), patched.size()));
+        Violation first = inFirstDifference(program, base, patched, calls);
+        return first != null ? first : MemoryFailure.silentRead(program, base, patched, calls);
+    }
+
+    private static @Nullable Violation inFirstDifference(
+            Program program, List<Observation> base, List<Observation> patched, int calls) {
+        for (int i = 0; i < calls; i++) {
+            Call call = program.calls().get(i);
+            Mismatch difference =
+                    mayReturnAnything(call) ? null : Observation.firstDifference(base.get(i), patched.get(i));
+            if (difference != null && dropsRefusal(call, difference)) {
+                String refusal = difference.kind() == Kind.WRONG_RESULT
+                        ? " with " + Errno.text(difference.allowed().get(0))
+                        : "";
+                return new Violation(difference, "accepts a tagged address, which the base refuses" + refusal)
+                        .inCall(i);
+            }
+            if (difference != null && !reportsPolicy(call, difference)) {
+                Program soFar = program.first(i + 1);
+                boolean allowed = difference.kind() == Kind.WRONG_RESULT
+                        ? allowsResult(soFar, call, difference)
+                        : allowsAccess(soFar, patched, base.get(i).pages().get(difference.page()), difference);
+                return allowed || MemoryFailure.isReportedLoss(soFar, call, difference)
+                        ? null
+                        : new Violation(difference, message(call, difference)).inCall(i);
+            }
+        }
+        return null;
+    }
+
+    /** Whether a call with a tagged address has succeeded, and has failed on the base. */
+    public static boolean dropsRefusal(Call call, Mismatch difference) {
+        if (!call.tagsAddress()) {
+            return false;
+        }
+        return switch (difference.kind()) {
+            case WRONG_RESULT -> difference.allowed().get(0) < 0 && difference.found() >= 0;
+            case WRONG_FAULT -> difference.found() == Fault.NONE.ordinal();
+            default -> false;
+        };
+    }
+
+    /** Whether two results differ only in how many pages the kernel has chosen to move or to keep. */
+    private static boolean reportsPolicy(Call call, Mismatch result) {
+        boolean countsPages =
+                call.type() == CallType.INSPECT && result.allowed().get(0) >= 0;
+        return result.found() >= 0 && (call.type() == CallType.MIGRATE || countsPages && !isShortRead(call, result));
+    }
+
+    /** Whether a call reads pagemap. That file has an entry for every page, mapped or not, and the call returns their number. */
+    public static boolean readsPagemap(Call call) {
+        return call.type() == CallType.INSPECT && call.is(Arg.WALK, "pagemap");
+    }
+
+    /** Whether a read of pagemap has returned fewer entries than on the base. */
+    public static boolean isShortRead(Call call, Mismatch result) {
+        return readsPagemap(call)
+                && result.found() >= 0
+                && result.found() < result.allowed().get(0);
+    }
+
+    /** Some walks return an error when they find no page, and which pages exist is the kernel's choice. */
+    private static boolean mayReturnAnything(Call call) {
+        return BEST_EFFORT.contains(call.type()) || call.is(Arg.WALK, "lseek") || call.is(Arg.WALK, "numa_maps");
+    }
+
+    /** userfaultfd shows whether a page of zeros exists, and whether a folio can be split. */
+    private static boolean allowsResult(Program program, Call call, Mismatch result) {
+        if (result.allowed().get(0) < 0 || result.found() >= 0) {
+            return !isShortRead(call, result);
+        }
+        List<String> errors = switch (call.type()) {
+            case UFFD_COPY, UFFD_ZERO, UFFD_POISON -> List.of("EEXIST", "EAGAIN");
+            // A child's VMA stays registered with the inherited userfaultfd until a fault makes the handler
+            // unregister it. Which pages fault is the kernel's choice.
+            case UFFD_REGISTER -> program.setup().has(Arg.HANDLER) && call.mm() != 0 ? List.of("EBUSY") : List.of();
+            case UFFD_MOVE -> List.of("EEXIST", "EAGAIN", "EBUSY");
+            case UFFD_CONTINUE -> List.of("EEXIST", "EAGAIN", "EFAULT");
+            case HWPOISON -> List.of("EFAULT", "EBUSY", "EHWPOISON");
+            case POPULATE_READ, POPULATE_WRITE, VMSPLICE, PIN, INSPECT ->
+                mayUserfault(program, call.range()) ? List.of("EFAULT") : List.of();
+            case MLOCK ->
+                mayUserfault(program, call.range()) || MemoryFailure.isPoisoned(program, call.range())
+                        ? List.of("ENOMEM")
+                        : List.of();
+            default -> List.of();
+        };
+        return errors.contains(Errno.text(result.found()));
+    }
+
+    /** The rules decide for as long as they explain the program. */
+    private static boolean allowsAccess(Program program, List<Observation> seen, Observation.Access was, Mismatch now) {
+        if (was.fault() != Fault.NONE) {
+            return true;
+        }
+        // The specification has SIGBUS in place of a handler. So it can judge every value,
+        // except for faults and filled pages.
+        if (program.setup().has(Arg.HANDLER)) {
+            boolean zeroPage = dependsOnZeroPage(program, was, now);
+            if (zeroPage || now.kind() == Kind.WRONG_FAULT) {
+                return zeroPage;
+            }
+        }
+        SyscallOracle oracle = SyscallOracle.initial(
+                program.setup().with(Arg.UNCHECKED, false).with(Arg.POOL, 0).with(Arg.HANDLER, 0));
+        for (int i = 0; i < program.calls().size(); i++) {
+            Step step = new Step(program.calls().get(i));
+            if (step.predict(oracle.memory()) == null) {
+                return dependsOnZeroPage(program, was, now);
+            }
+            try {
+                oracle = oracle.after(step, List.of(seen.get(i)));
+            } catch (Violation violation) {
+                return i + 1 < program.calls().size() && dependsOnZeroPage(program, was, now);
+            }
+        }
+        return true;
+    }
+
+    /**
+     * Whether the difference is explained by one kernel having discarded a page, or having a page of zeros where the
+     * other has none.
+     */
+    private static boolean dependsOnZeroPage(Program program, Observation.Access was, Mismatch now) {
+        Call last = program.calls().get(program.calls().size() - 1);
+        if (!last.type().takes(Arg.VA)) {
+            return false;
+        }
+        Range page = last.range().page(now.page());
+        boolean discardable =
+                reaches(program, page, call -> call.type() == CallType.FREE || call.is(Arg.MAP, "droppable"));
+        if (now.kind() != Kind.WRONG_FAULT) {
+            List<Long> values = List.of(now.found(), now.allowed().get(0));
+            boolean filled = program.setup().has(Arg.HANDLER) && values.contains((long) Content.COPIED);
+            return discardable ? filled || values.contains(0L) : filled && values.contains(0L);
+        }
+        boolean mayBeMissing = discardable
+                || was.content().equals(Content.ZERO)
+                || reaches(program, page, call -> call.is(Arg.MODE, "minor"));
+        return switch (Fault.values()[(int) now.found()]) {
+            case SIGBUS ->
+                mayBeMissing && mayUserfault(program, page) && !program.setup().has(Arg.HANDLER);
+            case ERROR -> mayBeMissing && mayUserfault(program, page);
+            case TAG_CHECK -> discardable;
+            case NONE, SIGSEGV -> false;
+        };
+    }
+
+    private static boolean mayUserfault(Program program, Range pages) {
+        return reaches(program, pages, call -> call.type() == CallType.UFFD_REGISTER);
+    }
+
+    /** Whether such a call was made on these pages in any process, or on pages that may have moved or grown there. */
+    static boolean reaches(Program program, Range pages, Predicate<Call> wanted) {
+        BitSet reached = new BitSet();
+        for (Call call : program.calls()) {
+            if (wanted.test(call)) {
+                reached.set(
+                        program.uses(Arg.GROWSDOWN) ? 0 : call.va(),
+                        call.has(Arg.WIDE) ? Arg.PAGES.max() : call.range().end());
+            } else if (call.type().takes(Arg.TO)
+                    && !reached.get(call.va(), call.range().end()).isEmpty()) {
+                reached.set(call.get(Arg.TO), call.destination().end());
+            }
+        }
+        return !reached.get(pages.va(), pages.end()).isEmpty();
+    }
+
+    private static String message(Call call, Mismatch value) {
+        if (isShortRead(call, value)) {
+            return "read " + value.found() + " entries, and " + value.allowed().get(0) + " on the base";
+        }
+        String page = "page " + (call.va() + call.get(Arg.OFF) + value.page());
+        return switch (value.kind()) {
+            case WRONG_RESULT -> "returned " + Errno.text(value.found()) + ", and succeeds on the base";
+            case WRONG_FAULT ->
+                page + ": got " + Violation.text(Fault.values()[(int) value.found()]) + ", and no fault on the base";
+            default ->
+                page + ", granule " + value.granule() + ": read " + value.found() + ", and "
+                        + value.allowed().get(0) + " on the base";
+        };
+    }
+}

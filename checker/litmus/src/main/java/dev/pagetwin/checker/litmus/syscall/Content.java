@@ -1,0 +1,78 @@
+package dev.pagetwin.checker.litmus.syscall;
+
+import java.util.Arrays;
+import java.util.function.IntUnaryOperator;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * The data and tags of one page: for each granule, the byte that fills it and its tag. Immutable.
+ *
+ * <p>A 4K page has 256 granules. Of a larger page, programs use 256 that are spread evenly, the first and last included.
+ */
+public final class Content {
+    public static final int GRANULES = 256;
+    public static final int TAGS = 16;
+
+    /** Stands for a granule whose bytes are those of no value, or lie in a poisoned frame. No program writes such a granule. */
+    public static final int TORN = 255;
+
+    /** The byte that fills the source of {@code UFFDIO_COPY}. */
+    public static final int COPIED = 200;
+
+    /** Data from this value on stands for pseudo-random bytes, which differ by granule and do not compress. */
+    public static final int NOISE = 201;
+
+    /** A new page: data 0 and tags 0. */
+    public static final Content ZERO = new Content(new byte[2 * GRANULES]);
+
+    /** The two things that a granule holds. */
+    public enum Field {
+        DATA,
+        TAG
+    }
+
+    private final byte[] bytes;
+    private int hash;
+
+    private Content(byte[] bytes) {
+        this.bytes = bytes;
+    }
+
+    /** From 256 data bytes followed by 256 tags. */
+    public static Content of(byte[] bytes, int from) {
+        return new Content(Arrays.copyOfRange(bytes, from, from + 2 * GRANULES));
+    }
+
+    public int get(Field field, int granule) {
+        return Byte.toUnsignedInt(bytes[field.ordinal() * GRANULES + granule]);
+    }
+
+    /** This content with new values in {@code count} granules; {@code value} takes the number of a granule. */
+    public Content with(Field field, int first, int count, IntUnaryOperator value) {
+        byte[] changed = bytes.clone();
+        for (int granule = first; granule < first + count; granule++) {
+            changed[field.ordinal() * GRANULES + granule] = (byte) value.applyAsInt(granule);
+        }
+        return new Content(changed);
+    }
+
+    /** The first granule of a range in which the two differ, or -1. */
+    int mismatch(Content other, Field field, int first, int count) {
+        int from = field.ordinal() * GRANULES + first;
+        int at = Arrays.mismatch(bytes, from, from + count, other.bytes, from, from + count);
+        return at < 0 ? -1 : first + at;
+    }
+
+    @Override
+    public boolean equals(@Nullable Object other) {
+        return other instanceof Content content && Arrays.equals(bytes, content.bytes);
+    }
+
+    @Override
+    public int hashCode() {
+        if (hash == 0) {
+            hash = Arrays.hashCode(bytes);
+        }
+        return hash;
+    }
+}

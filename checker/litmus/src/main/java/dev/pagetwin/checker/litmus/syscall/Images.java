@@ -1,0 +1,51 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.pagetwin.checker.litmus.syscall;
+
+import dev.pagetwin.checker.litmus.syscall.Content.Field;
+import dev.pagetwin.checker.litmus.syscall.Vma.Flag;
+import java.util.stream.Stream;
+
+/** Images of memory: a process's core file, and the machine's hibernation image. Both hold the tags beside the data. */
+final class Images {
+
+    /**
+     * A core file has what the process would read. Each PROT_MTE VMA has a {@code PT_AARCH64_MEMTAG_MTE} segment ({@code
+     * mte_dump_tag_range}); the result is the number of pages that lie in one. A page that the file lacks is an error.
+     */
+    static final Rule COREDUMP = Rule.observing(Rule.every(Images::dumped), Images::coreFile)
+            .limitedTo((memory, call) -> !memory.setup().has(Arg.LIMIT));
+
+    /** No process notices that the power was off ({@code swsusp_mte_save_tags}), or that the attempt failed. */
+    static final Rule HIBERNATE =
+            Rule.INVISIBLE.limitedTo((memory, call) -> memory.setup().is(Arg.RAM, "large")
+                    && !memory.setup().has(Arg.CPUS)
+                    && !memory.setup().has(Arg.LIMIT));
+
+    private Images() {}
+
+    /** A dump waits for no userfault, and leaves out {@code MAP_DROPPABLE}. */
+    private static boolean dumped(Vma vma) {
+        return vma.permits(Flag.READ) && !vma.registered() && !vma.has(Flag.DROPPABLE);
+    }
+
+    private static Memory coreFile(Memory before, Call call, Observation seen) throws Violation {
+        Memory memory = before;
+        int tagged = 0;
+        for (int i = 0; i < call.len(); i++) {
+            if (Faults.succeeded(memory, call, i, Flag.READ, seen)) {
+                Content content = seen.pages().get(i).content();
+                // A page that cannot be faulted in is a hole in the file (get_dump_page). Of hugetlb, that is a part.
+                Field[] judged = Stream.of(Field.values())
+                        .filter(field -> !seen.mayFail() || !before.hugetlb() && !isHole(content, field))
+                        .toArray(Field[]::new);
+                memory = Reads.read(memory, call, i, judged, content);
+                tagged += memory.page(call.range().page(i)).vma().has(Flag.MTE) ? 1 : 0;
+            }
+        }
+        return Rule.returns(tagged, memory, seen);
+    }
+
+    private static boolean isHole(Content content, Field field) {
+        return content.mismatch(Content.ZERO, field, 0, Content.GRANULES) < 0;
+    }
+}

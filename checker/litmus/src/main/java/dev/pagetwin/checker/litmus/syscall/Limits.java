@@ -1,0 +1,161 @@
+package dev.pagetwin.checker.litmus.syscall;
+
+import static dev.pagetwin.checker.litmus.syscall.CallType.*;
+
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Set;
+
+/** What the executor can run. None of this is a rule of Linux. The limits of single calls are in {@link Rule#limit}. */
+public final class Limits {
+    /** With 64K pages, more would reach the executor's own code. */
+    private static final int MAX_LOW_PAGES = 32;
+
+    private static final int MIN_ORIGIN = 31;
+
+    /** Calls that are made only where they are defined, and are never raced or killed. */
+    private static final Set<CallType> UNDISTURBED = EnumSet.of(
+            COREDUMP,
+            PTRACE_PEEK_RANGE,
+            PTRACE_POKE_RANGE,
+            GUEST_PEEK_RANGE,
+            GUEST_POKE_RANGE,
+            MUNMAP_ALL,
+            MTE_STATE,
+            MTE_ACCESS,
+            MTE_POINTER,
+            GUEST_REFUSAL,
+            MTE_REFUSAL,
+            HIBERNATE);
+
+    /** Further calls that even an unchecked program makes only where they are defined. */
+    private static final Set<CallType> ALWAYS_CHECKED = EnumSet.of(SETUP, DMA, FORK, SPLIT);
+
+    /** Further calls that are never raced. */
+    private static final Set<CallType> NO_RACE = EnumSet.of(GUEST_POKE, UFFD_PROTECTED);
+
+    /**
+     * Further calls that are never killed: they would leave a helper process or a setting behind, or lose their result.
+     */
+    private static final Set<CallType> UNKILLABLE = EnumSet.of(
+            PTRACE_PEEK,
+            PTRACE_POKE,
+            FORK,
+            KSM,
+            KSWAPD,
+            DIRECT_RECLAIM,
+            MEMORY_HOG,
+            THP,
+            ZSWAP,
+            TUNE,
+            FORK_IDLE,
+            NUMA_SCAN);
+
+    /** Calls whose progress no other process can notice. Every invisible call is such a call too. */
+    private static final Set<CallType> KILLABLE =
+            EnumSet.of(READ, PIN, MMAP, MUNMAP, MPROTECT, MREMAP, MLOCK, DONTNEED, FREE, GUARD_INSTALL, UFFD_MOVE);
+
+    /** Calls that change a global setting, and so cannot race with themselves. */
+    private static final Set<CallType> NOT_REENTRANT = EnumSet.of(SWAPOFF, THP, ZSWAP, NUMA_SCAN);
+
+    /** Groups of calls that share a resource, so that no two of a group can race. */
+    private static final List<Set<CallType>> SHARING_A_RESOURCE = List.of(
+            // The io_uring.
+            EnumSet.of(PIN, DMA, UNPIN),
+            // The pipe.
+            EnumSet.of(VMSPLICE, VMSPLICE_CLOSE),
+            // ksmd.
+            EnumSet.of(KSM, TUNE),
+            // The watermarks.
+            EnumSet.of(KSWAPD, DIRECT_RECLAIM, MEMORY_HOG),
+            // The end of the file, which both move.
+            EnumSet.of(TRUNCATE, FILE_WRITE),
+            // The size of the file, which a pin relies on.
+            EnumSet.of(PIN, TRUNCATE));
+
+    private Limits() {}
+
+    /** Whether a program can have this setup. With any other, no call is defined. */
+    public static boolean consistent(Call setup) {
+        boolean needsUnchecked = setup.has(Arg.HANDLER) || setup.has(Arg.POOL) || setup.is(Arg.FILE, "text");
+        boolean needsMemfd = setup.has(Arg.HUGETLB) || setup.has(Arg.ORIGIN) || setup.has(Arg.SEALED);
+        boolean fitsLow = setup.get(Arg.PAGES) <= MAX_LOW_PAGES && !setup.has(Arg.BELOW) && !setup.has(Arg.HUGETLB);
+        return (!needsUnchecked || setup.has(Arg.UNCHECKED))
+                && (!needsMemfd || !setup.has(Arg.FILE))
+                && (!setup.has(Arg.LOW) || fitsLow)
+                && (!setup.has(Arg.ORIGIN) || setup.get(Arg.ORIGIN) >= MIN_ORIGIN);
+    }
+
+    /** Whether the caller exists, and the arguments are within their bounds. */
+    static boolean fits(Memory memory, Call call) {
+        for (Arg arg : call.type().args()) {
+            if (call.get(arg) < arg.min() || call.get(arg) > arg.max()) {
+                return false;
+            }
+        }
+        if (call.tagsAddress() && !(memory.unchecked() && call.type().passesAddress())) {
+            return false;
+        }
+        if (call.has(Arg.TO_TAG) && !call.type().takes(Arg.TO)) {
+            return false;
+        }
+        return memory.alive(call.mm())
+                && !(call.has(Arg.WIDE) && (memory.setup().has(Arg.LOW) || call.has(Arg.POPULATE)))
+                && Math.max(call.range().end(), call.destination().end()) <= memory.pages()
+                && call.get(Arg.SHRINK) < call.len()
+                && call.get(Arg.OFF) + call.len() <= memory.pages()
+                && call.get(Arg.GRANULE) + call.get(Arg.GRANULES) <= Content.GRANULES;
+    }
+
+    /** Whether a call may be made although the specification does not define it. */
+    static boolean allowUndefined(Memory memory, Call call) {
+        return memory.unchecked()
+                && fits(memory, call)
+                && !UNDISTURBED.contains(call.type())
+                && !ALWAYS_CHECKED.contains(call.type());
+    }
+
+    /** Whether the executor can run the setup, and the race or SIGKILL of a step. */
+    static boolean allow(Memory memory, Step step) {
+        Call first = step.first();
+        if (!consistent(memory.setup()) || first.has(Arg.KILL) && (step.race() || !killable(memory, first.type()))) {
+            return false;
+        }
+        // The executor has one address tag for all threads.
+        if ((step.race() || first.has(Arg.KILL)) && step.calls().stream().anyMatch(Call::tagsAddress)) {
+            return false;
+        }
+        // Another call could take away the reason for an error.
+        if ((step.race() || first.has(Arg.KILL)) && step.calls().stream().anyMatch(call -> call.has(Arg.ERROR))) {
+            return false;
+        }
+        return step.calls().stream()
+                .skip(1)
+                .allMatch(call -> call.mm() == step.calls().get(1).mm()
+                        && memory.alive(call.mm())
+                        && !call.has(Arg.RACE)
+                        && !call.has(Arg.KILL)
+                        && mayRace(first.type(), call.type()));
+    }
+
+    /** A killed call reports nothing, so it must be one that other processes cannot notice. */
+    private static boolean killable(Memory memory, CallType type) {
+        return !UNDISTURBED.contains(type)
+                && !UNKILLABLE.contains(type)
+                && (KILLABLE.contains(type) || type.invisible() || memory.unchecked());
+    }
+
+    private static boolean mayRace(CallType first, CallType second) {
+        boolean needOneVcpu = first.byGuest() && second.byGuest();
+        return second != EXIT
+                && mayRace(first)
+                && mayRace(second)
+                && !(first == second && NOT_REENTRANT.contains(first))
+                && !needOneVcpu
+                && SHARING_A_RESOURCE.stream().noneMatch(group -> group.contains(first) && group.contains(second));
+    }
+
+    private static boolean mayRace(CallType type) {
+        return !UNDISTURBED.contains(type) && !NO_RACE.contains(type);
+    }
+}

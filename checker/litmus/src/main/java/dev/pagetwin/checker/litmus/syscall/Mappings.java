@@ -1,0 +1,144 @@
+package dev.pagetwin.checker.litmus.syscall;
+
+import dev.pagetwin.checker.litmus.syscall.Vma.Backing;
+import dev.pagetwin.checker.litmus.syscall.Vma.Flag;
+import java.util.function.IntFunction;
+import java.util.stream.IntStream;
+
+/** The calls that create, change, move and remove VMAs. */
+final class Mappings {
+    /** mmap with {@code MAP_FIXED} ({@code mmap_region}). */
+    static final Rule MMAP = Rule.changing(Mappings::mappable, Mappings::map).limitedTo(Mappings::mmapLimit);
+
+    /** Makes the range a hole, whatever was mapped there. */
+    static final Rule MUNMAP = Rule.changing(Rule.ALWAYS, Rule.eachPage(page -> Page.HOLE));
+
+    /** {@code PROT_MTE} can be added but not removed ({@code mprotect_fixup}). */
+    static final Rule MPROTECT = Rule.changing(
+            (memory, call) ->
+                    memory.all(call.range(), vma -> vma.mapped() && !(call.has(Arg.MTE) && memory.onDisk(vma))),
+            (memory, call) -> memory.update(call.range(), page -> new Page(protect(page.vma(), call), page.values())));
+
+    /** Moves pages with their data and tags, or grows or shrinks in place ({@code move_vma}, {@code move_page_tables}). */
+    static final Rule MREMAP =
+            Rule.changing(Mappings::remappable, Mappings::remap).limitedTo(Mappings::mremapLimit);
+
+    /** Unmaps everything. The result is what {@code VmLck} and {@code HugetlbPages} still count. */
+    static final Rule MUNMAP_ALL = Rule.changing(
+                    Rule.ALWAYS, (memory, call) -> memory.set(new Range(call.mm(), 0, memory.pages()), i -> Page.HOLE))
+            .limitedTo(Rule::noInjection);
+
+    /** Moves the rest of a wide VMA far away and back, which moves whole page tables ({@code move_normal_pud}). */
+    static final Rule MREMAP_FAR = Rule.changing(Rule.ALWAYS, Rule.NO_EFFECT)
+            .limitedTo(Rule::noInjection)
+            .limitedTo((memory, call) -> memory.all(
+                    new Range(call.mm(), call.va(), memory.pages() - call.va()),
+                    vma -> vma.mapped() && !vma.registered()));
+
+    private Mappings() {}
+
+    private static boolean mappable(Memory memory, Call call) {
+        Vma vma = vma(call);
+        return !(vma.has(Flag.MTE) && memory.onDisk(vma)) && !(vma.has(Flag.DROPPABLE) && memory.hugetlb());
+    }
+
+    private static boolean mmapLimit(Memory memory, Call call) {
+        return (vma(call).fileBacked() || !call.has(Arg.OFF))
+                && (!call.has(Arg.WIDE) || call.range().end() == memory.pages())
+                && !call.has(Arg.GROWSDOWN)
+                && !call.has(Arg.BEYOND)
+                && !call.has(Arg.DEVICE);
+    }
+
+    private static Memory map(Memory memory, Call call) {
+        Vma first = vma(call).with(Flag.HUGETLB, memory.hugetlb());
+        return memory.set(call.range(), i -> Page.fresh(first.advanced(i)));
+    }
+
+    static Vma vma(Call call) {
+        Backing backing;
+        if (call.is(Arg.MAP, "shared")) {
+            backing = Backing.SHARED;
+        } else if (call.is(Arg.MAP, "private")) {
+            backing = Backing.PRIVATE;
+        } else {
+            backing = Backing.ANON;
+        }
+        boolean droppable = call.is(Arg.MAP, "droppable");
+        return protect(new Vma(backing, call.get(Arg.OFF), 0), call)
+                .with(Flag.DROPPABLE, droppable)
+                .with(Flag.WIPEONFORK, droppable);
+    }
+
+    private static Vma protect(Vma vma, Call call) {
+        return vma.with(Flag.READ, !call.is(Arg.PROT, "none"))
+                .with(Flag.WRITE, call.is(Arg.PROT, "rw"))
+                .with(Flag.EXEC, call.is(Arg.PROT, "rx"))
+                .with(Flag.MTE, vma.has(Flag.MTE) || call.has(Arg.MTE));
+    }
+
+    private static boolean remappable(Memory memory, Call call) {
+        Vma first = memory.vma(call.mm(), call.va());
+        boolean uniform = IntStream.range(0, call.len())
+                .allMatch(i -> memory.vma(call.mm(), call.va() + i).advanced(0).equals(first.advanced(i)));
+        boolean grows = call.has(Arg.GROW);
+        boolean keepsSource = call.has(Arg.DONTUNMAP);
+        if (!first.mapped() || !uniform || grows && keepsSource || memory.hugetlb() && (grows || keepsSource)) {
+            return false;
+        }
+        if (call.has(Arg.SHRINK)) {
+            return !grows && !keepsSource;
+        }
+        Range added = new Range(call.mm(), call.range().end(), call.get(Arg.GROW));
+        return !inPlace(call) || grows && memory.all(added, vma -> !vma.mapped());
+    }
+
+    private static boolean mremapLimit(Memory memory, Call call) {
+        Vma first = memory.vma(call.mm(), call.va());
+        if (first.offset() + call.destination().len() > memory.pages()) {
+            return false;
+        }
+        // A move that fails half-way cannot be repeated if its source stays mapped.
+        if (call.has(Arg.DONTUNMAP) && call.has(Arg.FAIL_NTH) && call.len() > 1) {
+            return false;
+        }
+        // Nor can a move that may have unmapped the end of its source.
+        if (call.has(Arg.SHRINK) && call.has(Arg.FAIL_NTH) && !inPlace(call)) {
+            return false;
+        }
+        // The move unlocks the whole source VMA, whose bounds are the kernel's choice.
+        if (call.has(Arg.DONTUNMAP) && first.has(Flag.LOCKED) && !isolated(memory, call)) {
+            return false;
+        }
+        // The executor moves a range onto itself with two system calls, by way of a free address.
+        return inPlace(call)
+                || !call.range().overlaps(call.destination())
+                || !call.has(Arg.GROW) && !call.has(Arg.DONTUNMAP) && !call.has(Arg.FAIL_NTH);
+    }
+
+    private static boolean isolated(Memory memory, Call call) {
+        return IntStream.of(call.va() - 1, call.range().end())
+                .noneMatch(va -> va >= 0
+                        && va < memory.pages()
+                        && memory.vma(call.mm(), va).has(Flag.LOCKED));
+    }
+
+    private static boolean inPlace(Call call) {
+        return call.get(Arg.TO) == call.va();
+    }
+
+    private static Memory remap(Memory memory, Call call) {
+        Vma first = memory.vma(call.mm(), call.va());
+        IntFunction<Page> source =
+                i -> i < call.len() ? memory.page(call.range().page(i)) : Page.fresh(first.advanced(i));
+        if (inPlace(call)) {
+            return memory.set(call.range(), i -> Page.HOLE).set(call.destination(), source);
+        }
+        return memory.update(
+                        call.range(),
+                        page -> call.has(Arg.DONTUNMAP)
+                                ? Page.fresh(page.vma().advanced(0).with(Flag.LOCKED, false))
+                                : Page.HOLE)
+                .set(call.destination(), i -> source.apply(i).unregistered());
+    }
+}

@@ -1,0 +1,193 @@
+package dev.pagetwin.checker.litmus.syscall;
+
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.function.IntFunction;
+import java.util.function.Predicate;
+import java.util.function.UnaryOperator;
+import java.util.stream.IntStream;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/** The whole state: the pages of each process, and the possible contents of each page of the file. Immutable. */
+public final class Memory {
+    /** The most processes that a program has at a time. */
+    public static final int PROCESSES = Arg.MM.max() + 1;
+
+    private final Call setup;
+
+    /** The pages of each process; empty for a process that does not exist. */
+    private final List<List<Page>> processes;
+
+    private final List<Set<Content>> file;
+
+    private Memory(Call setup, List<List<Page>> processes, List<Set<Content>> file) {
+        this.setup = setup;
+        this.processes = processes;
+        this.file = file;
+    }
+
+    /** Process A with nothing mapped, and an empty file. */
+    public static Memory initial(Call setup) {
+        int pages = setup.get(Arg.PAGES);
+        return new Memory(
+                        setup,
+                        Collections.nCopies(PROCESSES, List.of()),
+                        Collections.nCopies(pages, Set.of(Content.ZERO)))
+                .withProcess(0, Collections.nCopies(pages, Page.HOLE));
+    }
+
+    public Call setup() {
+        return setup;
+    }
+
+    /** The size of the address range under test, and of the file. */
+    public int pages() {
+        return file.size();
+    }
+
+    public boolean hugetlb() {
+        return setup.has(Arg.HUGETLB);
+    }
+
+    /** See {@link Arg#UNCHECKED}. The VMAs of such a program are only a guess. */
+    public boolean unchecked() {
+        return setup.has(Arg.UNCHECKED);
+    }
+
+    public boolean alive(int mm) {
+        return !processes.get(mm).isEmpty();
+    }
+
+    public Vma vma(int mm, int va) {
+        return processes.get(mm).get(va).vma();
+    }
+
+    /** Everything that a page of a process may hold now, whether or not its VMA lets the process see it. */
+    public Set<Content> contents(int mm, int va) {
+        Page page = processes.get(mm).get(va);
+        return Sets.flatMap(page.now(), value -> contents(page.vma(), value));
+    }
+
+    Set<Content> contents(Vma vma, Value value) {
+        Content anon = value.anon();
+        return anon == null ? file(vma.offset()) : Set.of(anon);
+    }
+
+    /** Whether the specification says what this call does in this state. It depends only on the VMAs. */
+    public boolean defines(Call call) {
+        Rule rule = call.rule();
+        return Limits.fits(this, call)
+                && rule.precondition().test(this, call)
+                && rule.limit().test(this, call);
+    }
+
+    boolean onDisk(Vma vma) {
+        return vma.fileBacked() && setup.has(Arg.FILE);
+    }
+
+    /** The first page of a range. */
+    Page page(Range range) {
+        return processes.get(range.mm()).get(range.va());
+    }
+
+    List<Page> process(int mm) {
+        return processes.get(mm);
+    }
+
+    Set<Content> file(int offset) {
+        return file.get(offset);
+    }
+
+    boolean all(Range range, Predicate<Vma> test) {
+        for (int va = range.va(); va < range.end(); va++) {
+            if (!test.test(vma(range.mm(), va))) {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    Memory withProcess(int mm, List<Page> pages) {
+        return new Memory(setup, replaced(processes, mm, 1, i -> pages), file);
+    }
+
+    /** This state with new pages in a range; the function takes the index within the range. */
+    Memory set(Range range, IntFunction<Page> page) {
+        return withProcess(range.mm(), replaced(process(range.mm()), range.va(), range.len(), page));
+    }
+
+    Memory update(Range range, UnaryOperator<Page> change) {
+        return set(range, i -> change.apply(page(range.page(i))));
+    }
+
+    /** Changes, in all processes, the pages that map a part of the file. */
+    Memory updateMappers(int offset, int len, UnaryOperator<Page> change) {
+        Memory memory = this;
+        for (int mm = 0; mm < PROCESSES; mm++) {
+            memory = memory.update(new Range(mm, 0, process(mm).size()), page -> {
+                int at = page.vma().offset();
+                return page.vma().fileBacked() && at >= offset && at < offset + len ? change.apply(page) : page;
+            });
+        }
+        return memory;
+    }
+
+    /** Narrows down or changes pages of the file, and nothing else. */
+    Memory withFile(int offset, int len, UnaryOperator<Set<Content>> change) {
+        return new Memory(setup, processes, replaced(file, offset, len, i -> change.apply(file(offset + i))));
+    }
+
+    /** Changes pages of the file. As in POSIX, a private mapping may or may not see that: it may have a copy by now. */
+    Memory writeFile(int offset, int len, UnaryOperator<Content> change) {
+        return updateMappers(offset, len, page -> page.vma().shared() ? page : page.or(copies(page)))
+                .withFile(offset, len, contents -> Sets.map(contents, change));
+    }
+
+    private Set<Value> copies(Page page) {
+        return Sets.flatMap(
+                page.values(),
+                value -> Sets.map(
+                        contents(page.vma(), value),
+                        content -> new Value(content, /* lazyFree= */ false, value.writeProtected())));
+    }
+
+    boolean sameVmas(Memory other) {
+        return IntStream.range(0, PROCESSES)
+                .allMatch(mm -> alive(mm) == other.alive(mm)
+                        && IntStream.range(0, process(mm).size())
+                                .allMatch(va -> vma(mm, va).equals(other.vma(mm, va))));
+    }
+
+    /** A state in which each page may be as in either of two states with the same VMAs. */
+    Memory join(Memory other) {
+        Memory joined =
+                new Memory(setup, processes, replaced(file, 0, pages(), i -> Sets.union(file(i), other.file(i))));
+        for (int mm = 0; mm < PROCESSES; mm++) {
+            Range whole = new Range(mm, 0, process(mm).size());
+            joined = joined.set(
+                    whole, i -> page(whole.page(i)).or(other.page(whole.page(i)).values()));
+        }
+        return joined;
+    }
+
+    private static <T> List<T> replaced(List<T> list, int first, int count, IntFunction<T> element) {
+        List<T> copy = new ArrayList<>(list);
+        for (int i = 0; i < count; i++) {
+            copy.set(first + i, element.apply(i));
+        }
+        return copy;
+    }
+
+    @Override
+    public boolean equals(@Nullable Object other) {
+        return other instanceof Memory memory && processes.equals(memory.processes) && file.equals(memory.file);
+    }
+
+    @Override
+    public int hashCode() {
+        return Objects.hash(processes, file);
+    }
+}

@@ -1,0 +1,72 @@
+package dev.pagetwin.checker.litmus.syscall;
+
+import dev.pagetwin.checker.litmus.syscall.Observation.Access;
+import dev.pagetwin.checker.litmus.syscall.Observation.Fault;
+import dev.pagetwin.checker.litmus.syscall.Violation.Kind;
+import dev.pagetwin.checker.litmus.syscall.Violation.Mismatch;
+import java.util.List;
+import java.util.Set;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * How a patched kernel may differ from its base after {@code MADV_HWPOISON}. A page survives only if it has a clean copy in
+ * swap or in its file, and whether to keep one is the kernel's choice. So either kernel may lose a page that the other keeps.
+ * But it must report the loss, and must not let a process read the poisoned frame. Source: {@code memory_failure}.
+ *
+ * <p>An injected failure leaves the bytes intact, so a load from a poisoned frame reports them as {@link Content#TORN}.
+ */
+final class MemoryFailure {
+    private MemoryFailure() {}
+
+    /** Whether the patched kernel differs only by reporting that a poisoned page is lost. The program ends with the call. */
+    static boolean isReportedLoss(Program program, Call call, Mismatch now) {
+        boolean fault = now.kind() == Kind.WRONG_FAULT;
+        boolean reported = fault
+                ? reportsLoss(Fault.values()[(int) now.found()])
+                : now.kind() == Kind.WRONG_RESULT
+                        && Set.of("EHWPOISON", "EFAULT", "EIO").contains(Errno.text(now.found()));
+        Range pages = new Range(call.mm(), call.va() + call.get(Arg.OFF), call.len());
+        return reported && isPoisoned(program, fault ? pages.page(now.page()) : pages);
+    }
+
+    static boolean isPoisoned(Program program, Range pages) {
+        return Compatibility.reaches(program, pages, call -> call.type() == CallType.HWPOISON);
+    }
+
+    /**
+     * The first read of a poisoned frame whose loss the base reports. No earlier difference excuses it, not even that the
+     * patched kernel has refused to handle the failure.
+     *
+     * @param calls how many calls to compare
+     */
+    static @Nullable Violation silentRead(
+            Program program, List<Observation> base, List<Observation> patched, int calls) {
+        for (int i = 0; i < calls; i++) {
+            Call call = program.calls().get(i);
+            List<Access> was = base.get(i).pages();
+            List<Access> now = patched.get(i).pages();
+            for (int page = 0; page < Math.min(was.size(), now.size()); page++) {
+                Fault onBase = was.get(page).fault();
+                if (reportsLoss(onBase)
+                        && isCorrupt(now.get(page), call)
+                        && isPoisoned(program.first(i), call.range().page(page))) {
+                    Mismatch fault = new Mismatch(
+                            Kind.WRONG_FAULT, page, 0, Fault.NONE.ordinal(), List.of((long) onBase.ordinal()));
+                    String message = "page " + (call.va() + page) + ": read a poisoned frame, and got "
+                            + Violation.text(onBase) + " on the base";
+                    return new Violation(fault, message).inCall(i);
+                }
+            }
+        }
+        return null;
+    }
+
+    private static boolean reportsLoss(Fault fault) {
+        return fault == Fault.SIGBUS || fault == Fault.ERROR;
+    }
+
+    private static boolean isCorrupt(Access access, Call call) {
+        return access.fault() == Fault.NONE
+                && access.content().get(Content.Field.DATA, call.get(Arg.GRANULE)) == Content.TORN;
+    }
+}

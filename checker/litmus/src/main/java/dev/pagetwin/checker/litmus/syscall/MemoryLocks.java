@@ -1,0 +1,37 @@
+package dev.pagetwin.checker.litmus.syscall;
+
+import dev.pagetwin.checker.litmus.syscall.Vma.Flag;
+
+/** {@code mlock} and its accounting ({@code mlock_fixup}). */
+final class MemoryLocks {
+    /** Sets the flag first and then faults pages in, so the range is locked even if that fails. */
+    static final Rule MLOCK = new Rule(
+            Rule.every(Vma::mapped),
+            Rule.ALWAYS,
+            (memory, call, seen) -> seen.mayFail() || !populates(memory, call) ? memory : Rule.returns(0, memory, seen),
+            (memory, call) -> memory.update(
+                    call.range(),
+                    page -> page.with(
+                            Flag.LOCKED, !memory.hugetlb() && !page.vma().has(Flag.DROPPABLE))));
+
+    /** Clears {@code VM_LOCKED}. */
+    static final Rule MUNLOCK =
+            Rule.changing(Rule.every(Vma::mapped), Rule.eachPage(page -> page.with(Flag.LOCKED, false)));
+
+    /** {@code VmLck} in {@code /proc/self/status}, in pages. */
+    static final Rule VMLCK = Rule.observing(Rule.ALWAYS, (memory, call, seen) -> {
+        long locked = memory.process(call.mm()).stream()
+                .filter(page -> page.vma().has(Flag.LOCKED))
+                .count();
+        if (seen.result() != locked) {
+            throw Violation.result(Violation.Kind.WRONG_VMLCK, seen.result(), locked);
+        }
+        return memory;
+    });
+
+    private MemoryLocks() {}
+
+    private static boolean populates(Memory memory, Call call) {
+        return memory.all(call.range(), vma -> vma.permits(Flag.READ) && !vma.registered());
+    }
+}

@@ -1,0 +1,60 @@
+package dev.pagetwin.checker.litmus.syscall;
+
+import dev.pagetwin.checker.litmus.syscall.Content.Field;
+import dev.pagetwin.checker.litmus.syscall.Violation.Kind;
+import dev.pagetwin.checker.litmus.syscall.Violation.Mismatch;
+import java.util.List;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * What a process observed in one call.
+ *
+ * @param result 0, a number of pages, or a negative errno
+ * @param pages for a memory access, one element for each page
+ * @param mayFail whether an injected failure or a concurrent truncation allows the access to fail
+ */
+public record Observation(long result, List<Access> pages, boolean mayFail) {
+    static final int ENOMEM = 12;
+
+    /** How an access ended. */
+    public enum Fault {
+        NONE,
+        SIGSEGV,
+        SIGBUS,
+        /** SIGSEGV with {@code SEGV_MTESERR}. */
+        TAG_CHECK,
+        /** The kernel made the access for the process, and returned an error in place of a signal. */
+        ERROR
+    }
+
+    /** The access to one page. Of {@code content}, only the granules and fields that the call reads count. */
+    public record Access(Fault fault, Content content) {}
+
+    public Observation(long result, List<Access> pages) {
+        this(result, pages, /* mayFail= */ false);
+    }
+
+    /** The first result, fault, datum or tag that differs, with that of {@code was} as the allowed value; or null. */
+    static @Nullable Mismatch firstDifference(Observation was, Observation now) {
+        if (was.result() != now.result()) {
+            return new Mismatch(Kind.WRONG_RESULT, 0, 0, now.result(), List.of(was.result()));
+        }
+        for (int page = 0; page < Math.min(was.pages().size(), now.pages().size()); page++) {
+            Access old = was.pages().get(page);
+            Access access = now.pages().get(page);
+            if (old.fault() != access.fault()) {
+                long fault = old.fault().ordinal();
+                return new Mismatch(Kind.WRONG_FAULT, page, 0, access.fault().ordinal(), List.of(fault));
+            }
+            for (Field field : Field.values()) {
+                int granule = old.content().mismatch(access.content(), field, 0, Content.GRANULES);
+                if (granule >= 0) {
+                    Kind kind = field == Field.DATA ? Kind.WRONG_DATA : Kind.WRONG_TAGS;
+                    long value = old.content().get(field, granule);
+                    return new Mismatch(kind, page, granule, access.content().get(field, granule), List.of(value));
+                }
+            }
+        }
+        return null;
+    }
+}

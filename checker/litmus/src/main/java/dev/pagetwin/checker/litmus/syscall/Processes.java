@@ -1,0 +1,31 @@
+package dev.pagetwin.checker.litmus.syscall;
+
+import dev.pagetwin.checker.litmus.syscall.Vma.Flag;
+import java.util.List;
+
+/** {@code fork} ({@code dup_mmap}) and {@code exit} ({@code exit_mmap}). */
+final class Processes {
+
+    /** The child inherits VMAs, data and tags, but no mlock, pin or userfaultfd registration. */
+    static final Rule FORK = Rule.changing(
+                    Rule.ALWAYS,
+                    (memory, call) -> memory.withProcess(
+                            call.get(Arg.CHILD),
+                            memory.process(call.mm()).stream()
+                                    .map(Processes::inherited)
+                                    .toList()))
+            .limitedTo((memory, call) -> !memory.alive(call.get(Arg.CHILD)));
+
+    /** The process and its mappings are gone. The file keeps its content. */
+    static final Rule EXIT = Rule.changing(Rule.ALWAYS, (memory, call) -> memory.withProcess(call.mm(), List.of()));
+
+    private Processes() {}
+
+    private static Page inherited(Page page) {
+        if (page.vma().has(Flag.DONTFORK)) {
+            return Page.HOLE;
+        }
+        Page child = page.unregistered().with(Flag.LOCKED, false).with(Flag.PINNED, false);
+        return page.vma().has(Flag.WIPEONFORK) ? Page.fresh(child.vma().with(Flag.GUARD, false)) : child;
+    }
+}

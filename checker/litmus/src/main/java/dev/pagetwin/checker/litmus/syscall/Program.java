@@ -1,0 +1,110 @@
+package dev.pagetwin.checker.litmus.syscall;
+
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
+import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * A test: settings, and the calls of up to three processes in one global order.
+ *
+ * @param setup a call of type {@link CallType#SETUP}
+ */
+public record Program(Call setup, List<Call> calls) {
+    public Program {
+        calls = List.copyOf(calls);
+    }
+
+    /**
+     * Parses a setup and calls, separated by line breaks or semicolons.
+     *
+     * @throws IllegalArgumentException with what was found and what was expected
+     */
+    public static Program parse(String text) {
+        List<Call> parsed =
+                Stream.of(text.strip().split("[;\n]")).map(Call::parse).toList();
+        if (parsed.get(0).type() != CallType.SETUP) {
+            throw new IllegalArgumentException("found " + parsed.get(0).type().text() + ", expected setup");
+        }
+        return new Program(parsed.get(0), parsed.subList(1, parsed.size()));
+    }
+
+    /** The inverse of {@link #steps()}. */
+    public static Program of(Call setup, List<Step> steps) {
+        return new Program(
+                setup, steps.stream().flatMap(step -> step.calls().stream()).toList());
+    }
+
+    /** The calls, with those of each race grouped. */
+    public List<Step> steps() {
+        List<Step> steps = new ArrayList<>();
+        for (int at = 0; at < calls.size(); at += 1 + calls.get(at).get(Arg.RACE)) {
+            steps.add(new Step(calls.subList(
+                    at, Math.min(calls.size(), at + 1 + calls.get(at).get(Arg.RACE)))));
+        }
+        return steps;
+    }
+
+    /** This program without the calls that the specification does not define; an undefined race runs in sequence. */
+    public Program defined() {
+        List<Call> kept = new ArrayList<>();
+        Memory memory = Memory.initial(setup);
+        Deque<Step> steps = new ArrayDeque<>(steps());
+        while (!steps.isEmpty()) {
+            Step step = steps.removeFirst();
+            Memory after = step.predict(memory);
+            if (after != null) {
+                kept.addAll(step.calls());
+                memory = after;
+            } else if (step.first().has(Arg.RACE)) {
+                for (int i = step.calls().size() - 1; i >= 0; i--) {
+                    steps.addFirst(
+                            new Step(step.calls().get(i).with(Arg.RACE, 0).with(Arg.DELAY, 0)));
+                }
+            }
+        }
+        return new Program(setup, kept);
+    }
+
+    /** This program with one call, counted from 0, changed. */
+    public Program with(int index, UnaryOperator<Call> change) {
+        List<Call> changed = new ArrayList<>(calls);
+        changed.set(index, change.apply(calls.get(index)));
+        return new Program(setup, changed);
+    }
+
+    /** This program with each call changed. */
+    public Program map(UnaryOperator<Call> change) {
+        return new Program(setup, calls.stream().map(change).toList());
+    }
+
+    /** This program, cut off after the given number of calls. */
+    public Program first(int count) {
+        return new Program(setup, calls.subList(0, count));
+    }
+
+    /** The same calls with {@link Arg#UNCHECKED}. */
+    public Program unchecked() {
+        return new Program(setup.with(Arg.UNCHECKED, true), calls);
+    }
+
+    /** Whether the setup or any call gives this argument another value than its default. */
+    public boolean uses(Arg arg) {
+        return setup.has(arg) || calls.stream().anyMatch(call -> call.has(arg));
+    }
+
+    @Override
+    public String toString() {
+        return Stream.concat(Stream.of(setup), calls.stream())
+                .map(Call::toString)
+                .collect(Collectors.joining("\n"));
+    }
+
+    /** This program with further calls. */
+    public Program then(List<Call> more) {
+        return new Program(setup, Stream.concat(calls.stream(), more.stream()).toList());
+    }
+}

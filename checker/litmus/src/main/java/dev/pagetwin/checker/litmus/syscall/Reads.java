@@ -1,0 +1,128 @@
+package dev.pagetwin.checker.litmus.syscall;
+
+import dev.pagetwin.checker.litmus.syscall.Content.Field;
+import dev.pagetwin.checker.litmus.syscall.Observation.Fault;
+import dev.pagetwin.checker.litmus.syscall.Vma.Flag;
+import java.util.List;
+import java.util.Locale;
+import java.util.Set;
+import java.util.function.ToIntFunction;
+import java.util.stream.Collectors;
+
+/** A process reads what it last stored. A read also rules out the possible values that it did not return. */
+final class Reads {
+    /** Reads the data and tags of whole pages. */
+    static final Rule READ = Rule.observing(Rule.ALWAYS, reading(Field.DATA, Field.TAG));
+
+    /** A load instruction, or {@code process_vm_readv}. */
+    static final Rule LOAD = Rule.observing(Rule.ALWAYS, reading(Field.DATA));
+
+    /** A read through {@code /proc/self/mem} ({@code __access_remote_vm}). */
+    static final Rule MEM_READ = LOAD.limitedTo(Rule.every(vma -> vma.permits(Flag.READ)));
+
+    /** An {@code O_DIRECT} write to disk, for which the page is pinned ({@code bio_iov_iter_get_pages}). */
+    static final Rule DIRECT_WRITE = LOAD.limitedTo(Rule::noInjection);
+
+    /** A tag load instruction. */
+    static final Rule LDG = Rule.observing(Rule.ALWAYS, reading(Field.TAG));
+
+    /** {@code PTRACE_PEEKMTETAGS} ({@code __access_remote_tags}). */
+    static final Rule PTRACE_PEEK = Rule.observing(Rule.every(Reads::showsTags), reading(Field.TAG));
+
+    /** A load through a tagged pointer, with synchronous tag checks. A failed allocation would lose the signal's code. */
+    static final Rule CHECKED_LOAD = Rule.observing(Rule.every(vma -> vma.permits(Flag.READ)), Reads::checkedLoad)
+            .limitedTo(Rule::noInjection);
+
+    private Reads() {}
+
+    static boolean showsTags(Vma vma) {
+        return vma.has(Flag.MTE) && vma.permits(Flag.READ);
+    }
+
+    private static Rule.Judge reading(Field... fields) {
+        return (before, call, seen) -> {
+            Memory memory = before;
+            for (int i = 0; i < call.len(); i++) {
+                if (Faults.succeeded(memory, call, i, Flag.READ, seen)) {
+                    memory = read(memory, call, i, fields, seen.pages().get(i).content());
+                }
+            }
+            return memory;
+        };
+    }
+
+    static Memory read(Memory memory, Call call, int i, Field[] fields, Content seen) throws Violation {
+        Range at = call.range().page(i);
+        Set<Content> possible = memory.contents(at.mm(), at.va());
+        Set<Content> matching = possible;
+        for (Field field : fields) {
+            if (field == Field.TAG
+                    && !memory.page(at).vma().has(Flag.MTE)
+                    && !call.type().byGuest()) {
+                // Without PROT_MTE every tag reads as 0, whatever the page has.
+                matching(Set.of(Content.ZERO), call, i, field, seen);
+            } else {
+                matching = matching(matching, call, i, field, seen);
+            }
+        }
+        return matching.size() == possible.size() ? memory : narrowed(memory, at, matching);
+    }
+
+    private static Memory narrowed(Memory memory, Range at, Set<Content> matching) {
+        Vma vma = memory.page(at).vma();
+        if (vma.shared()) {
+            return memory.withFile(vma.offset(), 1, old -> matching);
+        }
+        return memory.update(
+                at,
+                page -> new Page(
+                        vma,
+                        Sets.filter(page.now(), value -> Sets.any(memory.contents(vma, value), matching::contains))));
+    }
+
+    /** The possible contents that agree with what the call read from its i-th page; at least one. */
+    static Set<Content> matching(Set<Content> possible, Call call, int i, Field field, Content seen) throws Violation {
+        int count = call.type().takes(Arg.GRANULE) ? 1 : Content.GRANULES;
+        ToIntFunction<Content> mismatch = content -> content.mismatch(seen, field, call.get(Arg.GRANULE), count);
+        Set<Content> matching = Sets.filter(possible, content -> mismatch.applyAsInt(content) < 0);
+        if (!matching.isEmpty()) {
+            return matching;
+        }
+        int granule = possible.stream().mapToInt(mismatch).max().orElseThrow();
+        List<Long> allowed = possible.stream()
+                .filter(content -> mismatch.applyAsInt(content) == granule)
+                .map(content -> (long) content.get(field, granule))
+                .distinct()
+                .sorted()
+                .toList();
+        int found = seen.get(field, granule);
+        String message = "page " + (call.va() + call.get(Arg.OFF) + i) + ", granule " + granule + ": read "
+                + (found == Content.TORN ? "mixed bytes" : field.name().toLowerCase(Locale.ROOT) + " " + found)
+                + ", expected " + allowed.stream().map(String::valueOf).collect(Collectors.joining(" or "));
+        throw new Violation(new Violation.Mismatch(kind(field, found), i, granule, found, allowed), message);
+    }
+
+    private static Violation.Kind kind(Field field, int found) {
+        return switch (field) {
+            case DATA -> found == 0 ? Violation.Kind.LOST_DATA : Violation.Kind.WRONG_DATA;
+            case TAG -> found == 0 ? Violation.Kind.LOST_TAGS : Violation.Kind.WRONG_TAGS;
+        };
+    }
+
+    private static Memory checkedLoad(Memory memory, Call call, Observation seen) throws Violation {
+        if (!Faults.succeeded(memory, call, 0, Flag.READ, seen)) {
+            return memory;
+        }
+        Fault fault = seen.pages().get(0).fault();
+        // Without PROT_MTE no tag is checked, whatever the page has.
+        boolean checksTags = memory.vma(call.mm(), call.va()).has(Flag.MTE);
+        Set<Content> matching = Sets.filter(
+                memory.contents(call.mm(), call.va()),
+                content -> (!checksTags || content.get(Field.TAG, call.get(Arg.GRANULE)) == call.get(Arg.TAG))
+                        == (fault == Fault.NONE));
+        if (matching.isEmpty()) {
+            throw Violation.fault(call, 0, fault, fault == Fault.NONE ? Fault.TAG_CHECK : Fault.NONE);
+        }
+        return narrowed(memory, call.range(), matching);
+    }
+}

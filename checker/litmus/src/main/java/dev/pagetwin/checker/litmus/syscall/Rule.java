@@ -1,0 +1,91 @@
+package dev.pagetwin.checker.litmus.syscall;
+
+import java.util.function.BiFunction;
+import java.util.function.BiPredicate;
+import java.util.function.Predicate;
+import java.util.function.UnaryOperator;
+
+/**
+ * What the specification says about one type of call. It defines the call where both precondition and limit hold.
+ *
+ * <p>Precondition and limit read only VMAs, and only the effect changes VMAs. So the VMAs after each call are known before a program
+ * runs, and a whole program can be sent to a kernel at once.
+ *
+ * @param precondition what Linux requires; without it the call fails or does something else
+ * @param limit what the executor or this specification requires, although Linux does not
+ * @param judge checks what the process observed, and applies the changes that depend on it
+ * @param effect the changes that follow in any case
+ */
+record Rule(
+        BiPredicate<Memory, Call> precondition,
+        BiPredicate<Memory, Call> limit,
+        Judge judge,
+        BiFunction<Memory, Call, Memory> effect) {
+    static final BiPredicate<Memory, Call> ALWAYS = (memory, call) -> true;
+    static final BiFunction<Memory, Call, Memory> NO_EFFECT = (memory, call) -> memory;
+    static final Judge ANY_RESULT = (memory, call, seen) -> memory;
+
+    /** A call that may return anything, and must change no data, tag or VMA. */
+    static final Rule INVISIBLE = observing(ALWAYS, (memory, call, seen) -> memory);
+
+    /** A folio split is invisible. Programs use only the orders that every kernel supports. */
+    static final Rule SPLIT = INVISIBLE.limitedTo((memory, call) ->
+            !call.has(Arg.ORDER) || call.get(Arg.ORDER) > 1 && memory.all(call.range(), Vma::anonymous));
+
+    /** A call that the specification defines in no state. */
+    static final Rule UNDEFINED = changing(ALWAYS, NO_EFFECT).limitedTo(ALWAYS.negate());
+
+    interface Judge {
+        /** @throws Violation if the call may not give this observation in this state */
+        Memory apply(Memory memory, Call call, Observation seen) throws Violation;
+    }
+
+    /** A call that changes no VMA. */
+    static Rule observing(BiPredicate<Memory, Call> precondition, Judge judge) {
+        return new Rule(precondition, ALWAYS, judge, NO_EFFECT);
+    }
+
+    /** A call that must succeed. */
+    static Rule changing(BiPredicate<Memory, Call> precondition, BiFunction<Memory, Call, Memory> effect) {
+        return new Rule(precondition, ALWAYS, (memory, call, seen) -> returns(0, memory, seen), effect);
+    }
+
+    Rule requiring(BiPredicate<Memory, Call> more) {
+        return new Rule(precondition.and(more), limit, judge, effect);
+    }
+
+    Rule limitedTo(BiPredicate<Memory, Call> more) {
+        return new Rule(precondition, limit.and(more), judge, effect);
+    }
+
+    static Memory returns(long expected, Memory memory, Observation seen) throws Violation {
+        if (seen.result() != expected) {
+            throw Violation.result(Violation.Kind.WRONG_RESULT, seen.result(), expected);
+        }
+        return memory;
+    }
+
+    /** Whether the VMA of every page that the call names passes the test. */
+    static BiPredicate<Memory, Call> every(Predicate<Vma> test) {
+        return (memory, call) -> memory.all(call.range(), test);
+    }
+
+    /** An effect on every page that the call names. */
+    static BiFunction<Memory, Call, Memory> eachPage(UnaryOperator<Page> change) {
+        return (memory, call) -> memory.update(call.range(), change);
+    }
+
+    static boolean noInjection(Memory memory, Call call) {
+        return !call.has(Arg.FAIL_NTH);
+    }
+
+    static boolean noShortage(Memory memory, Call call) {
+        return noInjection(memory, call)
+                && !memory.setup().has(Arg.LIMIT)
+                && !memory.setup().has(Arg.IO_ERRORS);
+    }
+
+    static boolean notHugetlb(Memory memory, Call call) {
+        return !memory.hugetlb();
+    }
+}

@@ -1,0 +1,76 @@
+package dev.pagetwin.checker.litmus.syscall;
+
+import dev.pagetwin.checker.litmus.syscall.Content.Field;
+import dev.pagetwin.checker.litmus.syscall.Observation.Fault;
+import dev.pagetwin.checker.litmus.syscall.Vma.Flag;
+
+/**
+ * One ptrace request for the tags from a granule of the first page to the end of the last ({@code __access_remote_tags}).
+ * It stops at the first page that has no tags or cannot be accessed. Pages beyond the new {@code iov_len} have an error.
+ * {@code KVM_ARM_MTE_COPY_TAGS} does the same for whole pages, and returns how far it got.
+ */
+final class TagRanges {
+    private static final int MAX_PAGES = 16;
+
+    /** The number of 64K pages whose tags fit in the executor's buffers. */
+    private static final int MAX_BASE_PAGES = 32;
+
+    /** Reads or writes the tags of a range in one request. */
+    static final Rule COPY = Rule.observing(Rule.ALWAYS, TagRanges::copy)
+            .limitedTo(Rule::noShortage)
+            .limitedTo((memory, call) -> call.len() <= MAX_PAGES && !memory.unchecked() && !forcesHugetlb(memory, call))
+            .limitedTo((memory, call) -> !call.has(Arg.CUT) || !memory.hugetlb())
+            .limitedTo((memory, call) -> call.len() << memory.setup().get(Arg.HUGETLB) <= MAX_BASE_PAGES)
+            .limitedTo(Rule.every(vma -> !vma.mapped() || vma.has(Flag.READ) && !vma.registered()));
+
+    private TagRanges() {}
+
+    private static Memory copy(Memory before, Call call, Observation seen) throws Violation {
+        boolean writes = call.type().takes(Arg.TAG);
+        boolean copied = true;
+        Memory memory = before;
+        for (int i = 0; i < call.len(); i++) {
+            Range at = call.range().page(i);
+            Observation.Access access = seen.pages().get(i);
+            copied &= accessible(memory, call.with(Arg.VA, at.va()), writes);
+            if (copied && call.has(Arg.CUT) && i == call.len() - 1) {
+                // KVM clears the tags that it has failed to fetch.
+                if (writes) {
+                    memory = memory.join(tagged(memory, at, Call.of(CallType.STG), 0));
+                }
+                copied = false;
+            }
+            Fault expected = copied ? Fault.NONE : Fault.ERROR;
+            int first = i == 0 ? call.get(Arg.GRANULE) : 0;
+            if (access.fault() != expected) {
+                throw Violation.fault(call, i, access.fault(), expected);
+            } else if (copied && writes) {
+                memory = tagged(memory, at, call.as(CallType.STG).with(Arg.GRANULE, first), i);
+            } else if (copied) {
+                // Of a part of a page, only the first tag is judged.
+                Call read = first == 0 && !call.type().byGuest() ? call.as(CallType.READ) : call;
+                memory = Reads.read(memory, read, i, new Field[] {Field.TAG}, access.content());
+            }
+        }
+        return memory;
+    }
+
+    private static boolean accessible(Memory memory, Call call, boolean writes) {
+        Vma vma = memory.vma(call.mm(), call.va());
+        if (call.type().byGuest()) {
+            return writes ? vma.permits(Flag.WRITE) && !call.has(Arg.LOG) : vma.permits(Flag.READ);
+        }
+        return writes ? Writes.pokeable(memory, call) : Reads.showsTags(vma);
+    }
+
+    private static Memory tagged(Memory memory, Range at, Call stg, int i) {
+        Call toEnd = stg.with(Arg.GRANULES, Content.GRANULES - stg.get(Arg.GRANULE));
+        return Writes.written(memory, at, memory.page(at).now(), Writes.change(toEnd, i));
+    }
+
+    /** Releases differ in whether a tracer may write to a read-only hugetlb page. */
+    private static boolean forcesHugetlb(Memory memory, Call call) {
+        return call.type() == CallType.PTRACE_POKE_RANGE
+                && !memory.all(call.range(), vma -> !vma.has(Flag.HUGETLB) || vma.has(Flag.WRITE));
+    }
+}

@@ -1,0 +1,222 @@
+package dev.pagetwin.checker.litmus.syscall;
+
+import java.util.BitSet;
+import java.util.List;
+import java.util.StringJoiner;
+import java.util.function.BiFunction;
+import java.util.function.ToLongFunction;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * What {@code memory-tagging-extension.rst} and {@code tagged-address-abi.rst} promise a thread.
+ *
+ * <p>Each call runs in a new thread with a page of its own. That takes the call's settings, goes through the event {@link
+ * Arg#ACROSS}, observes one thing and ends. So a result depends on the arguments alone, and {@link Memory} has no thread
+ * state.
+ */
+public final class ThreadAbi {
+    /** The allocation tag of the granule that {@code mte.access} uses. */
+    public static final int MEMORY_TAG = 1;
+
+    /** The tags for which a short buffer of {@code mte.refusal} has room. */
+    public static final int SHORT_BUFFER = 5;
+
+    private static final int PR_MTE_TCF_SHIFT = 1, PR_MTE_TAG_SHIFT = 3, PR_MTE_STORE_ONLY_SHIFT = 19;
+
+    /**
+     * Reads a thread's MTE settings. The tracer reads the register set before any event. Only a new program is sure to
+     * have its initial mappings.
+     */
+    static final Rule STATE = returning(ThreadAbi::state, ThreadAbi::stateText)
+            .limitedTo((memory, call) -> !call.is(Arg.SHOW, "regset") || !call.has(Arg.ACROSS))
+            .limitedTo((memory, call) -> !call.is(Arg.SHOW, "initial-tags") || call.is(Arg.ACROSS, "exec"))
+            .limitedTo((memory, call) -> !call.is(Arg.SHOW, "async-faults") || call.is(Arg.CHECKS, "async"))
+            .limitedTo((memory, call) -> !call.is(Arg.SHOW, "preferred") || call.has(Arg.PREFERRED))
+            .limitedTo((memory, call) -> !call.is(Arg.SHOW, "boot-preferred") || !call.has(Arg.ACROSS));
+
+    /** An access under the thread's tag check mode. The user may have set any preferred mode. */
+    static final Rule ACCESS = returning(ThreadAbi::access, (call, result) -> text(result))
+            .limitedTo((memory, call) -> !call.is(Arg.CHECKS, "both") || call.has(Arg.PREFERRED))
+            .limitedTo(
+                    (memory, call) -> !call.has(Arg.AMID) || call.word(Arg.BY).startsWith("kernel"));
+
+    /** Returns 1 if the system call has acted on the address. The arguments that could make an alias take no tag. */
+    static final Rule POINTER = returning(
+            call -> couldMakeAlias(call) && call.has(Arg.TAG) ? 0 : 1,
+            (call, result) -> (result == 0 ? "a refusal by " : "success of ") + call.word(Arg.IN));
+
+    /** An invalid request gets its documented result. */
+    static final Rule REFUSAL = judging(ThreadAbi::judgeRefusal);
+
+    /** What an access leads to. The result of {@code mte.access} has one bit for each. */
+    public enum Effect {
+        ACCESS,
+        SEGV_MTESERR,
+        SEGV_MTEAERR,
+        OTHER_SIGSEGV,
+        /** {@code si_addr} is the untagged address. With none of these three it is wrong. */
+        SI_ADDR,
+        TAGGED_SI_ADDR,
+        NULL_SI_ADDR,
+        EFAULT,
+        DEATH
+    }
+
+    private ThreadAbi() {}
+
+    /** Whether {@code mte.pointer} passes its address where a tag would give one page two addresses. */
+    public static boolean couldMakeAlias(Call call) {
+        return switch (call.word(Arg.IN)) {
+            case "brk", "mmap", "mmap-hint", "mremap-to", "shmat", "shmdt", "uffd-range", "uffd-dst" -> true;
+            default -> false;
+        };
+    }
+
+    /** The settings after the event. All other events keep them. */
+    private static Call settings(Call call) {
+        return switch (call.word(Arg.ACROSS)) {
+            case "exec" -> Call.of(call.type());
+            case "handler" -> call.with(Arg.TCO, false);
+            default -> call;
+        };
+    }
+
+    private static long state(Call call) {
+        Call now = settings(call);
+        return switch (call.word(Arg.SHOW)) {
+            case "control", "regset" ->
+                now.get(Arg.ENABLE)
+                        | now.get(Arg.CHECKS) << PR_MTE_TCF_SHIFT
+                        | now.get(Arg.INCLUDE) << PR_MTE_TAG_SHIFT
+                        | now.get(Arg.STORE_ONLY) << PR_MTE_STORE_ONLY_SHIFT;
+            case "tco" -> now.get(Arg.TCO);
+            // An empty mask gives tag 0.
+            case "generated-tags" -> Math.max(now.get(Arg.INCLUDE), 1);
+            case "initial-tags" -> 0;
+            case "hwcap" -> 1;
+            // The thread stores through a wrong tag right before the event. It gets one signal, and nobody else any.
+            case "async-faults" -> call.has(Arg.TCO) ? 0 : 1;
+            case "preferred" -> call.get(Arg.PREFERRED);
+            case "boot-preferred" -> Arg.PREFERRED.parse("async");
+            default -> throw new IllegalArgumentException(call.toString());
+        };
+    }
+
+    /** How an access is checked: none, sync or async ({@code mte_update_sctlr_user}). */
+    private static String mode(Call now, boolean writes) {
+        if (now.has(Arg.STORE_ONLY) && !writes) {
+            return "none";
+        }
+        String mode = now.word(now.is(Arg.CHECKS, "both") ? Arg.PREFERRED : Arg.CHECKS);
+        if (!mode.equals("asymm")) {
+            return mode;
+        }
+        return writes ? "async" : "sync";
+    }
+
+    /** The document asks the kernel for its best effort. Here that means the plain copies of read() and write(). */
+    private static long access(Call call) {
+        Call now = settings(call);
+        String by = call.word(Arg.BY);
+        String mode = call.get(Arg.TAG) == MEMORY_TAG ? "none" : mode(now, by.endsWith("store"));
+        if (by.startsWith("kernel")) {
+            boolean refused = mode.equals("sync") || call.has(Arg.TAG) && !now.has(Arg.ENABLE);
+            return bits(refused ? Effect.EFAULT : Effect.ACCESS);
+        }
+        boolean handled = !call.is(Arg.SIGSEGV, "blocked") && !call.is(Arg.SIGSEGV, "ignored");
+        Effect address = call.is(Arg.SIGSEGV, "tag-bits") && call.has(Arg.TAG) ? Effect.TAGGED_SI_ADDR : Effect.SI_ADDR;
+        return switch (now.has(Arg.TCO) ? "none" : mode) {
+            case "sync" -> handled ? bits(Effect.SEGV_MTESERR, address) : bits(Effect.DEATH);
+            case "async" -> bits(Effect.ACCESS) | (handled ? bits(Effect.SEGV_MTEAERR, Effect.NULL_SI_ADDR) : 0);
+            default -> bits(Effect.ACCESS);
+        };
+    }
+
+    /** Decodes a result of {@code mte.state}. */
+    private static String stateText(Call call, long result) {
+        return switch (call.word(Arg.SHOW)) {
+            case "control", "regset" -> controlText(result);
+            case "tco" -> "PSTATE.TCO=" + result;
+            case "generated-tags" -> "the tags " + BitSet.valueOf(new long[] {result});
+            case "initial-tags" -> result == 0 ? "stack and data without PROT_MTE" : "stack or data with PROT_MTE";
+            case "hwcap" -> result == 0 ? "no HWCAP2_MTE" : "HWCAP2_MTE";
+            case "async-faults" -> result + " SEGV_MTEAERR";
+            default ->
+                result > 0 && result <= Arg.PREFERRED.max()
+                        ? "mte_tcf_preferred=" + Arg.PREFERRED.text((int) result)
+                        : "an unknown mte_tcf_preferred";
+        };
+    }
+
+    /** Decodes the result of {@code PR_GET_TAGGED_ADDR_CTRL}. */
+    private static String controlText(long control) {
+        StringJoiner parts = new StringJoiner(" + ").setEmptyValue("no settings");
+        long includeBits = control & ((long) Arg.INCLUDE.max() << PR_MTE_TAG_SHIFT);
+        for (int bit :
+                BitSet.valueOf(new long[] {control & ~includeBits}).stream().toArray()) {
+            parts.add(
+                    switch (bit) {
+                        case 0 -> "PR_TAGGED_ADDR_ENABLE";
+                        case PR_MTE_TCF_SHIFT -> "PR_MTE_TCF_SYNC";
+                        case PR_MTE_TCF_SHIFT + 1 -> "PR_MTE_TCF_ASYNC";
+                        case PR_MTE_STORE_ONLY_SHIFT -> "PR_MTE_STORE_ONLY";
+                        default -> "bit " + bit;
+                    });
+        }
+        if (includeBits != 0) {
+            parts.add("include mask 0x" + Long.toHexString(includeBits >> PR_MTE_TAG_SHIFT));
+        }
+        return parts.toString();
+    }
+
+    /** Without {@code PROT_MTE} Linux returns EIO, while the document of 6.12 says EOPNOTSUPP. */
+    private static Memory judgeRefusal(Memory memory, Call call, Observation seen) throws Violation {
+        String target = call.word(Arg.OF);
+        if (target.endsWith("untagged") && Errno.text(seen.result()).equals("EOPNOTSUPP")) {
+            return memory;
+        }
+        // A kernel that announces the mode in HWCAP3 must accept it, and then the result is 1.
+        if (target.equals("store-only") && seen.result() == 1) {
+            return memory;
+        }
+        String error = switch (target) {
+            case "peek-hole", "poke-hole", "peek-untagged", "poke-untagged" -> "EIO";
+            case "peek-buffer", "poke-buffer", "kernel-buffer", "iovec", "read-only-iovec" -> "EFAULT";
+            case "undumpable" -> "EPERM";
+            default -> "EINVAL";
+        };
+        return Rule.returns(target.endsWith("short") ? SHORT_BUFFER : Errno.result(error), memory, seen);
+    }
+
+    static long bits(Effect... effects) {
+        return Stream.of(effects).mapToLong(effect -> 1L << effect.ordinal()).sum();
+    }
+
+    private static String text(long result) {
+        return result <= 0
+                ? "result " + Errno.text(result)
+                : Stream.of(Effect.values())
+                        .filter(effect -> (result & bits(effect)) != 0)
+                        .map(Effect::name)
+                        .collect(Collectors.joining(" + "));
+    }
+
+    /** The rule for a call with one right result. {@code decoder} puts a result that is no error into words. */
+    private static Rule returning(ToLongFunction<Call> result, BiFunction<Call, Long, String> decoder) {
+        return judging((memory, call, seen) -> {
+            long expected = result.applyAsLong(call);
+            if (seen.result() == expected) {
+                return memory;
+            }
+            String found = seen.result() < 0 ? text(seen.result()) : decoder.apply(call, seen.result());
+            throw new Violation(
+                    new Violation.Mismatch(Violation.Kind.WRONG_RESULT, 0, 0, seen.result(), List.of(expected)),
+                    "got " + found + ", expected " + decoder.apply(call, expected));
+        });
+    }
+
+    private static Rule judging(Rule.Judge judge) {
+        return Rule.observing(Rule.ALWAYS, judge).limitedTo(Rule::noShortage);
+    }
+}

@@ -1,0 +1,114 @@
+package dev.pagetwin.checker.litmus.syscall;
+
+import dev.pagetwin.checker.litmus.syscall.Vma.Flag;
+import java.util.List;
+import java.util.Set;
+import java.util.function.BiPredicate;
+
+/** userfaultfd. The calls that fill or move pages may stop anywhere, and return the number of pages done. */
+final class Userfaultfd {
+    private static final Content SOURCE =
+            Content.ZERO.with(Content.Field.DATA, 0, Content.GRANULES, unused -> Content.COPIED);
+    private static final BiPredicate<Memory, Call> REGISTERED = Rule.every(Vma::registered);
+
+    /** Replaces the modes. A page that loses the mode for write protection may keep its PTE bit. */
+    static final Rule REGISTER = Rule.changing(Userfaultfd::registrable, Userfaultfd::register)
+            .limitedTo(Rule.every(vma -> !vma.has(Flag.GUARD)));
+
+    /** {@code UFFDIO_UNREGISTER}: accesses to the range are no longer userfaults. */
+    static final Rule UNREGISTER =
+            Rule.changing(Rule.ALWAYS, Rule.eachPage(Page::unregistered)).limitedTo(REGISTERED);
+
+    /** {@code UFFDIO_COPY}: new pages with the source's data and tags 0 ({@code mfill_atomic}). */
+    static final Rule COPY = Rule.observing(
+            (memory, call) ->
+                    memory.all(call.range(), vma -> call.has(Arg.WP) ? vma.has(Flag.UFFD_WP) : vma.registered()),
+            eachDone((memory, call, i) -> fill(memory, call, i, SOURCE)));
+
+    /** {@code UFFDIO_ZEROPAGE}: fills missing pages with zero data and tags. */
+    static final Rule ZERO =
+            Rule.observing(REGISTERED, eachDone((memory, call, i) -> fill(memory, call, i, Content.ZERO)));
+
+    /** {@code UFFDIO_CONTINUE} only maps what the file has. */
+    static final Rule CONTINUE = Rule.observing(Rule.every(vma -> vma.has(Flag.UFFD_MINOR)), Rule.ANY_RESULT);
+
+    /** {@code UFFDIO_MOVE}: data and tags move, write protection does not ({@code move_pages_pte}). */
+    static final Rule MOVE = Rule.observing(Userfaultfd::movable, eachDone(Userfaultfd::move));
+
+    private Userfaultfd() {}
+
+    private interface PageStep {
+        /** @throws Violation if the call may not succeed on page {@code i} of its range */
+        Memory apply(Memory memory, Call call, int i) throws Violation;
+    }
+
+    private static Rule.Judge eachDone(PageStep step) {
+        return (before, call, seen) -> {
+            if (seen.result() > call.len()) {
+                throw Violation.result(Violation.Kind.WRONG_RESULT, seen.result(), call.len());
+            }
+            Memory memory = before;
+            for (int i = 0; i < seen.result(); i++) {
+                memory = step.apply(memory, call, i);
+            }
+            return memory;
+        };
+    }
+
+    private static boolean registrable(Memory memory, Call call) {
+        return memory.all(
+                call.range(),
+                vma -> vma.mapped()
+                        && !vma.has(Flag.DROPPABLE)
+                        && !memory.onDisk(vma)
+                        && (!vma.has(Flag.UFFD_WP)
+                                || call.has(Arg.ENDS_WP)
+                                || Arg.MODE.text(call.get(Arg.MODE)).contains("wp"))
+                        && (vma.fileBacked() || !call.is(Arg.MODE, "minor")));
+    }
+
+    private static Memory register(Memory memory, Call call) {
+        String mode = Arg.MODE.text(call.get(Arg.MODE));
+        return memory.update(
+                call.range(),
+                page -> (mode.contains("wp")
+                                ? page
+                                : page.or(page.unregistered().values()))
+                        .with(Flag.UFFD_MISSING, mode.contains("missing"))
+                        .with(Flag.UFFD_WP, mode.contains("wp"))
+                        .with(Flag.UFFD_MINOR, mode.contains("minor")));
+    }
+
+    private static Memory fill(Memory memory, Call call, int i, Content content) throws Violation {
+        Range at = call.range().page(i);
+        requireEmpty(memory, at, i);
+        return Writes.written(memory, at, memory.page(at).now(), old -> content)
+                .update(at, page -> page.map(value -> value.protect(call.has(Arg.WP))));
+    }
+
+    private static boolean movable(Memory memory, Call call) {
+        return !memory.hugetlb()
+                && !call.range().overlaps(call.destination())
+                && memory.all(call.range(), vma -> vma.anonymous() && !vma.has(Flag.DROPPABLE))
+                && memory.all(call.destination(), vma -> vma.anonymous() && vma.registered());
+    }
+
+    private static Memory move(Memory memory, Call call, int i) throws Violation {
+        Range from = call.range().page(i);
+        Range to = call.destination().page(i);
+        requireEmpty(memory, to, i);
+        Set<Value> moved = Sets.map(memory.page(from).values(), value -> value.protect(false));
+        return memory.update(to, page -> new Page(page.vma(), moved)).update(from, page -> Page.fresh(page.vma()));
+    }
+
+    /** A page that exists is never replaced. A private mapping has no page of its own while it sees the file. */
+    private static void requireEmpty(Memory memory, Range at, int i) throws Violation {
+        Page page = memory.page(at);
+        boolean seesFile = !page.vma().shared() && Sets.any(page.values(), value -> value.anon() == null);
+        if (!seesFile && !Faults.mayBeMissing(memory, page)) {
+            throw new Violation(
+                    new Violation.Mismatch(Violation.Kind.WRONG_RESULT, i, 0, i + 1, List.of((long) i)),
+                    "page " + at.va() + ": was replaced, expected EEXIST");
+        }
+    }
+}

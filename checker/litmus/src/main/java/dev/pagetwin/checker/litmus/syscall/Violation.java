@@ -1,0 +1,79 @@
+package dev.pagetwin.checker.litmus.syscall;
+
+import java.util.List;
+
+/** An observation that the specification does not allow. */
+public final class Violation extends Exception {
+    private static final long serialVersionUID = 1L;
+
+    /** What is wrong. Lost data or tags read as 0; wrong ones read as anything else. */
+    public enum Kind {
+        LOST_DATA,
+        LOST_TAGS,
+        WRONG_DATA,
+        WRONG_TAGS,
+        WRONG_FAULT,
+        WRONG_RESULT,
+        WRONG_VMLCK
+    }
+
+    /**
+     * The observed number that is wrong: a data byte, a tag, the ordinal of a fault, or a result.
+     *
+     * @param page counted from the first page that the call names
+     */
+    public record Mismatch(Kind kind, int page, int granule, long found, List<Long> allowed) {}
+
+    private final transient Mismatch mismatch;
+    private final int call;
+
+    Violation(Mismatch mismatch, String message) {
+        this(mismatch, message, 0);
+    }
+
+    private Violation(Mismatch mismatch, String message, int call) {
+        super(message, null, false, false);
+        this.mismatch = mismatch;
+        this.call = call;
+    }
+
+    static Violation result(Kind kind, long found, long expected) {
+        return new Violation(
+                new Mismatch(kind, 0, 0, found, List.of(expected)),
+                "returned " + Errno.text(found) + ", expected " + Errno.text(expected));
+    }
+
+    static Violation fault(Call call, int page, Observation.Fault found, Observation.Fault expected) {
+        return new Violation(
+                new Mismatch(Kind.WRONG_FAULT, page, 0, found.ordinal(), List.of((long) expected.ordinal())),
+                "page " + (call.va() + call.get(Arg.OFF) + page) + ": got " + text(found) + ", expected "
+                        + text(expected));
+    }
+
+    static String text(Observation.Fault fault) {
+        return switch (fault) {
+            case NONE -> "no fault";
+            case SIGSEGV, SIGBUS -> fault.name();
+            case TAG_CHECK -> "a tag check fault";
+            case ERROR -> "an error";
+        };
+    }
+
+    Violation inCall(int index) {
+        return new Violation(mismatch, getMessage(), index);
+    }
+
+    public Mismatch mismatch() {
+        return mismatch;
+    }
+
+    /** Which call of the step observed it, from 0. */
+    public int call() {
+        return call;
+    }
+
+    @Override
+    public String getMessage() {
+        return String.valueOf(super.getMessage());
+    }
+}

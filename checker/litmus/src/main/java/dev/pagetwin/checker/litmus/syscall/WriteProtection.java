@@ -1,0 +1,115 @@
+package dev.pagetwin.checker.litmus.syscall;
+
+import dev.pagetwin.checker.litmus.syscall.Vma.Flag;
+import java.util.List;
+import java.util.Set;
+import java.util.function.BiPredicate;
+import java.util.stream.IntStream;
+import java.util.stream.LongStream;
+
+/**
+ * The write protection of userfaultfd ({@code userfaultfd.rst}). It lasts for as long as the page's contents do, also if
+ * they are zeros. A write is a userfault. In asynchronous mode it takes place instead, and ends the protection.
+ */
+final class WriteProtection {
+    private static final BiPredicate<Memory, Call> REGISTERED = Rule.every(vma -> vma.has(Flag.UFFD_WP));
+
+    /** {@code UFFDIO_WRITEPROTECT} ({@code mwriteprotect_range}). In plain mode it skips empty anonymous PTEs. */
+    static final Rule PROTECT = Rule.changing(
+            REGISTERED,
+            (memory, call) ->
+                    memory.update(call.range(), page -> protect(page, call.has(Arg.WP), skipsEmpty(memory, page))));
+
+    /** {@code PM_SCAN_WP_MATCHING} for the written pages, whose number it returns. Releases differ in whether an empty PTE is one. */
+    static final Rule SCAN = new Rule(
+                    REGISTERED,
+                    Rule.ALWAYS,
+                    WriteProtection::reportsWrites,
+                    Rule.eachPage(page -> protect(page, true, /* skipsEmpty= */ true)))
+            .requiring((memory, call) -> async(memory));
+
+    /** The number of pages with pagemap's uffd-wp bit. It can tell that pages of zeros had PTEs, and so are protected. */
+    static final Rule COUNT = Rule.observing(REGISTERED, WriteProtection::count).limitedTo(Rule::noInjection);
+
+    private WriteProtection() {}
+
+    static boolean async(Memory memory) {
+        return memory.setup().is(Arg.TRACKING, "async");
+    }
+
+    /** The values that a page can have had if a write to it has taken place, without their protection. */
+    static Set<Value> writable(Memory memory, Page page) {
+        return async(memory)
+                ? Sets.map(page.now(), value -> value.protect(false))
+                : Sets.filter(page.now(), value -> !value.writeProtected());
+    }
+
+    /** In asynchronous mode a write fault ends the protection, even if no write follows. */
+    static Memory afterWriteFaults(Memory memory, Call call) {
+        return !async(memory) || !memory.alive(call.mm())
+                ? memory
+                : memory.update(
+                        call.range(),
+                        page -> mayFaultForWrite(call, page.vma()) ? page.or(writable(memory, page)) : page);
+    }
+
+    private static boolean mayFaultForWrite(Call call, Vma vma) {
+        return switch (call.type()) {
+            case POPULATE_WRITE, MLOCK, STG, PTRACE_POKE, GUEST_STG, GUEST_POKE -> true;
+            case MPROTECT -> vma.has(Flag.LOCKED);
+            case INSPECT -> call.is(Arg.WALK, "futex");
+            default -> call.type().takes(Arg.VA) && call.type().takes(Arg.DATA);
+        };
+    }
+
+    private static boolean skipsEmpty(Memory memory, Page page) {
+        return page.vma().anonymous() && !memory.setup().has(Arg.TRACKING);
+    }
+
+    /** Whether a page of zeros, or one of the file, has a PTE is the kernel's choice, unless it is protected. */
+    private static Page protect(Page page, boolean on, boolean skipsEmpty) {
+        Page changed = page.or(page.now()).map(value -> value.protect(on));
+        boolean mayBeEmpty = Sets.any(
+                page.now(),
+                value -> !value.writeProtected() && (value.anon() == null || Content.ZERO.equals(value.anon())));
+        return skipsEmpty && mayBeEmpty ? changed.or(Set.of(Value.fresh(page.vma()))) : changed;
+    }
+
+    private static Memory count(Memory memory, Call call, Observation seen) throws Violation {
+        long min = call.len() - pagesThatMayBe(/* writeProtected= */ false, memory, call.range());
+        long max = pagesThatMayBe(/* writeProtected= */ true, memory, call.range());
+        long found = seen.result();
+        if (seen.mayFail() || min < found && found < max) {
+            return memory;
+        }
+        if (found != min && found != max) {
+            List<Long> allowed = LongStream.rangeClosed(min, max).boxed().toList();
+            throw new Violation(
+                    new Violation.Mismatch(Violation.Kind.WRONG_RESULT, 0, 0, found, allowed),
+                    "write-protected pages: found " + Errno.text(found) + ", expected " + min
+                            + (min < max ? " to " + max : ""));
+        }
+        return memory.update(call.range(), page -> {
+            Set<Value> left = Sets.filter(page.now(), value -> value.writeProtected() == (found == max));
+            return left.isEmpty() ? page : new Page(page.vma(), left);
+        });
+    }
+
+    /** Only a private page that is not all zeros is sure to have a PTE. */
+    private static Memory reportsWrites(Memory memory, Call call, Observation seen) throws Violation {
+        long written = IntStream.range(0, call.len())
+                .mapToObj(i -> memory.page(call.range().page(i)).now())
+                .filter(values -> !Sets.any(
+                        values,
+                        value -> value.writeProtected() || value.anon() == null || Content.ZERO.equals(value.anon())))
+                .count();
+        return seen.result() >= (seen.mayFail() ? 0 : written) ? memory : Rule.returns(written, memory, seen);
+    }
+
+    private static long pagesThatMayBe(boolean writeProtected, Memory memory, Range range) {
+        return IntStream.range(0, range.len())
+                .filter(i ->
+                        Sets.any(memory.page(range.page(i)).now(), value -> value.writeProtected() == writeProtected))
+                .count();
+    }
+}

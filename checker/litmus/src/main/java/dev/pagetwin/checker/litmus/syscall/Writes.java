@@ -1,0 +1,70 @@
+package dev.pagetwin.checker.litmus.syscall;
+
+import dev.pagetwin.checker.litmus.syscall.Content.Field;
+import dev.pagetwin.checker.litmus.syscall.Observation.Fault;
+import dev.pagetwin.checker.litmus.syscall.Vma.Flag;
+import java.util.Set;
+import java.util.function.IntUnaryOperator;
+import java.util.function.UnaryOperator;
+
+/** Stores of data and of tags. Both break copy-on-write and cancel {@code MADV_FREE} ({@code do_wp_page}). */
+final class Writes {
+    /** Store instructions, or {@code process_vm_writev}. */
+    static final Rule STORE = Rule.observing(Rule.ALWAYS, Writes::write);
+
+    /** A write through {@code /proc/self/mem}. Whether that overrides the protection depends on the config. */
+    static final Rule MEM_WRITE = STORE.limitedTo(Rule.every(vma -> vma.permits(Flag.WRITE)));
+
+    /** An {@code O_DIRECT} read from disk. The device writes all data of the page, and no tag. */
+    static final Rule DIRECT_READ = STORE.limitedTo(Rule::noInjection).limitedTo(Rule::notHugetlb);
+
+    /** Tag store instructions. Programs make none in a VMA without {@code PROT_MTE}. */
+    static final Rule STG = STORE.limitedTo(Rule.every(vma -> !vma.mapped() || vma.has(Flag.MTE)));
+
+    /** {@code PTRACE_POKEMTETAGS} ({@code __access_remote_tags}). */
+    static final Rule PTRACE_POKE = Rule.observing(Writes::pokeable, Writes::write);
+
+    private Writes() {}
+
+    static boolean pokeable(Memory memory, Call call) {
+        Vma vma = memory.vma(call.mm(), call.va());
+        return Reads.showsTags(vma) && (vma.has(Flag.WRITE) || !vma.shared() && !memory.hugetlb());
+    }
+
+    private static Memory write(Memory before, Call call, Observation seen) throws Violation {
+        Memory memory = before;
+        for (int i = 0; i < call.len(); i++) {
+            Range at = call.range().page(i);
+            if (Faults.succeeded(memory, call, i, Flag.WRITE, seen)) {
+                Set<Value> writable = WriteProtection.writable(memory, memory.page(at));
+                if (writable.isEmpty()) {
+                    throw Violation.fault(call, i, Fault.NONE, Fault.SIGBUS);
+                }
+                memory = written(memory, at, writable, change(call, i));
+            }
+        }
+        return memory;
+    }
+
+    /** The state after a write to a page that had one of the given values. */
+    static Memory written(Memory memory, Range at, Set<Value> values, UnaryOperator<Content> change) {
+        Vma vma = memory.page(at).vma();
+        if (vma.shared()) {
+            return memory.set(at, i -> new Page(vma, values)).writeFile(vma.offset(), 1, change);
+        }
+        Set<Content> contents = Sets.flatMap(values, value -> memory.contents(vma, value));
+        return memory.set(at, i -> new Page(vma, Sets.map(contents, content -> Value.written(change.apply(content)))));
+    }
+
+    /** What a call stores into its i-th page. */
+    static UnaryOperator<Content> change(Call call, int i) {
+        if (call.type() == CallType.DIRECT_READ || call.is(Arg.IO, "direct")) {
+            return content -> content.with(
+                    Field.DATA, 0, Content.GRANULES, at -> at == call.get(Arg.GRANULE) ? call.get(Arg.DATA) : 0);
+        }
+        boolean tags = call.type().takes(Arg.TAG);
+        IntUnaryOperator value = granule -> call.written(i, granule);
+        return content ->
+                content.with(tags ? Field.TAG : Field.DATA, call.get(Arg.GRANULE), call.get(Arg.GRANULES), value);
+    }
+}
