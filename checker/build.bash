@@ -66,6 +66,9 @@ update_with_javac() {
   done < <(changed_since "$jar")
   ((${#packages[@]})) || return
 
+  # Only a build of the whole module can seal Op across its chapters.
+  [[ " ${packages[*]} " != *"/spec/op "* ]] || return
+
   mkdir "$work/old" "$work/new"
   (cd "$root" && find "${packages[@]}" -type f -name '[!.]*.java' | sort -u) >"$work/sources"
   [[ -s $work/sources ]] || return

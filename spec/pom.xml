@@ -15,6 +15,8 @@
 
   <properties>
     <module.name>dev.pagetwin.spec</module.name>
+    <!-- The tests use the class path, as the checker does. -->
+    <surefire.useModulePath>false</surefire.useModulePath>
   </properties>
 
   <build>

@@ -10,6 +10,8 @@ public final class Checks {
     private long reached;
     private List<String> broken = List.of();
 
+    public Checks() {}
+
     /** Records one check of the property; {@code where} holds the ids of the location. */
     public void expect(boolean holds, Object... where) {
         reached++;

@@ -1,10 +1,10 @@
 package dev.pagetwin.spec;
 
-import dev.pagetwin.spec.op.Ldg;
 import dev.pagetwin.spec.op.Op;
-import dev.pagetwin.spec.op.OpKind;
-import dev.pagetwin.spec.op.Ops;
-import dev.pagetwin.spec.op.Ptrace;
+import dev.pagetwin.spec.op.access.Ldg;
+import dev.pagetwin.spec.op.access.Ptrace;
+import dev.pagetwin.spec.op.catalog.OpKind;
+import dev.pagetwin.spec.op.catalog.Ops;
 import dev.pagetwin.spec.state.Call;
 import dev.pagetwin.spec.state.Content;
 import dev.pagetwin.spec.state.Destination;

@@ -1,8 +1,8 @@
 package dev.pagetwin.spec;
 
 import dev.pagetwin.spec.op.Op;
-import dev.pagetwin.spec.op.OpKind;
-import dev.pagetwin.spec.op.Ops;
+import dev.pagetwin.spec.op.catalog.OpKind;
+import dev.pagetwin.spec.op.catalog.Ops;
 import dev.pagetwin.spec.preset.Preset;
 import java.util.ArrayList;
 import java.util.Collections;

@@ -1,13 +1,13 @@
 package dev.pagetwin.spec.invariant;
 
-import dev.pagetwin.spec.op.Cow;
-import dev.pagetwin.spec.op.Fault;
-import dev.pagetwin.spec.op.Large;
-import dev.pagetwin.spec.op.LargeReuse;
 import dev.pagetwin.spec.op.Op;
-import dev.pagetwin.spec.op.Pmd;
-import dev.pagetwin.spec.op.Shmem;
-import dev.pagetwin.spec.op.ZeroPage;
+import dev.pagetwin.spec.op.access.Fault;
+import dev.pagetwin.spec.op.fork.Cow;
+import dev.pagetwin.spec.op.fork.ZeroPage;
+import dev.pagetwin.spec.op.large.Large;
+import dev.pagetwin.spec.op.large.LargeReuse;
+import dev.pagetwin.spec.op.large.Pmd;
+import dev.pagetwin.spec.op.shmem.Shmem;
 import dev.pagetwin.spec.state.Call;
 import dev.pagetwin.spec.state.MmId;
 import dev.pagetwin.spec.state.Va;

@@ -1,8 +1,8 @@
 package dev.pagetwin.spec.invariant;
 
 import dev.pagetwin.spec.KernelCheck;
-import dev.pagetwin.spec.op.Fork;
-import dev.pagetwin.spec.op.Pmd;
+import dev.pagetwin.spec.op.fork.Fork;
+import dev.pagetwin.spec.op.large.Pmd;
 import dev.pagetwin.spec.state.Call;
 import dev.pagetwin.spec.state.Mm;
 import dev.pagetwin.spec.state.MmId;

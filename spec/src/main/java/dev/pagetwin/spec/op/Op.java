@@ -4,6 +4,68 @@ import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.Outcome;
 import dev.pagetwin.spec.Result;
 import dev.pagetwin.spec.id.Rejection;
+import dev.pagetwin.spec.op.access.Age;
+import dev.pagetwin.spec.op.access.DirtyPte;
+import dev.pagetwin.spec.op.access.Fault;
+import dev.pagetwin.spec.op.access.GupWrite;
+import dev.pagetwin.spec.op.access.Ldg;
+import dev.pagetwin.spec.op.access.Load;
+import dev.pagetwin.spec.op.access.Ptrace;
+import dev.pagetwin.spec.op.access.Smmu;
+import dev.pagetwin.spec.op.access.Stg;
+import dev.pagetwin.spec.op.access.Store;
+import dev.pagetwin.spec.op.access.TagHeap;
+import dev.pagetwin.spec.op.access.TagRange;
+import dev.pagetwin.spec.op.compound.Bulk;
+import dev.pagetwin.spec.op.compound.Raced;
+import dev.pagetwin.spec.op.fork.Cow;
+import dev.pagetwin.spec.op.fork.Dma;
+import dev.pagetwin.spec.op.fork.Fork;
+import dev.pagetwin.spec.op.fork.ForkCopy;
+import dev.pagetwin.spec.op.fork.Ksm;
+import dev.pagetwin.spec.op.fork.Pin;
+import dev.pagetwin.spec.op.fork.Unpin;
+import dev.pagetwin.spec.op.fork.Unshare;
+import dev.pagetwin.spec.op.fork.ZeroPage;
+import dev.pagetwin.spec.op.large.Batch;
+import dev.pagetwin.spec.op.large.Collapse;
+import dev.pagetwin.spec.op.large.Large;
+import dev.pagetwin.spec.op.large.LargeReuse;
+import dev.pagetwin.spec.op.large.LargeSwapIn;
+import dev.pagetwin.spec.op.large.Pmd;
+import dev.pagetwin.spec.op.large.ReplaceFolio;
+import dev.pagetwin.spec.op.large.Split;
+import dev.pagetwin.spec.op.large.WritableSwapIn;
+import dev.pagetwin.spec.op.migrate.Migrate;
+import dev.pagetwin.spec.op.migrate.MigrateAlloc;
+import dev.pagetwin.spec.op.migrate.SoftOffline;
+import dev.pagetwin.spec.op.shmem.Pageout;
+import dev.pagetwin.spec.op.shmem.Punch;
+import dev.pagetwin.spec.op.shmem.Shmem;
+import dev.pagetwin.spec.op.swap.FlushSlot;
+import dev.pagetwin.spec.op.swap.FreeSwap;
+import dev.pagetwin.spec.op.swap.LazyFree;
+import dev.pagetwin.spec.op.swap.Readahead;
+import dev.pagetwin.spec.op.swap.Reclaim;
+import dev.pagetwin.spec.op.swap.SwapIn;
+import dev.pagetwin.spec.op.swap.SwapInFree;
+import dev.pagetwin.spec.op.swap.Swapoff;
+import dev.pagetwin.spec.op.swap.Swapon;
+import dev.pagetwin.spec.op.swap.Unuse;
+import dev.pagetwin.spec.op.swap.Willneed;
+import dev.pagetwin.spec.op.tagstorage.Storage;
+import dev.pagetwin.spec.op.tagstorage.TaggedAlloc;
+import dev.pagetwin.spec.op.vma.Exit;
+import dev.pagetwin.spec.op.vma.Madvise;
+import dev.pagetwin.spec.op.vma.MadviseFork;
+import dev.pagetwin.spec.op.vma.Mlock;
+import dev.pagetwin.spec.op.vma.Mmap;
+import dev.pagetwin.spec.op.vma.Mprotect;
+import dev.pagetwin.spec.op.vma.Mremap;
+import dev.pagetwin.spec.op.vma.Munlock;
+import dev.pagetwin.spec.op.vma.Munmap;
+import dev.pagetwin.spec.op.vma.TagInit;
+import dev.pagetwin.spec.op.vma.Zap;
 import org.apiguardian.api.API;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
@@ -11,7 +73,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * One atomic step. Every choice that the kernel makes is a record component, so a step is deterministic in both
  * specification and implementation.
  *
- * <p>The interface shares the operations' package because sealing across packages needs a named module.
+ * <p>This is the only type that names every chapter. Searches try the operations in the order of its list.
  */
 @API(status = API.Status.EXPERIMENTAL, since = "1.0")
 public sealed interface Op

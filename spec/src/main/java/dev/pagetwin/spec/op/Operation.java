@@ -5,7 +5,7 @@ import java.lang.annotation.Retention;
 import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
 
-/** Ties an operation to Linux, and says how a trace describes it. {@link OpKind} reads it. */
+/** Ties an operation to Linux, and says how a trace describes it. {@code OpKind} reads it. */
 @Retention(RetentionPolicy.RUNTIME)
 @Target(ElementType.TYPE)
 public @interface Operation {

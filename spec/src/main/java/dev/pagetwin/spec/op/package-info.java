@@ -1,5 +1,7 @@
 /**
- * One file per kernel path, one record per atomic section. Its comment says what happens and which locks are held, and
+ * The operations, in chapters. Each chapter is a package that uses only earlier ones.
+ *
+ * <p>A file is one kernel path, and a record one atomic section. Its comment says what happens and which locks are held, and
  * {@link dev.pagetwin.spec.op.Operation} names the kernel function. The rule follows: {@code guard} checks the
  * preconditions in order, and {@code step} applies the effect.
  *

@@ -2,8 +2,8 @@ package dev.pagetwin.spec.preset;
 
 import dev.pagetwin.spec.Profile;
 import dev.pagetwin.spec.op.Op;
-import dev.pagetwin.spec.op.OpKind;
-import dev.pagetwin.spec.op.Ops;
+import dev.pagetwin.spec.op.catalog.OpKind;
+import dev.pagetwin.spec.op.catalog.Ops;
 import java.util.HashSet;
 import java.util.Set;
 import java.util.stream.Collectors;

@@ -1,8 +1,8 @@
 package dev.pagetwin.spec.preset;
 
 import dev.pagetwin.spec.Bounds;
-import dev.pagetwin.spec.op.OpKind;
-import dev.pagetwin.spec.op.Ops;
+import dev.pagetwin.spec.op.catalog.OpKind;
+import dev.pagetwin.spec.op.catalog.Ops;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;

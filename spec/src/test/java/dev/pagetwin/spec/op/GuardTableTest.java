@@ -6,9 +6,12 @@ import static org.assertj.core.api.Assertions.assertThatCode;
 import dev.pagetwin.spec.Walk;
 import dev.pagetwin.spec.id.Rejection;
 import dev.pagetwin.spec.op.PathTest.Row;
+import dev.pagetwin.spec.op.catalog.OpKind;
+import dev.pagetwin.spec.op.catalog.Ops;
 import dev.pagetwin.spec.preset.Preset;
 import dev.pagetwin.spec.preset.Presets;
-import java.nio.file.DirectoryStream;
+import java.io.File;
+import java.lang.reflect.Constructor;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -17,6 +20,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -25,18 +29,19 @@ import org.junit.jupiter.api.Test;
 class GuardTableTest {
     private static final List<Row> ROWS = new ArrayList<>();
 
-    /** Collects the tables of all subclasses of {@link PathTest}, which can only be in this package. */
+    /** Collects the tables of all subclasses of {@link PathTest}, in every chapter. */
     @BeforeAll
     static void collectRows() throws Exception {
         Path directory =
                 Path.of(PathTest.class.getResource("PathTest.class").toURI()).getParent();
-        try (DirectoryStream<Path> files = Files.newDirectoryStream(directory, "*Test.class")) {
-            for (Path file : files) {
-                String name = file.getFileName().toString().replace(".class", "");
+        try (Stream<Path> files = Files.walk(directory)) {
+            for (Path file : files.filter(path -> path.toString().endsWith("Test.class")).sorted().toList()) {
+                String name = directory.relativize(file).toString().replace(".class", "").replace(File.separatorChar, '.');
                 Class<?> type = Class.forName(PathTest.class.getPackageName() + "." + name);
                 if (type.getSuperclass() == PathTest.class) {
-                    PathTest test = (PathTest) type.getDeclaredConstructor().newInstance();
-                    ROWS.addAll(test.rejections());
+                    Constructor<?> constructor = type.getDeclaredConstructor();
+                    constructor.setAccessible(true);
+                    ROWS.addAll(((PathTest) constructor.newInstance()).rejections());
                 }
             }
         }

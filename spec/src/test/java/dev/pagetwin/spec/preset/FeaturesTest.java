@@ -5,16 +5,16 @@ import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException
 
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.id.Prot;
-import dev.pagetwin.spec.op.Fault;
-import dev.pagetwin.spec.op.Mmap;
-import dev.pagetwin.spec.op.Mremap;
-import dev.pagetwin.spec.op.Munmap;
 import dev.pagetwin.spec.op.Op;
-import dev.pagetwin.spec.op.OpKind;
-import dev.pagetwin.spec.op.Ops;
-import dev.pagetwin.spec.op.Reclaim;
-import dev.pagetwin.spec.op.Swapoff;
-import dev.pagetwin.spec.op.ZeroPage;
+import dev.pagetwin.spec.op.access.Fault;
+import dev.pagetwin.spec.op.catalog.OpKind;
+import dev.pagetwin.spec.op.catalog.Ops;
+import dev.pagetwin.spec.op.fork.ZeroPage;
+import dev.pagetwin.spec.op.swap.Reclaim;
+import dev.pagetwin.spec.op.swap.Swapoff;
+import dev.pagetwin.spec.op.vma.Mmap;
+import dev.pagetwin.spec.op.vma.Mremap;
+import dev.pagetwin.spec.op.vma.Munmap;
 import dev.pagetwin.spec.state.MmId;
 import dev.pagetwin.spec.state.Pfn;
 import dev.pagetwin.spec.state.SlotId;

@@ -3,8 +3,8 @@ package dev.pagetwin.spec.preset;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.pagetwin.spec.op.Op;
-import dev.pagetwin.spec.op.OpKind;
-import dev.pagetwin.spec.op.Ops;
+import dev.pagetwin.spec.op.catalog.OpKind;
+import dev.pagetwin.spec.op.catalog.Ops;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;

@@ -25,6 +25,8 @@ import dev.pagetwin.checker.linux.verdict.VerdictTable;
 import dev.pagetwin.checker.model.twin.LiveRun;
 import dev.pagetwin.checker.model.twin.Twin;
 import dev.pagetwin.checker.model.verdict.ModelVerdicts;
+import dev.pagetwin.spec.op.catalog.OpKind;
+import dev.pagetwin.spec.op.catalog.Ops;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -125,6 +127,24 @@ class ArchitectureTest {
     }
 
     @Test
+    void eachChapterUsesOnlyEarlierChapters() {
+        List<String> packages = new ArrayList<>(List.of("shared"));
+        packages.addAll(Ops.CHAPTERS);
+        packages.addAll(List.of("compound", "catalog"));
+        assertOrdered(packages.stream().map(name -> "dev.pagetwin.spec.op." + name).toList());
+        assertThat(Ops.KINDS).extracting(OpKind::chapter).hasSameElementsAs(Ops.CHAPTERS);
+    }
+
+    /** A nested type is named with its outer one, as in {@code Cow.Copy}. */
+    @Test
+    void noTwoTypesOfTheSpecificationShareAName() {
+        assertThat(CLASSES.that(resideInAPackage("dev.pagetwin.spec..")))
+                .map(type -> type.getName().substring(type.getPackageName().length() + 1))
+                .filteredOn(name -> !name.equals("package-info"))
+                .doesNotHaveDuplicates();
+    }
+
+    @Test
     void eachGroupOfTheModelUsesOnlyEarlierGroups() {
         assertLayered(
                 "model", "twin", "design", "cex", "bug", "explore", "random", "script", "explain", "verdict", "report",
@@ -146,6 +166,10 @@ class ArchitectureTest {
                 .should()
                 .resideInAnyPackage(groups.toArray(String[]::new))
                 .check(CLASSES);
+        assertOrdered(groups);
+    }
+
+    private static void assertOrdered(List<String> groups) {
         for (int later = 1; later < groups.size(); later++) {
             noClasses()
                     .that()

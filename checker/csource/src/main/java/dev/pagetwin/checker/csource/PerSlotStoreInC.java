@@ -10,7 +10,7 @@ import dev.pagetwin.impl.Ids;
 import dev.pagetwin.impl.path.Paths;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.op.Op;
-import dev.pagetwin.spec.op.Ops;
+import dev.pagetwin.spec.op.catalog.Ops;
 import dev.pagetwin.spec.preset.Presets;
 import java.util.ArrayList;
 import java.util.Arrays;

@@ -20,7 +20,7 @@ import dev.pagetwin.checker.model.twin.FailureClass;
 import dev.pagetwin.checker.model.twin.Run;
 import dev.pagetwin.checker.model.twin.Twin;
 import dev.pagetwin.impl.arch.DesignHooks;
-import dev.pagetwin.spec.op.Mmap;
+import dev.pagetwin.spec.op.vma.Mmap;
 import dev.pagetwin.spec.preset.Presets;
 import java.io.IOException;
 import java.nio.file.Files;

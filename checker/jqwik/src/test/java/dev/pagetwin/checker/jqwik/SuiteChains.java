@@ -5,7 +5,7 @@ import dev.pagetwin.checker.model.random.suite.SuitePart;
 import dev.pagetwin.checker.model.twin.LiveRun;
 import dev.pagetwin.checker.model.twin.Twin;
 import dev.pagetwin.checker.model.twin.Watchdog;
-import dev.pagetwin.spec.op.Ops;
+import dev.pagetwin.spec.op.catalog.Ops;
 import dev.pagetwin.spec.preset.Presets;
 import java.lang.annotation.Retention;
 import java.lang.annotation.RetentionPolicy;

@@ -8,7 +8,7 @@ import dev.pagetwin.checker.model.report.diagram.Diagram;
 import dev.pagetwin.checker.model.report.diagram.DiagramState;
 import dev.pagetwin.checker.model.report.diagram.SeenOnLinux;
 import dev.pagetwin.checker.model.report.diagram.Sighting;
-import dev.pagetwin.spec.op.OpKind;
+import dev.pagetwin.spec.op.catalog.OpKind;
 import dev.pagetwin.spec.preset.Preset;
 import java.util.Comparator;
 import java.util.List;

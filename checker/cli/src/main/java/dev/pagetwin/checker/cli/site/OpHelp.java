@@ -3,7 +3,7 @@ package dev.pagetwin.checker.cli.site;
 import dev.pagetwin.checker.common.result.Output;
 import dev.pagetwin.checker.model.cex.OpText;
 import dev.pagetwin.spec.Bounds;
-import dev.pagetwin.spec.op.OpKind;
+import dev.pagetwin.spec.op.catalog.OpKind;
 import java.util.List;
 import java.util.stream.Collectors;
 

@@ -1,13 +1,16 @@
 package dev.pagetwin.checker.cli.site;
 
 import dev.pagetwin.checker.common.host.Resource;
-import dev.pagetwin.spec.op.OpKind;
+import dev.pagetwin.spec.op.catalog.OpKind;
+import dev.pagetwin.spec.op.catalog.Ops;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * An operation as its source file has it. The formatter fixes the layout on which this relies.
@@ -54,15 +57,24 @@ record RuleSource(String file, String comment, String code) {
         return new RuleSource(file, plainText(comment), record.group().stripIndent());
     }
 
-    /** The comment and code of a top-level class of the package {@code op}. */
+    /** The comment and code of a top-level class of any chapter. */
     static String text(String file) {
-        return Resource.text(RuleSource.class, resource(file))
+        String resource = resource(file);
+        if (resource == null) {
+            throw new IllegalStateException("no chapter has " + file + ".java");
+        }
+        return Resource.text(RuleSource.class, resource)
                 .replaceAll("(?m)^(package|import) .*\\n", "")
                 .strip();
     }
 
-    private static String resource(String file) {
-        return "/spec-site/op/" + file + ".java";
+    /** The resource with the source of a class, or null if neither a chapter nor the shared rules have it. */
+    private static @Nullable String resource(String file) {
+        return Stream.concat(Ops.CHAPTERS.stream(), Stream.of("shared"))
+                .map(directory -> "/spec-site/op/" + directory + "/" + file + ".java")
+                .filter(name -> RuleSource.class.getResource(name) != null)
+                .findFirst()
+                .orElse(null);
     }
 
     private static String plainText(String javadoc) {
@@ -74,7 +86,7 @@ record RuleSource(String file, String comment, String code) {
                 .strip();
     }
 
-    /** Highlights code from a file, and links its calls of the package's static methods. */
+    /** Highlights code from a file, and links its calls of the chapters' static methods. */
     static List<Span> highlight(String file, String code) {
         Map<String, Integer> declaredInCode = declarations(code);
         Map<String, Integer> declaredInFile = declarations(text(file));
@@ -84,7 +96,7 @@ record RuleSource(String file, String comment, String code) {
             spans.add(Span.plain(code.substring(done, token.start()), ""));
             String text = token.group();
             String type = token.group("type");
-            if (type != null && RuleSource.class.getResource(resource(type)) != null) {
+            if (type != null && resource(type) != null) {
                 spans.add(new Span(text, "", type, text.substring(type.length() + 1)));
             } else if (declaredInCode.containsValue(token.start())) {
                 spans.add(new Span(text, "", "", text));

@@ -14,8 +14,8 @@ import static dev.pagetwin.checker.litmus.plan.Plans.take;
 
 import dev.pagetwin.checker.litmus.syscall.Arg;
 import dev.pagetwin.checker.litmus.syscall.Call;
-import dev.pagetwin.spec.op.Punch;
-import dev.pagetwin.spec.op.Shmem;
+import dev.pagetwin.spec.op.shmem.Punch;
+import dev.pagetwin.spec.op.shmem.Shmem;
 import dev.pagetwin.spec.state.MmId;
 import dev.pagetwin.spec.state.Offset;
 import dev.pagetwin.spec.state.Pfn;

@@ -17,11 +17,11 @@ import static dev.pagetwin.checker.litmus.plan.Plans.take;
 import static dev.pagetwin.checker.litmus.plan.Plans.when;
 
 import dev.pagetwin.spec.Machine;
-import dev.pagetwin.spec.op.Migrate;
-import dev.pagetwin.spec.op.Pmd;
-import dev.pagetwin.spec.op.SoftOffline;
-import dev.pagetwin.spec.op.Split;
-import dev.pagetwin.spec.op.ZeroPage;
+import dev.pagetwin.spec.op.fork.ZeroPage;
+import dev.pagetwin.spec.op.large.Pmd;
+import dev.pagetwin.spec.op.large.Split;
+import dev.pagetwin.spec.op.migrate.Migrate;
+import dev.pagetwin.spec.op.migrate.SoftOffline;
 import dev.pagetwin.spec.state.Pfn;
 import java.util.function.BiPredicate;
 

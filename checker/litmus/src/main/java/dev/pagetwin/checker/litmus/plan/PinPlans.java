@@ -9,11 +9,11 @@ import static dev.pagetwin.checker.litmus.plan.Plans.returns;
 import static dev.pagetwin.checker.litmus.plan.Plans.sequence;
 import static dev.pagetwin.checker.litmus.plan.Plans.take;
 
-import dev.pagetwin.spec.op.Dma;
-import dev.pagetwin.spec.op.Migrate;
-import dev.pagetwin.spec.op.Pin;
-import dev.pagetwin.spec.op.Store;
-import dev.pagetwin.spec.op.Unpin;
+import dev.pagetwin.spec.op.access.Store;
+import dev.pagetwin.spec.op.fork.Dma;
+import dev.pagetwin.spec.op.fork.Pin;
+import dev.pagetwin.spec.op.fork.Unpin;
+import dev.pagetwin.spec.op.migrate.Migrate;
 import dev.pagetwin.spec.state.Pfn;
 
 /** The calls that pin a page, and write to it as a device does. */

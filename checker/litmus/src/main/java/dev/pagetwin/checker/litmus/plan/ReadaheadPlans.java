@@ -7,7 +7,7 @@ import static dev.pagetwin.checker.litmus.plan.Plans.meets;
 
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.Profile;
-import dev.pagetwin.spec.op.Readahead;
+import dev.pagetwin.spec.op.swap.Readahead;
 import dev.pagetwin.spec.state.MmId;
 import dev.pagetwin.spec.state.Pte;
 import dev.pagetwin.spec.state.SlotId;

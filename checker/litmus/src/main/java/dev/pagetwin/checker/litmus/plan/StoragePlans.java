@@ -13,9 +13,9 @@ import static dev.pagetwin.checker.litmus.plan.Plans.when;
 
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.id.FolioLock;
-import dev.pagetwin.spec.op.Migrate;
-import dev.pagetwin.spec.op.Pmd;
-import dev.pagetwin.spec.op.Storage;
+import dev.pagetwin.spec.op.large.Pmd;
+import dev.pagetwin.spec.op.migrate.Migrate;
+import dev.pagetwin.spec.op.tagstorage.Storage;
 import dev.pagetwin.spec.state.Call.Reserving;
 import dev.pagetwin.spec.state.MmId;
 import dev.pagetwin.spec.state.Pfn;

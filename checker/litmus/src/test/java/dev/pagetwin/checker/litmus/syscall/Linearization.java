@@ -3,16 +3,16 @@ package dev.pagetwin.checker.litmus.syscall;
 import dev.pagetwin.checker.litmus.plan.OpCalls;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.id.HeapTags;
-import dev.pagetwin.spec.op.Batch;
-import dev.pagetwin.spec.op.Dma;
-import dev.pagetwin.spec.op.Fork;
-import dev.pagetwin.spec.op.ForkCopy;
-import dev.pagetwin.spec.op.Mremap;
 import dev.pagetwin.spec.op.Op;
-import dev.pagetwin.spec.op.Punch;
-import dev.pagetwin.spec.op.Smmu;
-import dev.pagetwin.spec.op.TagHeap;
-import dev.pagetwin.spec.op.TagRange;
+import dev.pagetwin.spec.op.access.Smmu;
+import dev.pagetwin.spec.op.access.TagHeap;
+import dev.pagetwin.spec.op.access.TagRange;
+import dev.pagetwin.spec.op.fork.Dma;
+import dev.pagetwin.spec.op.fork.Fork;
+import dev.pagetwin.spec.op.fork.ForkCopy;
+import dev.pagetwin.spec.op.large.Batch;
+import dev.pagetwin.spec.op.shmem.Punch;
+import dev.pagetwin.spec.op.vma.Mremap;
 import dev.pagetwin.spec.state.Call.Forking;
 import dev.pagetwin.spec.state.Call.Moving;
 import dev.pagetwin.spec.state.Mm;
@@ -61,7 +61,7 @@ final class Linearization {
                     .toList();
         } else if (op instanceof Mremap o) {
             return mremap(o);
-        } else if (op instanceof dev.pagetwin.spec.op.Madvise o) {
+        } else if (op instanceof dev.pagetwin.spec.op.vma.Madvise o) {
             return pages(
                     call(CallType.valueOf(o.advice().name()), o.mm(), o.va()).with(Arg.LEN, o.len()));
         } else if (op instanceof Batch.Free o) {

@@ -8,7 +8,7 @@ import dev.pagetwin.spec.Outcome;
 import dev.pagetwin.spec.Walk;
 import dev.pagetwin.spec.id.TagState;
 import dev.pagetwin.spec.op.Op;
-import dev.pagetwin.spec.op.Ops;
+import dev.pagetwin.spec.op.catalog.Ops;
 import dev.pagetwin.spec.preset.Preset;
 import dev.pagetwin.spec.preset.Presets;
 import dev.pagetwin.spec.state.Slot;

@@ -3,7 +3,7 @@ package dev.pagetwin.checker.model.cex;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.op.Op;
-import dev.pagetwin.spec.op.Reclaim;
+import dev.pagetwin.spec.op.swap.Reclaim;
 import dev.pagetwin.spec.state.Pfn;
 import java.util.List;
 import java.util.regex.Matcher;

@@ -7,7 +7,7 @@ import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Profile;
 import dev.pagetwin.spec.Profile.Claim;
 import dev.pagetwin.spec.id.Cpu;
-import dev.pagetwin.spec.op.Ops;
+import dev.pagetwin.spec.op.catalog.Ops;
 import dev.pagetwin.spec.tagstorage.RegionText;
 import java.util.List;
 import java.util.function.Function;

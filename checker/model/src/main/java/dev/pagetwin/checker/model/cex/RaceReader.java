@@ -2,7 +2,7 @@ package dev.pagetwin.checker.model.cex;
 
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.id.RacingAccess;
-import dev.pagetwin.spec.op.PteRace;
+import dev.pagetwin.spec.op.compound.PteRace;
 import dev.pagetwin.spec.state.MmId;
 import dev.pagetwin.spec.state.Va;
 import java.util.Locale;

@@ -2,7 +2,7 @@ package dev.pagetwin.checker.model.cex;
 
 import dev.pagetwin.checker.model.cex.shrink.ShrinkBudget;
 import dev.pagetwin.spec.Bounds;
-import dev.pagetwin.spec.op.Ops;
+import dev.pagetwin.spec.op.catalog.Ops;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**

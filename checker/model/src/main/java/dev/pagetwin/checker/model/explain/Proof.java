@@ -10,7 +10,7 @@ import dev.pagetwin.checker.model.explore.Question;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.spec.op.Op;
-import dev.pagetwin.spec.op.Raced;
+import dev.pagetwin.spec.op.compound.Raced;
 import dev.pagetwin.spec.preset.Preset;
 import dev.pagetwin.spec.preset.Presets;
 import java.util.HashSet;

@@ -5,8 +5,8 @@ import dev.pagetwin.checker.model.twin.LivenessCheck;
 import dev.pagetwin.checker.model.twin.Remaining;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.invariant.Liveness;
-import dev.pagetwin.spec.op.Finishing;
-import dev.pagetwin.spec.op.Teardown;
+import dev.pagetwin.spec.op.catalog.Finishing;
+import dev.pagetwin.spec.op.catalog.Teardown;
 
 /**
  * Proves progress on the explored graph without storing an edge. A state needs one transition that lowers {@link

@@ -13,8 +13,8 @@ import dev.pagetwin.checker.model.twin.FailureClass;
 import dev.pagetwin.checker.model.twin.Thrown;
 import dev.pagetwin.impl.Kernel;
 import dev.pagetwin.spec.Bounds;
-import dev.pagetwin.spec.op.Bulk;
-import dev.pagetwin.spec.op.Raced;
+import dev.pagetwin.spec.op.compound.Bulk;
+import dev.pagetwin.spec.op.compound.Raced;
 import java.io.File;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -131,7 +131,7 @@ public final class FailureAdvice {
 
     /** The file with the rule of an operation, relative to the top of a checkout. */
     static String ruleOf(Class<?> operation) {
-        return "spec/src/main/java/dev/pagetwin/spec/op/" + fileOf(operation);
+        return "spec/src/main/java/" + operation.getNestHost().getName().replace('.', '/') + ".java";
     }
 
     private static String fileOf(Class<?> type) {

@@ -7,7 +7,7 @@ import dev.pagetwin.checker.model.cex.OpText;
 import dev.pagetwin.checker.model.design.trace.TracedStep;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.op.Op;
-import dev.pagetwin.spec.op.Ops;
+import dev.pagetwin.spec.op.catalog.Ops;
 import dev.pagetwin.spec.state.Id;
 import java.util.ArrayList;
 import java.util.List;

@@ -10,7 +10,7 @@ import dev.pagetwin.checker.model.twin.LiveRun;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.op.Op;
-import dev.pagetwin.spec.op.Storage;
+import dev.pagetwin.spec.op.tagstorage.Storage;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;

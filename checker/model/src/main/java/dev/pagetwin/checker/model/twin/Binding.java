@@ -5,7 +5,7 @@ import dev.pagetwin.impl.path.FailNth;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.id.Rejection;
 import dev.pagetwin.spec.op.Op;
-import dev.pagetwin.spec.op.Raced;
+import dev.pagetwin.spec.op.compound.Raced;
 import dev.pagetwin.spec.state.Id;
 import org.checkerframework.checker.nullness.qual.Nullable;
 

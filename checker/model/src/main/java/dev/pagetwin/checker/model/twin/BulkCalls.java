@@ -5,7 +5,7 @@ import dev.pagetwin.impl.Kernel;
 import dev.pagetwin.impl.RepError;
 import dev.pagetwin.impl.ResultCode;
 import dev.pagetwin.impl.Snapshot;
-import dev.pagetwin.spec.op.Bulk;
+import dev.pagetwin.spec.op.compound.Bulk;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.checkerframework.checker.nullness.qual.Nullable;

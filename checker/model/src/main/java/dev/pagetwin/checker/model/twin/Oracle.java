@@ -11,7 +11,7 @@ import dev.pagetwin.spec.monitor.BlockChange;
 import dev.pagetwin.spec.monitor.HardwareEvent;
 import dev.pagetwin.spec.monitor.Monitor;
 import dev.pagetwin.spec.monitor.Monitors;
-import dev.pagetwin.spec.op.Bulk;
+import dev.pagetwin.spec.op.compound.Bulk;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.HashMap;

@@ -5,8 +5,8 @@ import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.id.RacingAccess;
 import dev.pagetwin.spec.monitor.HardwareEvent;
 import dev.pagetwin.spec.op.Op;
-import dev.pagetwin.spec.op.PteRace;
-import dev.pagetwin.spec.op.Raced;
+import dev.pagetwin.spec.op.compound.PteRace;
+import dev.pagetwin.spec.op.compound.Raced;
 import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 

@@ -4,7 +4,7 @@ import dev.pagetwin.impl.mm.OtherCpu;
 import dev.pagetwin.impl.mm.PteCodec;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.id.RacingAccess;
-import dev.pagetwin.spec.op.PteRace;
+import dev.pagetwin.spec.op.compound.PteRace;
 import dev.pagetwin.spec.state.MmId;
 import dev.pagetwin.spec.state.Va;
 import java.util.ArrayList;

@@ -5,9 +5,9 @@ import dev.pagetwin.impl.Kernel;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.Result;
-import dev.pagetwin.spec.op.Bulk;
 import dev.pagetwin.spec.op.Op;
-import dev.pagetwin.spec.op.Raced;
+import dev.pagetwin.spec.op.compound.Bulk;
+import dev.pagetwin.spec.op.compound.Raced;
 import org.apiguardian.api.API;
 import org.checkerframework.checker.nullness.qual.Nullable;
 

@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.model.twin;
 
 import dev.pagetwin.spec.op.Op;
-import dev.pagetwin.spec.op.OpKind;
+import dev.pagetwin.spec.op.catalog.OpKind;
 import dev.pagetwin.spec.state.AccessFlag;
 import dev.pagetwin.spec.state.Id;
 import dev.pagetwin.spec.state.Offset;

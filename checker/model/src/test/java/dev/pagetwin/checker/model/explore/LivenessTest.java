@@ -28,7 +28,7 @@ import dev.pagetwin.spec.Profile;
 import dev.pagetwin.spec.id.Errno;
 import dev.pagetwin.spec.invariant.Liveness;
 import dev.pagetwin.spec.op.Op;
-import dev.pagetwin.spec.op.Ops;
+import dev.pagetwin.spec.op.catalog.Ops;
 import dev.pagetwin.spec.preset.Preset;
 import dev.pagetwin.spec.preset.Presets;
 import java.io.IOException;

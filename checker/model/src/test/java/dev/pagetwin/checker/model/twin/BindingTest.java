@@ -2,8 +2,8 @@ package dev.pagetwin.checker.model.twin;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.pagetwin.spec.op.OpKind;
-import dev.pagetwin.spec.op.Ops;
+import dev.pagetwin.spec.op.catalog.OpKind;
+import dev.pagetwin.spec.op.catalog.Ops;
 import org.junit.jupiter.api.Test;
 
 class BindingTest {

@@ -9,7 +9,7 @@ import dev.pagetwin.checker.model.cex.Counterexamples;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.Outcome;
 import dev.pagetwin.spec.op.Op;
-import dev.pagetwin.spec.op.Raced;
+import dev.pagetwin.spec.op.compound.Raced;
 import java.util.List;
 import java.util.function.Predicate;
 import java.util.function.Supplier;

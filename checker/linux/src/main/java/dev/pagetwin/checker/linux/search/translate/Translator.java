@@ -9,11 +9,11 @@ import dev.pagetwin.checker.litmus.syscall.Program;
 import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Profile;
-import dev.pagetwin.spec.op.Collapse;
-import dev.pagetwin.spec.op.Large;
 import dev.pagetwin.spec.op.Op;
-import dev.pagetwin.spec.op.Pmd;
-import dev.pagetwin.spec.op.Split;
+import dev.pagetwin.spec.op.large.Collapse;
+import dev.pagetwin.spec.op.large.Large;
+import dev.pagetwin.spec.op.large.Pmd;
+import dev.pagetwin.spec.op.large.Split;
 import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 

@@ -28,7 +28,7 @@ import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.twin.Difference;
 import dev.pagetwin.spec.invariant.Invariant.Trait;
 import dev.pagetwin.spec.invariant.Invariants;
-import dev.pagetwin.spec.op.Ptrace;
+import dev.pagetwin.spec.op.access.Ptrace;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;

@@ -6,7 +6,7 @@ import dev.pagetwin.checker.common.result.Progress;
 import dev.pagetwin.checker.linux.guest.vm.SnapshotTest;
 import dev.pagetwin.checker.litmus.plan.UsualChoices;
 import dev.pagetwin.spec.op.Op;
-import dev.pagetwin.spec.op.Ops;
+import dev.pagetwin.spec.op.catalog.Ops;
 import dev.pagetwin.spec.preset.LinuxRelease;
 import java.util.List;
 import java.util.function.Predicate;

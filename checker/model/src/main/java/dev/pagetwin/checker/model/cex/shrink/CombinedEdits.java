@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.model.cex.shrink;
 
 import dev.pagetwin.spec.op.Op;
-import dev.pagetwin.spec.op.OpKind;
+import dev.pagetwin.spec.op.catalog.OpKind;
 import dev.pagetwin.spec.state.Id;
 import dev.pagetwin.spec.state.MmId;
 import java.util.ArrayList;

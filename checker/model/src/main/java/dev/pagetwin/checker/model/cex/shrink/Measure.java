@@ -1,10 +1,10 @@
 package dev.pagetwin.checker.model.cex.shrink;
 
 import dev.pagetwin.spec.op.Op;
-import dev.pagetwin.spec.op.OpKind;
-import dev.pagetwin.spec.op.Ops;
-import dev.pagetwin.spec.op.PteRace;
-import dev.pagetwin.spec.op.Raced;
+import dev.pagetwin.spec.op.catalog.OpKind;
+import dev.pagetwin.spec.op.catalog.Ops;
+import dev.pagetwin.spec.op.compound.PteRace;
+import dev.pagetwin.spec.op.compound.Raced;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;

@@ -1,15 +1,15 @@
 package dev.pagetwin.checker.model.cex.shrink;
 
 import dev.pagetwin.spec.Bounds;
-import dev.pagetwin.spec.op.Exit;
-import dev.pagetwin.spec.op.Fork;
-import dev.pagetwin.spec.op.Madvise;
-import dev.pagetwin.spec.op.Mprotect;
-import dev.pagetwin.spec.op.Munmap;
 import dev.pagetwin.spec.op.Op;
-import dev.pagetwin.spec.op.OpKind;
-import dev.pagetwin.spec.op.Ops;
-import dev.pagetwin.spec.op.Swapoff;
+import dev.pagetwin.spec.op.catalog.OpKind;
+import dev.pagetwin.spec.op.catalog.Ops;
+import dev.pagetwin.spec.op.fork.Fork;
+import dev.pagetwin.spec.op.swap.Swapoff;
+import dev.pagetwin.spec.op.vma.Exit;
+import dev.pagetwin.spec.op.vma.Madvise;
+import dev.pagetwin.spec.op.vma.Mprotect;
+import dev.pagetwin.spec.op.vma.Munmap;
 import dev.pagetwin.spec.state.Id;
 import java.util.ArrayList;
 import java.util.Collections;

@@ -2,12 +2,12 @@ package dev.pagetwin.checker.model.cex.shrink;
 
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Profile;
-import dev.pagetwin.spec.op.Fault;
-import dev.pagetwin.spec.op.Large;
 import dev.pagetwin.spec.op.Op;
-import dev.pagetwin.spec.op.OpKind;
-import dev.pagetwin.spec.op.Ops;
-import dev.pagetwin.spec.op.Raced;
+import dev.pagetwin.spec.op.access.Fault;
+import dev.pagetwin.spec.op.catalog.OpKind;
+import dev.pagetwin.spec.op.catalog.Ops;
+import dev.pagetwin.spec.op.compound.Raced;
+import dev.pagetwin.spec.op.large.Large;
 import dev.pagetwin.spec.state.Id;
 import dev.pagetwin.spec.state.Offset;
 import dev.pagetwin.spec.state.Pfn;

@@ -27,7 +27,7 @@ import dev.pagetwin.checker.model.verdict.LitmusEvidence.Outcomes;
 import dev.pagetwin.checker.model.verdict.ModelVerdicts;
 import dev.pagetwin.checker.model.verdict.RunEvidence.Diverged;
 import dev.pagetwin.checker.model.verdict.RunEvidence.Inapplicable;
-import dev.pagetwin.spec.op.Ops;
+import dev.pagetwin.spec.op.catalog.Ops;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;

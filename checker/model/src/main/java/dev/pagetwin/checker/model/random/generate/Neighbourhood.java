@@ -3,7 +3,7 @@ package dev.pagetwin.checker.model.random.generate;
 import dev.pagetwin.checker.model.twin.ending.KernelGoals;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Machine;
-import dev.pagetwin.spec.op.OpKind;
+import dev.pagetwin.spec.op.catalog.OpKind;
 import dev.pagetwin.spec.state.MmId;
 import dev.pagetwin.spec.state.Offset;
 import dev.pagetwin.spec.state.Pfn;

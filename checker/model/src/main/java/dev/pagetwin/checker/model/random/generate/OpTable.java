@@ -3,7 +3,7 @@ package dev.pagetwin.checker.model.random.generate;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.id.Rejection;
 import dev.pagetwin.spec.op.Op;
-import dev.pagetwin.spec.op.OpKind;
+import dev.pagetwin.spec.op.catalog.OpKind;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;

@@ -27,9 +27,9 @@ import static dev.pagetwin.spec.id.Rejection.UNDER_WRITEBACK;
 
 import dev.pagetwin.spec.id.Rejection;
 import dev.pagetwin.spec.op.Op;
-import dev.pagetwin.spec.op.OpKind;
-import dev.pagetwin.spec.op.Split;
-import dev.pagetwin.spec.op.WritableSwapIn;
+import dev.pagetwin.spec.op.catalog.OpKind;
+import dev.pagetwin.spec.op.large.Split;
+import dev.pagetwin.spec.op.large.WritableSwapIn;
 import dev.pagetwin.spec.state.MmId;
 import dev.pagetwin.spec.state.Pfn;
 import java.util.EnumSet;

@@ -3,11 +3,11 @@ package dev.pagetwin.checker.model.random.generate;
 import dev.pagetwin.checker.model.twin.LiveRun;
 import dev.pagetwin.checker.model.twin.ending.RunEnding;
 import dev.pagetwin.spec.Machine;
-import dev.pagetwin.spec.op.Fault;
-import dev.pagetwin.spec.op.Large;
 import dev.pagetwin.spec.op.Op;
-import dev.pagetwin.spec.op.Raced;
-import dev.pagetwin.spec.op.Stg;
+import dev.pagetwin.spec.op.access.Fault;
+import dev.pagetwin.spec.op.access.Stg;
+import dev.pagetwin.spec.op.compound.Raced;
+import dev.pagetwin.spec.op.large.Large;
 import dev.pagetwin.spec.state.MmId;
 import java.util.List;
 

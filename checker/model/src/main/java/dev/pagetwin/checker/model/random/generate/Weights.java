@@ -3,11 +3,11 @@ package dev.pagetwin.checker.model.random.generate;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.id.Rejection;
 import dev.pagetwin.spec.op.Ends;
-import dev.pagetwin.spec.op.Migrate;
-import dev.pagetwin.spec.op.Mprotect;
 import dev.pagetwin.spec.op.Op;
-import dev.pagetwin.spec.op.OpKind;
-import dev.pagetwin.spec.op.Ops;
+import dev.pagetwin.spec.op.catalog.OpKind;
+import dev.pagetwin.spec.op.catalog.Ops;
+import dev.pagetwin.spec.op.migrate.Migrate;
+import dev.pagetwin.spec.op.vma.Mprotect;
 import dev.pagetwin.spec.state.Call.Protecting;
 import org.checkerframework.checker.nullness.qual.Nullable;
 

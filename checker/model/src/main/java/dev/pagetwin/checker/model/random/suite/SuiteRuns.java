@@ -13,7 +13,7 @@ import dev.pagetwin.checker.model.twin.LiveRun;
 import dev.pagetwin.checker.model.twin.ModelSize;
 import dev.pagetwin.checker.model.twin.ending.RunEnding;
 import dev.pagetwin.spec.Bounds;
-import dev.pagetwin.spec.op.Bulk;
+import dev.pagetwin.spec.op.compound.Bulk;
 import dev.pagetwin.spec.preset.Preset;
 import java.util.ArrayList;
 import java.util.List;

@@ -6,7 +6,7 @@ import dev.pagetwin.impl.Kernel;
 import dev.pagetwin.impl.Snapshot;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.op.Op;
-import dev.pagetwin.spec.op.Stg;
+import dev.pagetwin.spec.op.access.Stg;
 import dev.pagetwin.spec.preset.Preset;
 import java.util.ArrayDeque;
 import java.util.ArrayList;

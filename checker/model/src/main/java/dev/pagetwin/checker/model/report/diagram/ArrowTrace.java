@@ -2,8 +2,8 @@ package dev.pagetwin.checker.model.report.diagram;
 
 import dev.pagetwin.spec.Profile;
 import dev.pagetwin.spec.op.Op;
-import dev.pagetwin.spec.op.OpKind;
-import dev.pagetwin.spec.op.Ops;
+import dev.pagetwin.spec.op.catalog.OpKind;
+import dev.pagetwin.spec.op.catalog.Ops;
 import dev.pagetwin.spec.preset.Preset;
 import java.util.List;
 

@@ -6,7 +6,7 @@ import dev.pagetwin.checker.model.report.CexJson;
 import dev.pagetwin.checker.model.report.Lane;
 import dev.pagetwin.checker.model.report.RecordedRun;
 import dev.pagetwin.spec.op.Op;
-import dev.pagetwin.spec.op.Ops;
+import dev.pagetwin.spec.op.catalog.Ops;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;

@@ -14,7 +14,7 @@ import dev.pagetwin.checker.model.twin.coverage.Coverage;
 import dev.pagetwin.checker.model.twin.coverage.ImpossibleRaces;
 import dev.pagetwin.checker.model.twin.coverage.InFlight;
 import dev.pagetwin.checker.model.twin.coverage.RaceCoverage;
-import dev.pagetwin.spec.op.Ops;
+import dev.pagetwin.spec.op.catalog.Ops;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;

@@ -2,8 +2,8 @@ package dev.pagetwin.checker.model.script.litmus;
 
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.op.Op;
-import dev.pagetwin.spec.op.Stg;
-import dev.pagetwin.spec.op.Store;
+import dev.pagetwin.spec.op.access.Stg;
+import dev.pagetwin.spec.op.access.Store;
 import dev.pagetwin.spec.state.MmId;
 import dev.pagetwin.spec.state.Pfn;
 import dev.pagetwin.spec.state.Pte;

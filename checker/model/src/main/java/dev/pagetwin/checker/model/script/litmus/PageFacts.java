@@ -4,7 +4,7 @@ import dev.pagetwin.checker.litmus.Answer;
 import dev.pagetwin.checker.litmus.plan.Allocation;
 import dev.pagetwin.checker.model.twin.LiveRun;
 import dev.pagetwin.spec.Machine;
-import dev.pagetwin.spec.op.Willneed;
+import dev.pagetwin.spec.op.swap.Willneed;
 import dev.pagetwin.spec.state.Folio;
 import dev.pagetwin.spec.state.MmId;
 import dev.pagetwin.spec.state.Offset;

@@ -1,10 +1,10 @@
 package dev.pagetwin.checker.model.script.litmus;
 
 import dev.pagetwin.spec.Machine;
-import dev.pagetwin.spec.op.Fork;
-import dev.pagetwin.spec.op.Mmap;
-import dev.pagetwin.spec.op.Mremap;
 import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.op.fork.Fork;
+import dev.pagetwin.spec.op.vma.Mmap;
+import dev.pagetwin.spec.op.vma.Mremap;
 import dev.pagetwin.spec.state.MmId;
 import dev.pagetwin.spec.state.Pfn;
 import dev.pagetwin.spec.state.Va;

@@ -8,7 +8,7 @@ import dev.pagetwin.checker.model.cex.Word;
 import dev.pagetwin.checker.model.cex.Words;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Profile;
-import dev.pagetwin.spec.op.FlushSlot;
+import dev.pagetwin.spec.op.swap.FlushSlot;
 import dev.pagetwin.spec.preset.LinuxRelease;
 import dev.pagetwin.spec.preset.Preset;
 import dev.pagetwin.spec.preset.Presets;

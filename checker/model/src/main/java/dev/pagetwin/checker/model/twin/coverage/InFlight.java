@@ -3,7 +3,7 @@ package dev.pagetwin.checker.model.twin.coverage;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.id.FolioLock;
 import dev.pagetwin.spec.id.SlotState;
-import dev.pagetwin.spec.op.OpKind;
+import dev.pagetwin.spec.op.catalog.OpKind;
 import dev.pagetwin.spec.state.Call;
 import dev.pagetwin.spec.state.Folio;
 import java.util.ArrayList;

@@ -1,8 +1,8 @@
 package dev.pagetwin.checker.model.twin.coverage;
 
 import dev.pagetwin.spec.Machine;
-import dev.pagetwin.spec.op.OpKind;
-import dev.pagetwin.spec.op.Ops;
+import dev.pagetwin.spec.op.catalog.OpKind;
+import dev.pagetwin.spec.op.catalog.Ops;
 import java.io.Serializable;
 import java.util.ArrayList;
 import java.util.List;

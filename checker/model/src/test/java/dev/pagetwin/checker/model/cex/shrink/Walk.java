@@ -2,11 +2,11 @@ package dev.pagetwin.checker.model.cex.shrink;
 
 import dev.pagetwin.checker.model.twin.Run;
 import dev.pagetwin.spec.Machine;
-import dev.pagetwin.spec.op.Exit;
-import dev.pagetwin.spec.op.Madvise;
-import dev.pagetwin.spec.op.Munmap;
 import dev.pagetwin.spec.op.Op;
-import dev.pagetwin.spec.op.Reclaim.Putback;
+import dev.pagetwin.spec.op.swap.Reclaim.Putback;
+import dev.pagetwin.spec.op.vma.Exit;
+import dev.pagetwin.spec.op.vma.Madvise;
+import dev.pagetwin.spec.op.vma.Munmap;
 import dev.pagetwin.spec.preset.Preset;
 import java.util.ArrayList;
 import java.util.List;

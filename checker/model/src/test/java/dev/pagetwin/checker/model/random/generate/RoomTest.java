@@ -8,7 +8,7 @@ import dev.pagetwin.spec.Profile.SaveAt;
 import dev.pagetwin.spec.Result;
 import dev.pagetwin.spec.id.SlotState;
 import dev.pagetwin.spec.op.Op;
-import dev.pagetwin.spec.op.Ops;
+import dev.pagetwin.spec.op.catalog.Ops;
 import dev.pagetwin.spec.preset.Preset;
 import dev.pagetwin.spec.preset.Presets;
 import dev.pagetwin.spec.state.Call;

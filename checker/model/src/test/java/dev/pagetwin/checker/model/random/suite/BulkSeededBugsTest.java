@@ -13,7 +13,7 @@ import dev.pagetwin.checker.model.design.Designs;
 import dev.pagetwin.checker.model.explain.Hunt;
 import dev.pagetwin.checker.model.random.PlannedRun;
 import dev.pagetwin.checker.model.twin.Compare;
-import dev.pagetwin.spec.op.Bulk;
+import dev.pagetwin.spec.op.compound.Bulk;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;

@@ -20,7 +20,7 @@ import dev.pagetwin.checker.model.twin.Twin;
 import dev.pagetwin.checker.model.twin.coverage.Coverage;
 import dev.pagetwin.spec.Result;
 import dev.pagetwin.spec.op.Op;
-import dev.pagetwin.spec.op.Swapoff;
+import dev.pagetwin.spec.op.swap.Swapoff;
 import dev.pagetwin.spec.preset.Preset;
 import dev.pagetwin.spec.preset.Presets;
 import java.nio.file.Files;

@@ -3,9 +3,9 @@ package dev.pagetwin.checker.model.twin.coverage;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.pagetwin.spec.Machine;
-import dev.pagetwin.spec.op.OpKind;
-import dev.pagetwin.spec.op.Ops;
-import dev.pagetwin.spec.op.Swapoff;
+import dev.pagetwin.spec.op.catalog.OpKind;
+import dev.pagetwin.spec.op.catalog.Ops;
+import dev.pagetwin.spec.op.swap.Swapoff;
 import dev.pagetwin.spec.preset.Preset;
 import dev.pagetwin.spec.preset.Presets;
 import java.util.List;

@@ -1,0 +1,132 @@
+package dev.pagetwin.spec.op.catalog;
+
+import dev.pagetwin.spec.Bounds;
+import dev.pagetwin.spec.Machine;
+import dev.pagetwin.spec.id.FolioLock;
+import dev.pagetwin.spec.id.Rejection;
+import dev.pagetwin.spec.id.SwapDeviceState;
+import dev.pagetwin.spec.op.Actor;
+import dev.pagetwin.spec.op.Ends;
+import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.op.fork.ForkCopy;
+import dev.pagetwin.spec.op.migrate.Migrate;
+import dev.pagetwin.spec.op.shared.Guards;
+import dev.pagetwin.spec.op.shmem.Shmem;
+import dev.pagetwin.spec.op.swap.Readahead;
+import dev.pagetwin.spec.op.swap.SwapIn;
+import dev.pagetwin.spec.op.swap.Swapoff;
+import dev.pagetwin.spec.op.swap.Unuse;
+import dev.pagetwin.spec.op.tagstorage.Storage;
+import dev.pagetwin.spec.state.Call;
+import dev.pagetwin.spec.state.Folio;
+import dev.pagetwin.spec.state.Pfn;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * The steps by which the kernel finishes what has been started. A new call is none of them, and neither is a signal or an
+ * injected failure: these would end an endless retry too.
+ */
+public final class Finishing {
+    /** The steps that end nothing themselves, but by which swapoff empties its device and a reservation its tag storage block. */
+    private static final Set<Class<? extends Op>> EMPTYING = Set.of(
+            Readahead.class,
+            Unuse.class,
+            Shmem.Unuse.class,
+            Migrate.Isolate.class,
+            Migrate.Unmap.class,
+            Migrate.Copy.class);
+
+    private Finishing() {}
+
+    /** All such steps within the bounds, whether or not a preset enables them. */
+    public static List<Op> steps(Bounds bounds) {
+        List<Op> steps = new ArrayList<>();
+        for (OpKind kind : Ops.KINDS) {
+            if (continuesWork(kind)) {
+                steps.addAll(kind.all(bounds, (arg, value) -> !isInjected(value)));
+            }
+        }
+        return steps;
+    }
+
+    /** Whether the operation is one of the {@link #steps}. */
+    public static boolean isStep(Op op) {
+        OpKind kind = Ops.kindOf(op);
+        return continuesWork(kind) && kind.args().stream().noneMatch(arg -> isInjected(arg.of(op)));
+    }
+
+    private static boolean continuesWork(OpKind kind) {
+        if (kind.actor() != Actor.KERNEL) {
+            return false;
+        }
+        return kind.ends() != Ends.NOTHING
+                || kind.rejections().contains(Rejection.NO_SUCH_CALL)
+                || EMPTYING.contains(kind.type());
+    }
+
+    private static boolean isInjected(@Nullable Object argument) {
+        return argument instanceof Op.Alloc alloc && alloc.injects()
+                || argument == Storage.Why.SIGNAL
+                || argument == Storage.Why.NOMEM;
+    }
+
+    /**
+     * Whether one of the {@link #steps} counts in this state. A call that needs a page may give up, but only if none is free, as
+     * Linux then returns ENOMEM. So the few frames of a small model cause no deadlock.
+     */
+    public static boolean counts(Op step, Machine m) {
+        if (step instanceof Readahead read) {
+            return m.deviceStateOf(read.slot()) == SwapDeviceState.IN_SWAPOFF;
+        }
+        if (step instanceof Migrate.Isolate isolate) {
+            Call.Reserving claim = m.claim();
+            return claim != null && Objects.equals(claim.next(), m.blockAround(isolate.page()));
+        }
+        if (step instanceof Migrate.Unmap || step instanceof Migrate.Copy) {
+            return m.claim() != null;
+        }
+        boolean givesUp = step instanceof Swapoff.Interrupt
+                || step instanceof SwapIn.Read read && read.page() == null
+                || step instanceof ForkCopy copy && copy.page() == null;
+        return !givesUp || isOutOfMemory(m);
+    }
+
+    /** Whether no frame is free for a tagged page. */
+    public static boolean isOutOfMemory(Machine m) {
+        for (Pfn page : m.bounds().pfns()) {
+            if (Guards.canAllocate(m, page, /* tagged= */ true) == null) {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    /** Names what is in progress; empty if the machine is idle. */
+    public static List<String> unfinished(Machine m) {
+        List<String> work = new ArrayList<>();
+        m.mms().forEach((id, mm) -> {
+            Call call = mm.call();
+            if (call != null) {
+                work.add(id + " " + OpKind.kebab(call.getClass().getSimpleName()));
+            }
+        });
+        m.folios().forEach((page, folio) -> {
+            if (isBusy(folio)) {
+                work.add(page + (folio.locked() ? " locked" : " under writeback"));
+            }
+        });
+        if (m.swapoffRunning()) {
+            work.add("swapoff");
+        }
+        return work;
+    }
+
+    /** Whether the kernel is at work on the folio. A soft-offlined page stays locked by design. */
+    public static boolean isBusy(Folio folio) {
+        return folio.writeback() || folio.locked() && folio.lock() != FolioLock.OFFLINE;
+    }
+}

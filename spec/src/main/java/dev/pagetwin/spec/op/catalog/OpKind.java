@@ -1,0 +1,233 @@
+package dev.pagetwin.spec.op.catalog;
+
+import dev.pagetwin.spec.Bounds;
+import dev.pagetwin.spec.id.Rejection;
+import dev.pagetwin.spec.op.Actor;
+import dev.pagetwin.spec.op.Ends;
+import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.op.Operation;
+import dev.pagetwin.spec.op.compound.Bulk;
+import dev.pagetwin.spec.op.compound.Raced;
+import dev.pagetwin.spec.state.SwapDeviceId;
+import java.lang.reflect.Constructor;
+import java.lang.reflect.RecordComponent;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Locale;
+import java.util.Set;
+import java.util.function.BiPredicate;
+import java.util.regex.Pattern;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/** Name, argument domains and rejections of an operation type, read from its record to print, parse and list it. */
+public final class OpKind {
+    private static final Pattern HUMP = Pattern.compile("(?<=[a-z])(?=[A-Z])");
+
+    private final Class<? extends Op> type;
+    private final String name;
+    private final String path;
+    private final List<Arg> args;
+
+    // Loaded lazily: show needs only a few kinds, and start-up dominates its run time.
+    private @Nullable Operation annotation;
+    private @Nullable Ends ends;
+    private volatile @Nullable Constructor<? extends Op> constructor;
+
+    OpKind(Class<? extends Op> type) {
+        this.type = type;
+        Class<?> outer = type.getEnclosingClass();
+        this.path = kebab((outer == null ? type : outer).getSimpleName());
+        this.name = outer == null ? path : path + "." + kebab(type.getSimpleName());
+        this.args = Arrays.stream(type.getRecordComponents()).map(Arg::new).toList();
+    }
+
+    /** Converts a Java name to kebab case. */
+    public static String kebab(String name) {
+        return HUMP.matcher(name).replaceAll("-").toLowerCase(Locale.ROOT);
+    }
+
+    /** The name in counterexample files, such as {@code reclaim.add-to-swap}. */
+    public String name() {
+        return name;
+    }
+
+    /** The kernel path that it is a step of: the name's part before the dot. */
+    public String path() {
+        return path;
+    }
+
+    /** The last part of the operation's package, such as {@code swap}. */
+    public String chapter() {
+        String packageName = type.getPackageName();
+        return packageName.substring(packageName.lastIndexOf('.') + 1);
+    }
+
+    public Class<? extends Op> type() {
+        return type;
+    }
+
+    private Operation annotation() {
+        Operation known = annotation;
+        if (known == null) {
+            known = type.getAnnotation(Operation.class);
+            if (known == null) {
+                throw new IllegalStateException(type.getName() + " has no @Operation");
+            }
+            annotation = known;
+        }
+        return known;
+    }
+
+    /** The kernel function that the operation models, such as {@code unuse_pte}; empty for a hardware access. */
+    public String kernelFunction() {
+        return annotation().kernel();
+    }
+
+    /** A short description for traces, with placeholders for arguments such as {@code {mm}}. */
+    public String text() {
+        return annotation().text();
+    }
+
+    public Actor actor() {
+        return annotation().by();
+    }
+
+    /** The kind of activity that the operation may complete. */
+    public Ends ends() {
+        Ends known = ends;
+        if (known == null) {
+            known = annotation().ends();
+            ends = known;
+        }
+        return known;
+    }
+
+    public List<Arg> args() {
+        return args;
+    }
+
+    /** The possible rejections, in enum order. */
+    public Set<Rejection> rejections() {
+        return Bulk.class.isAssignableFrom(type) ? Set.of(Rejection.OUT_OF_RANGE) : RejectionTable.of(name);
+    }
+
+    /**
+     * The operation with these arguments, in the order of {@link #args}.
+     *
+     * @throws IllegalArgumentException if the number or types of the values are wrong
+     * @throws IllegalStateException if the record's constructor throws
+     */
+    public Op make(List<? extends @Nullable Object> values) {
+        try {
+            Constructor<? extends Op> known = constructor;
+            if (known == null) {
+                known = type.getDeclaredConstructor(args.stream().map(Arg::type).toArray(Class<?>[]::new));
+                // Otherwise each call walks the stack to find its caller.
+                known.setAccessible(true);
+                constructor = known;
+            }
+            @SuppressWarnings("nullness:argument") // a record's constructor takes null where its component is nullable
+            Op op = known.newInstance(values.toArray());
+            return op;
+        } catch (ReflectiveOperationException e) {
+            throw new IllegalStateException(name, e);
+        }
+    }
+
+    /** Every operation of this kind within the bounds, arguments in order, the last one fastest. */
+    public List<Op> all(Bounds bounds) {
+        return all(bounds, (arg, value) -> true);
+    }
+
+    /** The number of argument combinations, capped at {@link Integer#MAX_VALUE}. */
+    public long count(Bounds bounds) {
+        return args().stream()
+                .mapToLong(arg -> arg.domain(bounds).size())
+                .reduce(1, (a, b) -> Math.min(Integer.MAX_VALUE, a * b));
+    }
+
+    /** The operations whose arguments all match the predicate. */
+    public List<Op> all(Bounds bounds, BiPredicate<Arg, @Nullable Object> test) {
+        List<List<@Nullable Object>> rows = List.of(List.of());
+        for (Arg arg : args) {
+            List<@Nullable Object> values = new ArrayList<>(arg.domain(bounds));
+            values.removeIf(value -> !test.test(arg, value));
+            List<List<@Nullable Object>> longer = new ArrayList<>();
+            for (List<@Nullable Object> row : rows) {
+                for (@Nullable Object value : values) {
+                    List<@Nullable Object> next = new ArrayList<>(row);
+                    next.add(value);
+                    longer.add(next);
+                }
+            }
+            rows = longer;
+        }
+        return rows.stream().map(this::make).toList();
+    }
+
+    @Override
+    public String toString() {
+        return name;
+    }
+
+    /** One argument of an operation. */
+    public static final class Arg {
+        private final RecordComponent component;
+        private @Nullable Boolean nullable;
+
+        Arg(RecordComponent component) {
+            this.component = component;
+        }
+
+        public String name() {
+            return component.getName();
+        }
+
+        public Class<?> type() {
+            return component.getType();
+        }
+
+        /** Whether {@code none} is a value. */
+        public boolean nullable() {
+            Boolean known = nullable;
+            if (known == null) {
+                known = component.getAnnotatedType().isAnnotationPresent(Nullable.class);
+                nullable = known;
+            }
+            return known;
+        }
+
+        /**
+         * The argument's value in an operation.
+         *
+         * @throws IllegalArgumentException if the operation is of another kind
+         * @throws IllegalStateException if the record is not public
+         */
+        public @Nullable Object of(Op op) {
+            try {
+                return component.getAccessor().invoke(Raced.without(op));
+            } catch (ReflectiveOperationException e) {
+                throw new IllegalStateException(name(), e);
+            }
+        }
+
+        /** The default value, which counterexample files omit, or null if there is none. */
+        public @Nullable Object implied() {
+            return switch (name()) {
+                case "into" -> 0;
+                case "uneven" -> false;
+                default -> type() == SwapDeviceId.class ? SwapDeviceId.FIRST : null;
+            };
+        }
+
+        /** Every value within the bounds, in order; none, where it is a value, is last. */
+        public List<@Nullable Object> domain(Bounds bounds) {
+            List<@Nullable Object> values = new ArrayList<>(ArgValues.of(type(), name(), bounds));
+            if (nullable()) {
+                values.add(null);
+            }
+            return values;
+        }
+    }
+}

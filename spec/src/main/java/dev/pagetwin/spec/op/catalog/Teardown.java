@@ -1,0 +1,78 @@
+package dev.pagetwin.spec.op.catalog;
+
+import dev.pagetwin.spec.Machine;
+import dev.pagetwin.spec.id.FolioLock;
+import dev.pagetwin.spec.id.SlotState;
+import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.op.fork.Unpin;
+import dev.pagetwin.spec.op.shmem.Punch;
+import dev.pagetwin.spec.op.swap.FlushSlot;
+import dev.pagetwin.spec.op.swap.FreeSwap;
+import dev.pagetwin.spec.op.vma.Exit;
+import dev.pagetwin.spec.op.vma.Munmap;
+import dev.pagetwin.spec.state.Folio;
+import dev.pagetwin.spec.state.MmId;
+import dev.pagetwin.spec.state.Offset;
+import dev.pagetwin.spec.state.Pfn;
+import dev.pagetwin.spec.state.SlotId;
+import dev.pagetwin.spec.state.Va;
+import java.util.ArrayList;
+import java.util.List;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/** The steps by which an idle machine gives back all memory. The last process cannot exit, so it unmaps its VMAs. */
+public final class Teardown {
+    private Teardown() {}
+
+    /** Whether the operation is of a kind that teardown uses. */
+    public static boolean uses(Op op) {
+        return op instanceof Unpin
+                || op instanceof Exit
+                || op instanceof Munmap
+                || op instanceof Punch
+                || op instanceof FreeSwap
+                || op instanceof FlushSlot;
+    }
+
+    /** The next step of an idle machine, or null at the end. */
+    public static @Nullable Op next(Machine m) {
+        MmId id = m.mms().keys().get(0);
+        Va pinned = m.mm(id).pins().first(pin -> true);
+        if (pinned != null) {
+            return new Unpin(id, pinned);
+        }
+        if (m.mms().size() > 1) {
+            return new Exit(id);
+        }
+        Va mapped = m.mm(id).vmas().first(vma -> true);
+        if (mapped != null) {
+            return new Munmap(id, mapped, 1);
+        }
+        Offset offset = m.file().entries().first(entry -> true);
+        if (offset != null) {
+            return new Punch(offset);
+        }
+        Pfn cached = m.folios().first(Folio::cached);
+        if (cached != null) {
+            return new FreeSwap(cached);
+        }
+        SlotId slot = m.slots().first(candidate -> candidate.state() == SlotState.IN_SLOT_CACHE);
+        return slot == null ? null : new FlushSlot(slot);
+    }
+
+    /** Names the pages and swap slots that are not free. A soft-offlined page is never freed, by design. */
+    public static List<String> allocated(Machine m) {
+        List<String> allocated = new ArrayList<>();
+        m.folios().forEach((page, folio) -> {
+            if (folio.lock() != FolioLock.OFFLINE) {
+                allocated.add("page " + page);
+            }
+        });
+        m.slots().forEach((id, slot) -> {
+            if (slot.state() != SlotState.FREE) {
+                allocated.add("slot " + id);
+            }
+        });
+        return allocated;
+    }
+}

@@ -1,0 +1,113 @@
+package dev.pagetwin.spec.op.compound;
+
+import dev.pagetwin.spec.Machine;
+import dev.pagetwin.spec.Outcome;
+import dev.pagetwin.spec.Result;
+import dev.pagetwin.spec.id.Rejection;
+import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.op.access.Fault;
+import dev.pagetwin.spec.op.access.Stg;
+import dev.pagetwin.spec.op.access.Store;
+import dev.pagetwin.spec.op.fork.Fork;
+import dev.pagetwin.spec.op.vma.Exit;
+import dev.pagetwin.spec.op.vma.Mprotect;
+import dev.pagetwin.spec.op.vma.Mremap;
+import dev.pagetwin.spec.op.vma.Munmap;
+import dev.pagetwin.spec.op.vma.Zap;
+import dev.pagetwin.spec.state.Call;
+import dev.pagetwin.spec.state.MmId;
+import dev.pagetwin.spec.state.Pfn;
+import dev.pagetwin.spec.state.Tags;
+import dev.pagetwin.spec.state.Va;
+
+/** Takes the operations that one {@link Bulk} call stands for. {@link BulkSwap} has those of swap. */
+class BulkSteps {
+    private Outcome last;
+
+    BulkSteps(Machine start) {
+        last = Outcome.ok(start);
+    }
+
+    final Machine machine() {
+        return last.machine();
+    }
+
+    /** The result of the last operation, and the state after it. */
+    final Outcome outcome() {
+        return last;
+    }
+
+    /** Returns whether the operation has succeeded. */
+    final boolean take(Op op) {
+        last = op.apply(machine());
+        return last.result().equals(Result.OK);
+    }
+
+    Outcome fork(Bulk.Fork call) {
+        return complete(call.mm(), new Fork(call.mm(), call.child()));
+    }
+
+    Outcome exit(Bulk.Exit call) {
+        return complete(call.mm(), new Exit(call.mm()));
+    }
+
+    Outcome munmap(Bulk.Munmap call) {
+        return complete(call.mm(), new Munmap(call.mm(), call.va(), call.len()));
+    }
+
+    Outcome mprotect(Bulk.Mprotect call) {
+        return complete(call.mm(), new Mprotect(call.mm(), call.va(), call.len(), call.prot(), call.mte()));
+    }
+
+    Outcome mremap(Bulk.Mremap call) {
+        return complete(call.mm(), new Mremap(call.mm(), call.va(), call.len(), call.size(), call.to()));
+    }
+
+    private Outcome complete(MmId mm, Op first) {
+        Op op = first;
+        while (take(op) && machine().alive(mm) && machine().mm(mm).call() != null) {
+            op = nextStep(mm);
+        }
+        return last;
+    }
+
+    private Op nextStep(MmId mm) {
+        Call call = machine().mm(mm).call();
+        if (call instanceof Call.Forking) {
+            return new Fork.CopyPte(mm, Op.Alloc.OK);
+        }
+        if (call instanceof Call.Protecting) {
+            Op change = new Mprotect.ChangePte(mm);
+            return change.guard(machine()) == Rejection.TAGS_NOT_CLEARED ? new Mprotect.ClearTags(mm) : change;
+        }
+        if (call instanceof Call.Moving move) {
+            return move.next() == null ? new Mremap.Clear(mm) : new Mremap.MovePte(mm, Op.Alloc.OK);
+        }
+        return new Zap(mm);
+    }
+
+    Outcome populate(Bulk.Populate call) {
+        for (int i = 0; i < call.len(); i++) {
+            Va va = call.va().plus(i);
+            if (!take(new Fault(call.mm(), va, /* write= */ true, call.page().plus(i)))
+                    || !take(new Store(call.mm(), va, call.data()))) {
+                break;
+            }
+        }
+        return last;
+    }
+
+    /** Only the first {@code stg} of a page can fail. One step for each of the others would copy the state up to 4,096 times. */
+    Outcome setTags(Bulk.SetTags call) {
+        MmId mm = call.mm();
+        for (int i = 0; i < call.len() && take(new Stg(mm, call.va().plus(i), 0, 0)); i++) {
+            Machine m = machine();
+            Va va = call.va().plus(i);
+            Pfn page = m.mm(mm).presentAt(va).page();
+            Tags tags = Tags.of(call.tagsOf(i, m.bounds().granules()));
+            last = Outcome.ok(
+                    m.withPage(page, m.page(page).withTags(tags)).withGhost(mm, va, ghost -> ghost.withTags(tags)));
+        }
+        return last;
+    }
+}

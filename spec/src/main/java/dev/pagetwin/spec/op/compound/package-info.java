@@ -1,0 +1,2 @@
+/** Steps that the checker builds from operations: whole calls on many pages, and a step during which another CPU uses a PTE. */
+package dev.pagetwin.spec.op.compound;

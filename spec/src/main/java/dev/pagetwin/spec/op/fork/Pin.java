@@ -1,0 +1,63 @@
+package dev.pagetwin.spec.op.fork;
+
+import static dev.pagetwin.spec.id.Rejection.*;
+import static dev.pagetwin.spec.op.Actor.PROGRAM;
+
+import dev.pagetwin.spec.Machine;
+import dev.pagetwin.spec.Outcome;
+import dev.pagetwin.spec.id.Rejection;
+import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.op.Operation;
+import dev.pagetwin.spec.op.shared.Guards;
+import dev.pagetwin.spec.state.Call.Forking;
+import dev.pagetwin.spec.state.Mm;
+import dev.pagetwin.spec.state.MmId;
+import dev.pagetwin.spec.state.Pfn;
+import dev.pagetwin.spec.state.PinnedPage;
+import dev.pagetwin.spec.state.Pte;
+import dev.pagetwin.spec.state.Va;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * Takes a long-term pin on a private page ({@code pin_user_pages_fast}, {@code FOLL_LONGTERM}). The page must be
+ * exclusive, so that COW cannot replace it; otherwise a write fault or {@code unshare} comes first. Locks: none
+ * (GUP-fast); while fork runs and at exit it waits ({@code write_protect_seq}).
+ *
+ * @param write whether the device may write, for which the PTE has to be writable
+ */
+@Operation(kernel = "pin_user_pages_fast", by = PROGRAM, text = "{mm} pins its page at {va}")
+public record Pin(MmId mm, Va va, boolean write) implements Op {
+    @Override
+    public @Nullable Rejection guard(Machine m) {
+        Rejection rejection = canPin(m, mm, va, write);
+        return rejection == null && m.blockAround(m.mm(mm).presentAt(va).page()) != null ? TAG_STORAGE : rejection;
+    }
+
+    /** Preconditions of both short-term and long-term pins. */
+    public static @Nullable Rejection canPin(Machine m, MmId mm, Va va, boolean write) {
+        if (!m.alive(mm)) {
+            return NO_SUCH_MM;
+        }
+        Mm space = m.mm(mm);
+        if (space.call() instanceof Forking || space.exiting() || m.beingForked(mm)) {
+            return MMAP_LOCKED;
+        }
+        Rejection rejection = Guards.canAccess(m, mm, va, write);
+        if (rejection != null) {
+            return rejection;
+        }
+        Pte.Present entry = space.present(va);
+        if (entry == null || !m.page(entry.page()).exclusive()) {
+            return entry == null ? NOT_PRESENT : NOT_EXCLUSIVE;
+        }
+        return space.pins().has(va) ? PINNED : null;
+    }
+
+    @Override
+    public Outcome step(Machine m) {
+        Mm space = m.mm(mm);
+        Pfn page = space.presentAt(va).page();
+        return Outcome.ok(m.withMm(
+                mm, space.withPins(space.pins().with(va, new PinnedPage(page, write, /* placed= */ true)))));
+    }
+}

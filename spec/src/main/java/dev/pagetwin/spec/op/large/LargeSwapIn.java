@@ -1,0 +1,174 @@
+package dev.pagetwin.spec.op.large;
+
+import static dev.pagetwin.spec.id.Rejection.*;
+import static dev.pagetwin.spec.op.Ends.CALL;
+
+import dev.pagetwin.spec.Bounds;
+import dev.pagetwin.spec.Machine;
+import dev.pagetwin.spec.Outcome;
+import dev.pagetwin.spec.id.Errno;
+import dev.pagetwin.spec.id.Rejection;
+import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.op.Operation;
+import dev.pagetwin.spec.op.shared.Folios;
+import dev.pagetwin.spec.op.shared.Mapping;
+import dev.pagetwin.spec.op.shared.Release;
+import dev.pagetwin.spec.op.swap.SwapIn;
+import dev.pagetwin.spec.state.Call.SwappingIn;
+import dev.pagetwin.spec.state.Folio;
+import dev.pagetwin.spec.state.MmId;
+import dev.pagetwin.spec.state.Pfn;
+import dev.pagetwin.spec.state.Pte;
+import dev.pagetwin.spec.state.SlotId;
+import dev.pagetwin.spec.state.Va;
+import dev.pagetwin.spec.state.Vma;
+import java.util.Objects;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/** Large folio swap-in ({@code do_swap_page}), after {@code swap-in.lookup}. */
+public final class LargeSwapIn {
+    private LargeSwapIn() {}
+
+    /**
+     * The aligned range of slots around the fault's is read into a new folio: in the swap cache
+     * ({@code swap_cache_alloc_folio}), or, until Linux 6.18, bypassing it. On failure the kernel falls back to smaller
+     * orders, and finally to {@code swap-in.read}. Locks: the lock of the slots' cluster.
+     *
+     * @param page the first frame to read into
+     * @param bypass whether the swap cache is skipped, which claims the slots. Only the swap count of the fault's slot decides
+     */
+    @Operation(kernel = "alloc_swap_folio", text = "large folio {page} is read for {mm}")
+    public record Read(MmId mm, Pfn page, int order, boolean bypass) implements Op {
+        @Override
+        public @Nullable Rejection guard(Machine m) {
+            Rejection rejection = SwapIn.needsPage(m, mm);
+            if (rejection != null) {
+                return rejection;
+            }
+            SwappingIn call = m.call(mm, SwappingIn.class);
+            rejection = alignedPrivateRange(m, call);
+            SlotId first = call.slot().plus(-indexInFolio(call));
+            for (int i = 0; rejection == null && i < 1 << order; i++) {
+                rejection = SwapIn.canReadSlot(m, first.plus(i));
+            }
+            if (rejection == null && bypass && !SwapIn.bypassesSwapCache(m, call.slot())) {
+                return NO_BYPASS;
+            }
+            return rejection == null
+                    ? Folios.canAllocate(
+                            m, page, order, m.mm(mm).vmas().at(call.va()).mte())
+                    : rejection;
+        }
+
+        /** How many slots of the range come before the fault's. */
+        private int indexInFolio(SwappingIn call) {
+            return call.slot().index() & (1 << order) - 1;
+        }
+
+        /** The addresses that belong to the slots are an aligned range, too, and of one private VMA. */
+        private @Nullable Rejection alignedPrivateRange(Machine m, SwappingIn call) {
+            Vma vma = m.mm(mm).vmas().at(call.va());
+            if (vma.shared()) {
+                return FILE_BACKED;
+            }
+            int first = call.va().index() - indexInFolio(call);
+            if (first < 0 || !Bounds.aligned(first, order, m.bounds().vas())) {
+                return NOT_ALIGNED;
+            }
+            for (int i = 0; i < 1 << order; i++) {
+                if (!Objects.equals(vma, m.mm(mm).vmas().get(Va.of(first + i)))) {
+                    return SPANS_VMAS;
+                }
+            }
+            return null;
+        }
+
+        @Override
+        public Outcome step(Machine m) {
+            SwappingIn call = m.call(mm, SwappingIn.class);
+            int before = indexInFolio(call);
+            boolean mte = m.mm(mm).vmas().at(call.va()).mte();
+            Machine read = SwapIn.read(m, call.slot().plus(-before), page, order, mte, bypass);
+            return Outcome.ok(read.withCall(mm, new SwappingIn(call.va(), call.slot(), page.plus(before), bypass)));
+        }
+    }
+
+    /**
+     * Maps the whole folio if the swap entries of one VMA still match its slots in order, restoring each page's tags
+     * and dropping each swap count. Otherwise, if the folio is in use, maps only the faulting page like
+     * {@code swap-in.map}. If it is unused or bypassed the swap cache, drops it and fails with EAGAIN. Locks:
+     * {@code mmap_lock} (read); folio lock; page table lock.
+     */
+    @Operation(kernel = "do_swap_page", ends = CALL, text = "{mm} maps the swapped-in folio")
+    public record Map(MmId mm) implements Op {
+        @Override
+        public @Nullable Rejection guard(Machine m) {
+            Rejection rejection = SwapIn.canMap(m, mm);
+            if (rejection != null) {
+                return rejection;
+            }
+            SwappingIn call = m.call(mm, SwappingIn.class);
+            if (!m.folio(call.held()).large()) {
+                return NOT_LARGE;
+            }
+            Vma vma = m.mm(mm).vmas().at(call.va());
+            boolean waits = m.pagesOf(call.held()).stream()
+                    .anyMatch(subpage -> Mapping.waitsForTags(m, Mapping.swapInPte(vma, subpage)) != null);
+            return waits ? TAGS_LOCKED : null;
+        }
+
+        @Override
+        public Outcome step(Machine m) {
+            SwappingIn call = m.call(mm, SwappingIn.class);
+            Pfn page = call.held();
+            if (swapEntriesMatch(m, call)) {
+                return Outcome.ok(mapWholeFolio(m, call));
+            }
+            Folio folio = m.folio(page);
+            if (call.bypass()) {
+                Machine out = Release.put(m.withCall(mm, null), page);
+                for (Pfn subpage : m.pagesOf(page)) {
+                    out = Release.swapFree(out, call.slot().plus(subpage.index() - page.index()));
+                }
+                return Outcome.failed(Errno.EAGAIN, out);
+            }
+            boolean inUse = Folios.mappings(m, page) > 0 || folio.dirty() || folio.writeback();
+            Pte.Swap entry = m.mm(mm).swap(call.va());
+            boolean ours =
+                    entry != null && entry.slot().equals(call.slot()) && Objects.equals(call.slot(), m.slotOf(page));
+            return inUse || !ours
+                    ? new SwapIn.Map(mm).step(m)
+                    : Outcome.failed(Errno.EAGAIN, Folios.removeFromSwapCacheAndPut(m.withCall(mm, null), page));
+        }
+
+        /** Whether the swap entries still match the folio: consecutive slots, all or none exclusive. */
+        private boolean swapEntriesMatch(Machine m, SwappingIn call) {
+            Pte.Swap entry = m.mm(mm).swap(call.va());
+            Vma vma = m.mm(mm).vmas().at(call.va());
+            boolean held = call.bypass() || Objects.equals(call.slot(), m.slotOf(call.held()));
+            return held
+                    && entry != null
+                    && m.pagesOf(call.held()).stream().allMatch(subpage -> {
+                        int distance = subpage.index() - call.held().index();
+                        int va = call.va().index() + distance;
+                        Pte.Swap expected = new Pte.Swap(call.slot().plus(distance), entry.exclusive());
+                        return va >= 0
+                                && va < m.bounds().vas()
+                                && Objects.equals(expected, m.mm(mm).swap(Va.of(va)))
+                                && Objects.equals(vma, m.mm(mm).vmas().get(Va.of(va)));
+                    });
+        }
+
+        private Machine mapWholeFolio(Machine m, SwappingIn call) {
+            Machine out = m.withCall(mm, null);
+            for (Pfn subpage : m.pagesOf(call.held())) {
+                int distance = subpage.index() - call.held().index();
+                Va va = call.va().plus(distance);
+                Pte.Swap entry = m.mm(mm).swap(va);
+                boolean exclusive = call.bypass() || entry != null && entry.exclusive();
+                out = Mapping.restoreAndMap(out, mm, va, subpage, call.slot().plus(distance), exclusive);
+            }
+            return out;
+        }
+    }
+}

@@ -1,0 +1,72 @@
+package dev.pagetwin.spec.op.shared;
+
+import static dev.pagetwin.spec.state.AccessFlag.OLD;
+import static dev.pagetwin.spec.state.AccessFlag.UNKNOWN;
+import static dev.pagetwin.spec.state.AccessFlag.YOUNG;
+
+import dev.pagetwin.spec.Machine;
+import dev.pagetwin.spec.state.Mm;
+import dev.pagetwin.spec.state.MmId;
+import dev.pagetwin.spec.state.Pfn;
+import dev.pagetwin.spec.state.Pte;
+import dev.pagetwin.spec.state.Va;
+import java.util.List;
+
+/**
+ * Setting and clearing the access flag. A folio's PTEs in one address space are all old or none is, because hardware
+ * may set the flag in any PTE of a contpte block.
+ */
+public final class AccessFlags {
+    private AccessFlags() {}
+
+    /** The present PTEs of the page's folio, in order. */
+    public static List<Va> ptesOfFolio(Machine m, MmId mm, Pfn page) {
+        Mm space = m.mm(mm);
+        Pfn head = m.head(page);
+        return space.ptes().keys().stream()
+                .filter(va -> space.present(va) != null
+                        && m.head(space.presentAt(va).page()).equals(head))
+                .toList();
+    }
+
+    /** Unless this PTE is old, makes the access flag of the folio's old PTEs unknown. */
+    public static Machine makeOldPtesUnknown(Machine m, MmId mm, Va va) {
+        Pte.Present entry = m.mm(mm).presentAt(va);
+        boolean mixedAges =
+                entry.age() != OLD && m.mm(mm).ptes().any(pte -> pte instanceof Pte.Present p && p.age() == OLD);
+        if (!mixedAges) {
+            return m;
+        }
+        Machine out = m;
+        for (Va other : ptesOfFolio(m, mm, entry.page())) {
+            Pte.Present old = m.mm(mm).presentAt(other);
+            if (old.age() == OLD) {
+                out = out.withPte(mm, other, old.withAge(UNKNOWN));
+            }
+        }
+        return out;
+    }
+
+    /** Marks the PTE or PMD mapping young. */
+    public static Machine markYoung(Machine m, MmId mm, Va va) {
+        Machine out = m;
+        for (Va address : m.mm(mm).pagesAt(va)) {
+            out = out.withPte(mm, address, m.mm(mm).presentAt(address).withAge(YOUNG));
+        }
+        return makeOldPtesUnknown(out, mm, va);
+    }
+
+    /** Marks the PTE or PMD mapping young and dirty. */
+    public static Machine markYoungAndDirty(Machine m, MmId mm, Va va) {
+        return markYoung(PteBatch.withDirty(m, mm, m.mm(mm).pagesAt(va), /* dirty= */ true), mm, va);
+    }
+
+    /** Marks all of the folio's PTEs in the address space old. */
+    public static Machine markFolioOld(Machine m, MmId mm, Pfn page) {
+        Machine out = m;
+        for (Va va : ptesOfFolio(m, mm, page)) {
+            out = out.withPte(mm, va, m.mm(mm).presentAt(va).withAge(OLD));
+        }
+        return out;
+    }
+}

@@ -1,0 +1,207 @@
+package dev.pagetwin.spec.op.shared;
+
+import dev.pagetwin.spec.Bounds;
+import dev.pagetwin.spec.Machine;
+import dev.pagetwin.spec.Profile.SaveAt;
+import dev.pagetwin.spec.id.Rejection;
+import dev.pagetwin.spec.id.SlotState;
+import dev.pagetwin.spec.id.SwapDeviceState;
+import dev.pagetwin.spec.id.TagState;
+import dev.pagetwin.spec.state.Folio;
+import dev.pagetwin.spec.state.Page;
+import dev.pagetwin.spec.state.Pfn;
+import dev.pagetwin.spec.state.Slot;
+import dev.pagetwin.spec.state.SlotId;
+import java.util.List;
+import java.util.function.ToIntFunction;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/** Helpers that act on a whole folio, given any of its pages. */
+public final class Folios {
+    private Folios() {}
+
+    /** The folio's mappings, counting a PMD mapping once ({@code folio_mapcount}). */
+    public static int mappings(Machine m, Pfn page) {
+        return m.mappingsOfFolio(page) - m.mappingsWithoutRef(page);
+    }
+
+    /** How many pins the folio's pages have. */
+    public static int pins(Machine m, Pfn page) {
+        return m.pinsOfFolio(page);
+    }
+
+    /** How many migration entries refer to a page of the folio. */
+    public static int migrationEntries(Machine m, Pfn page) {
+        return sum(m, page, m::migrations);
+    }
+
+    /** How many swap entries refer to a slot of a folio in the swap cache ({@code folio_swapped}). */
+    public static int swapCount(Machine m, Pfn page) {
+        return sum(m, page, subpage -> m.users(slot(m, subpage)));
+    }
+
+    private static int sum(Machine m, Pfn page, ToIntFunction<Pfn> number) {
+        int sum = 0;
+        for (Pfn subpage : m.pagesOf(page)) {
+            sum += number.applyAsInt(subpage);
+        }
+        return sum;
+    }
+
+    /** The slot of a page that is known to be in the swap cache. */
+    public static SlotId slot(Machine m, Pfn page) {
+        SlotId slot = m.slotOf(page);
+        if (slot == null) {
+            throw new IllegalStateException(page + " is not in the swap cache");
+        }
+        return slot;
+    }
+
+    /** The expected reference count of an isolated, unmapped folio, including the swap cache's references. */
+    public static int expectedReferences(Folio folio) {
+        return 1 + (folio.cached() ? folio.pages() : 0);
+    }
+
+    // ---- allocation
+
+    /**
+     * Requires naturally aligned, free frames that can be tagged if needed; null models a failed allocation.
+     *
+     * @param tagged whether the pages are for a tagged VMA, or get copied tags ({@code __GFP_TAGGED})
+     */
+    public static @Nullable Rejection canAllocate(Machine m, @Nullable Pfn page, int order, boolean tagged) {
+        if (page == null) {
+            return null;
+        }
+        if (!Bounds.aligned(page.index(), order, m.bounds().pages())) {
+            return Rejection.NOT_ALIGNED;
+        }
+        for (int i = 0; i < 1 << order; i++) {
+            if (tagged && !m.taggable(page.plus(i))) {
+                return Rejection.NOT_TAGGABLE;
+            }
+        }
+        for (int i = 0; i < 1 << order; i++) {
+            if (!m.free(page.plus(i))) {
+                return Rejection.PAGE_IN_USE;
+            }
+        }
+        for (int i = 0; i < 1 << order; i++) {
+            if (m.unavailableForData(page.plus(i))) {
+                return Rejection.HOLDS_TAGS;
+            }
+        }
+        return null;
+    }
+
+    /** Requires naturally aligned, free slots; null models a failed allocation. */
+    public static @Nullable Rejection canAllocate(Machine m, @Nullable SlotId slot, int order) {
+        if (slot == null) {
+            return null;
+        }
+        if (!Bounds.aligned(slot.index(), order, m.bounds().slots())) {
+            return Rejection.NOT_ALIGNED;
+        }
+        for (int i = 0; i < 1 << order; i++) {
+            if (m.slot(slot.plus(i)).state() != SlotState.FREE) {
+                return Rejection.SLOT_IN_USE;
+            }
+        }
+        return null;
+    }
+
+    /** Whether a swap device of higher priority than this slot's has room ({@code get_swap_pages}). */
+    static boolean higherPriorityHasRoom(Machine m, SlotId slot, int order) {
+        SlotId firstOfDevice = m.bounds().slotsOf(m.bounds().swapDeviceOf(slot)).get(0);
+        for (SlotId before : m.bounds().slotIds().subList(0, firstOfDevice.index())) {
+            if (m.deviceStateOf(before) == SwapDeviceState.ON && canAllocate(m, before, order) == null) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    /** Allocates the folio's slots and adds it to the swap cache. */
+    public static Machine addToSwapCache(Machine m, Pfn page, SlotId first) {
+        Machine out = m.withFolio(page, m.folio(page).withSlot(first));
+        for (int i = 0; i < m.folio(page).pages(); i++) {
+            out = out.withSlot(first.plus(i), new Slot(SlotState.IN_USE, m.blank()));
+        }
+        return out;
+    }
+
+    // ---- content
+
+    /** The result of {@code copy_highpage}; tags that are still being initialised are not copied. */
+    public static Page copy(Page source) {
+        return (source.tagged() ? source : source.withoutTags(TagState.UNTAGGED)).withExclusive(false);
+    }
+
+    /** Copies each page of a folio to another folio of the same size. */
+    public static Machine copyPages(Machine m, Pfn from, Pfn to) {
+        Machine out = m;
+        int i = 0;
+        for (Pfn page : m.pagesOf(from)) {
+            out = out.withPage(m.head(to).plus(i++), m.page(page));
+        }
+        return out;
+    }
+
+    /** Removes the folio from the swap cache and frees it; its slots now hold the data. */
+    public static Machine removeFromSwapCache(Machine m, Pfn page) {
+        return withExpectedInSlots(m.withFree(page), m, page);
+    }
+
+    /** Like {@link #removeFromSwapCache}, but the folio survives while it has references. */
+    public static Machine removeFromSwapCacheAndPut(Machine m, Pfn page) {
+        return Release.put(withExpectedInSlots(m.withFolio(page, m.folio(page).withSlot(null)), m, page), page);
+    }
+
+    private static Machine withExpectedInSlots(Machine without, Machine m, Pfn page) {
+        Machine out = without;
+        List<Pfn> pages = m.pagesOf(page);
+        for (Pfn subpage : pages) {
+            SlotId slot = slot(m, subpage);
+            Page expected = m.slot(slot).expected().withData(m.page(subpage).data());
+            out = out.withSlot(slot, m.slot(slot).withExpected(expected));
+        }
+        return Release.putSwapFolio(out, slot(m, pages.get(0)), pages.size());
+    }
+
+    /** Whether this is where the tags of the page are saved. */
+    public static boolean savesTagsAt(Machine m, SaveAt site, Pfn page) {
+        return m.bounds().profile().save() == site && m.page(page).tagged();
+    }
+
+    /** Saves the page's tags to the slot, if the profile saves at this site. */
+    public static Machine saveTags(Machine m, SaveAt site, Pfn page, SlotId slot) {
+        Page expected = m.slot(slot).expected().withTags(m.page(page).tags());
+        return savesTagsAt(m, site, page) ? m.withSlot(slot, m.slot(slot).withExpected(expected)) : m;
+    }
+
+    /** The pages of a folio that have tags. */
+    public static List<Pfn> taggedPages(Machine m, Pfn page) {
+        return m.pagesOf(page).stream()
+                .filter(subpage -> m.page(subpage).tagged())
+                .toList();
+    }
+
+    /** The rollback in {@code arch_prepare_to_swap}: frees the saved tags of the folio's pages before the one that has failed. */
+    public static Machine freeTagsSavedBefore(Machine m, Pfn failed) {
+        Machine out = m;
+        for (Pfn earlier :
+                m.pagesOf(failed).subList(0, failed.index() - m.head(failed).index())) {
+            SlotId id = slot(m, earlier);
+            Slot slot = m.slot(id);
+            out = out.withSlot(
+                    id, slot.withExpected(m.blank().withData(slot.expected().data())));
+        }
+        return out;
+    }
+
+    /** Whether writeback saves tags of the folio. */
+    public static boolean hasTagsToSave(Machine m, Pfn page) {
+        return m.pagesOf(page).stream().anyMatch(subpage -> savesTagsAt(m, SaveAt.WRITEBACK, subpage))
+                && swapCount(m, page) > 0;
+    }
+}

@@ -1,0 +1,144 @@
+package dev.pagetwin.spec.op.shared;
+
+import dev.pagetwin.spec.Machine;
+import dev.pagetwin.spec.id.Prot;
+import dev.pagetwin.spec.id.Rejection;
+import dev.pagetwin.spec.id.TagState;
+import dev.pagetwin.spec.state.Folio;
+import dev.pagetwin.spec.state.MmId;
+import dev.pagetwin.spec.state.Page;
+import dev.pagetwin.spec.state.Pfn;
+import dev.pagetwin.spec.state.Pte;
+import dev.pagetwin.spec.state.SlotId;
+import dev.pagetwin.spec.state.Va;
+import dev.pagetwin.spec.state.Vma;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/** Installing and removing present PTEs, with the effects on tags and exclusivity. */
+public final class Mapping {
+    private Mapping() {}
+
+    /**
+     * {@code set_pte_at}: zeroes the tags of an untagged page before a PTE exposes them. If the page has no tag
+     * storage, installs a fault-on-access PTE instead.
+     */
+    public static Machine setPte(Machine m, MmId mm, Va va, Pte.Present entry) {
+        if (entry.exposesTags() && !m.hasStorage(entry.page())) {
+            return AccessFlags.makeOldPtesUnknown(m.withPte(mm, va, entry.waiting()), mm, va);
+        }
+        Page page = m.page(entry.page());
+        boolean clear = entry.exposesTags() && !page.tagged();
+        Machine out =
+                clear ? m.withPage(entry.page(), page.withTags(m.zeroContent().tags())) : m;
+        return AccessFlags.makeOldPtesUnknown(out.withPte(mm, va, entry), mm, va);
+    }
+
+    /** {@code folio_add_new_anon_rmap}: maps a new page as exclusive. */
+    public static Machine mapNewPage(Machine m, MmId mm, Va va, Pte.Present entry) {
+        return setPte(m.withExclusive(entry.page(), true), mm, va, entry);
+    }
+
+    /**
+     * Replaces a present PTE with a swap or migration entry, which takes over the exclusive bit. The dirty bit moves to
+     * the folio.
+     */
+    public static Machine replace(Machine m, MmId mm, Va va, Pte nonPresent) {
+        Pte.Present entry = m.mm(mm).presentAt(va);
+        Folio folio = m.folio(entry.page());
+        return m.withFolio(entry.page(), folio.withDirty(folio.dirty() || entry.dirty()))
+                .withExclusive(entry.page(), false)
+                .withPte(mm, va, nonPresent);
+    }
+
+    /** An unmap that fails after it has cleared the PTE: the folio gets the dirty bit, and a contpte block may fold again. */
+    public static Machine clearAndRestore(Machine m, MmId mm, Va va) {
+        Pte.Present entry = m.mm(mm).presentAt(va);
+        Folio folio = m.folio(entry.page());
+        Machine restored = folio.large() ? AccessFlags.makeOldPtesUnknown(m, mm, va) : m;
+        return restored.withFolio(entry.page(), folio.withDirty(folio.dirty() || entry.dirty()));
+    }
+
+    /** Whether the page must stay exclusive because it is pinned ({@code page_maybe_dma_pinned}). */
+    public static boolean staysExclusive(Machine m, Pfn page) {
+        return m.page(page).exclusive() && Folios.pins(m, page) > 0;
+    }
+
+    /** The read-only PTE that swapoff and swap-in install; {@code WritableSwapIn} can make it writable. */
+    public static Pte.Present swapInPte(Vma vma, Pfn page) {
+        return new Pte.Present(page, vma.prot().min(Prot.RO), vma.mte(), /* dirty= */ false);
+    }
+
+    /** The PTE that replaces a migration entry; a private one is writable only if it was before. */
+    public static Pte.Present pteAfterMigration(Vma vma, Pfn page, Pte.Migration entry) {
+        return new Pte.Present(page, vma.pteProt(entry.writable() ? Prot.RW : Prot.RO), vma.mte(), entry.dirty());
+    }
+
+    /** Rejects if {@code set_pte_at} would wait for another task to initialise the page's tags. */
+    public static @Nullable Rejection waitsForTags(Machine m, Pte.Present entry) {
+        boolean waits = entry.exposesTags() && m.page(entry.page()).tagState() == TagState.LOCKED;
+        return waits ? Rejection.TAGS_LOCKED : null;
+    }
+
+    /**
+     * {@code arch_swap_restore}, {@code set_pte_at}, then {@code swap_free}: tags are restored before the slot is
+     * freed.
+     *
+     * @param exclusive whether the swap entry was exclusive or the swap cache was bypassed
+     */
+    public static Machine restoreAndMap(Machine m, MmId mm, Va va, Pfn page, SlotId slot, boolean exclusive) {
+        Machine restored = restoreFolio(m, page, slot);
+        if (exclusive) {
+            restored = restored.withExclusive(page, true);
+        }
+        return Release.swapFree(
+                setPte(restored, mm, va, swapInPte(m.mm(mm).vmas().at(va), page)), slot);
+    }
+
+    /** Restores each page of a swap cache folio from its own slot; after a bypass, one page from the given slot. */
+    private static Machine restoreFolio(Machine m, Pfn page, SlotId slot) {
+        if (!m.folio(page).cached()) {
+            return restoreTags(m, page, slot);
+        }
+        Machine out = m;
+        for (Pfn subpage : m.pagesOf(page)) {
+            out = restoreTags(out, subpage, Folios.slot(m, subpage));
+        }
+        return out;
+    }
+
+    /** {@code arch_swap_restore}: gives an untagged page the slot's saved tags. */
+    public static Machine restoreTags(Machine m, Pfn page, SlotId id) {
+        Page expected = m.slot(id).expected();
+        boolean restoresTags = expected.tagged() && !m.page(page).tagged();
+        return restoresTags ? m.withPage(page, m.page(page).withTags(expected.tags())) : m;
+    }
+
+    /** Preconditions for removing a migration entry that is not part of a PMD. */
+    public static @Nullable Rejection canRemapPte(Machine m, MmId mm, Va va) {
+        if (!m.alive(mm)) {
+            return Rejection.NO_SUCH_MM;
+        }
+        boolean huge = m.mm(mm).pmdMapped(va);
+        return huge && m.mm(mm).migration(va) != null ? Rejection.PMD_MAPPED : readyToRemap(m, mm, va);
+    }
+
+    /** Preconditions for removing a migration entry, at PTE or PMD level. */
+    public static @Nullable Rejection readyToRemap(Machine m, MmId mm, Va va) {
+        Pte.Migration entry = m.mm(mm).migration(va);
+        if (entry == null) {
+            return Rejection.NOT_MIGRATING;
+        }
+        if (!m.mm(mm).vmas().has(va)) {
+            return Rejection.NOT_MAPPED;
+        }
+        if (m.folio(entry.page()).copyUncommitted()) {
+            return Rejection.NOT_MOVED;
+        }
+        return waitsForTags(m, pteAfterMigration(m, mm, va, entry));
+    }
+
+    /** The PTE that a migration entry becomes. */
+    public static Pte.Present pteAfterMigration(Machine m, MmId mm, Va va, Pte.Migration entry) {
+        return pteAfterMigration(m.mm(mm).vmas().at(va), m.migrationTarget(entry.page()), entry);
+    }
+}

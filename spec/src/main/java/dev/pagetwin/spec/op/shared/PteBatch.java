@@ -1,0 +1,105 @@
+package dev.pagetwin.spec.op.shared;
+
+import static dev.pagetwin.spec.state.AccessFlag.YOUNG;
+
+import dev.pagetwin.spec.Machine;
+import dev.pagetwin.spec.Outcome;
+import dev.pagetwin.spec.id.Prot;
+import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.state.Mm;
+import dev.pagetwin.spec.state.MmId;
+import dev.pagetwin.spec.state.Pfn;
+import dev.pagetwin.spec.state.Pte;
+import dev.pagetwin.spec.state.Va;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.Predicate;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/** Consecutive PTEs that map consecutive pages of one folio. */
+public final class PteBatch {
+    private PteBatch() {}
+
+    /**
+     * The batch that starts at {@code from}. Young and dirty bits are ignored. The write bit must match if
+     * {@code write} is set ({@code FPB_RESPECT_WRITE}), so that no surviving PTE gains it.
+     */
+    public static List<Va> matching(Machine m, MmId mm, @Nullable Va from, Va last, boolean write, Predicate<Pfn> wanted) {
+        List<Va> batch = new ArrayList<>();
+        Mm space = m.mm(mm);
+        Pte.Present first = from == null ? null : space.present(from);
+        if (from == null || first == null) {
+            return batch;
+        }
+        for (int i = from.index(); i <= last.index(); i++) {
+            Va va = Va.of(i);
+            Pte.Present entry = space.present(va);
+            Pfn page = first.page().plus(batch.size());
+            boolean matches = entry != null
+                    && !space.pmdMapped(va)
+                    && page.index() < m.bounds().pages()
+                    && comparableBits(entry, write)
+                            .equals(comparableBits(first, write).withPage(page))
+                    && m.head(page).equals(m.head(first.page()))
+                    && Objects.equals(space.vmas().get(va), space.vmas().get(from));
+            if (!matches || !wanted.test(page)) {
+                return batch;
+            }
+            batch.add(va);
+        }
+        return batch;
+    }
+
+    private static Pte.Present comparableBits(Pte.Present entry, boolean write) {
+        return write || !entry.prot().writable()
+                ? entry.unmarked()
+                : entry.unmarked().withProt(Prot.RO);
+    }
+
+    /** Spreads the young and dirty bits over the batch. */
+    public static Machine gatherYoungAndDirty(Machine m, MmId mm, List<Va> batch) {
+        boolean young = batch.stream().anyMatch(va -> m.mm(mm).presentAt(va).age() == YOUNG);
+        Machine out = withDirty(m, mm, batch, anyDirty(m, mm, batch));
+        for (Va va : batch) {
+            if (young) {
+                out = AccessFlags.markYoung(out, mm, va);
+            }
+        }
+        return out;
+    }
+
+    public static boolean anyDirty(Machine m, MmId mm, List<Va> batch) {
+        return batch.stream().anyMatch(va -> m.mm(mm).presentAt(va).dirty());
+    }
+
+    public static Machine withDirty(Machine m, MmId mm, List<Va> batch, boolean dirty) {
+        Machine out = m;
+        for (Va va : batch) {
+            out = out.withPte(mm, va, m.mm(mm).presentAt(va).withDirty(dirty));
+        }
+        return out;
+    }
+
+    /** Applies a single-PTE step to each PTE of the batch. */
+    public static Outcome applyToEach(Machine m, MmId mm, List<Va> batch, Op singleStep) {
+        Machine out = gatherYoungAndDirty(m, mm, batch);
+        for (int i = 0; i < batch.size(); i++) {
+            out = singleStep.step(out).machine();
+        }
+        return Outcome.ok(out);
+    }
+
+    /** The addresses of a large folio that is fully mapped from here, by PTEs or a PMD; otherwise empty. */
+    public static List<Va> wholeFolio(Machine m, MmId mm, Va va, boolean write) {
+        if (m.mm(mm).leaves().has(va)) {
+            return m.mm(mm).present(va) == null ? List.of() : m.mm(mm).pagesAt(va);
+        }
+        List<Va> batch = matching(m, mm, va, Guards.last(m.bounds()), write, page -> true);
+        return batch.size() > 1
+                        && batch.size()
+                                == m.folio(m.mm(mm).presentAt(va).page()).pages()
+                ? batch
+                : List.of();
+    }
+}

@@ -1,0 +1,183 @@
+package dev.pagetwin.spec.op.shmem;
+
+import static dev.pagetwin.spec.id.Rejection.*;
+import static dev.pagetwin.spec.id.Rejection.DIRTY;
+import static dev.pagetwin.spec.op.Ends.WORK;
+
+import dev.pagetwin.spec.Machine;
+import dev.pagetwin.spec.Outcome;
+import dev.pagetwin.spec.Profile.SaveAt;
+import dev.pagetwin.spec.id.Errno;
+import dev.pagetwin.spec.id.FolioLock;
+import dev.pagetwin.spec.id.Rejection;
+import dev.pagetwin.spec.id.SlotState;
+import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.op.Operation;
+import dev.pagetwin.spec.op.SavesTags;
+import dev.pagetwin.spec.op.shared.Folios;
+import dev.pagetwin.spec.op.shared.Guards;
+import dev.pagetwin.spec.op.shared.Release;
+import dev.pagetwin.spec.op.swap.Reclaim;
+import dev.pagetwin.spec.state.FileEntry;
+import dev.pagetwin.spec.state.Folio;
+import dev.pagetwin.spec.state.MmId;
+import dev.pagetwin.spec.state.Offset;
+import dev.pagetwin.spec.state.Pfn;
+import dev.pagetwin.spec.state.Pte;
+import dev.pagetwin.spec.state.Slot;
+import dev.pagetwin.spec.state.SlotId;
+import dev.pagetwin.spec.state.Va;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * Reclaim of a shmem page ({@code shrink_folio_list}): unmap it, then move it from the page cache to the swap cache,
+ * where {@link Reclaim} takes over. A page that was never written may be dropped instead.
+ */
+public final class Pageout {
+    private Pageout() {}
+
+    /**
+     * Reclaim isolates and locks a shmem page in the page cache. Locks: folio lock, until putback or a failed
+     * writepage; after a successful one, reclaim keeps it.
+     */
+    @Operation(kernel = "isolate_lru_folios", text = "reclaim isolates {page}")
+    public record Isolate(Pfn page) implements Op {
+        @Override
+        public @Nullable Rejection guard(Machine m) {
+            if (m.free(page)) {
+                return PAGE_FREE;
+            }
+            if (m.folio(page).locked()) {
+                return FOLIO_LOCKED;
+            }
+            return m.file().holds(page) ? null : NOT_FILE_BACKED;
+        }
+
+        @Override
+        public Outcome step(Machine m) {
+            return Outcome.ok(m.withFolio(page, m.folio(page).withLock(FolioLock.PAGEOUT)));
+        }
+    }
+
+    /** Clears one PTE of an isolated shmem page, leaving no swap entry. Locks: folio lock and page table lock. */
+    @Operation(kernel = "try_to_unmap_one", text = "{va} of {mm} is unmapped")
+    public record Unmap(MmId mm, Va va) implements Op {
+        @Override
+        public @Nullable Rejection guard(Machine m) {
+            Rejection rejection = Guards.canUnmapPte(m, mm, va);
+            if (rejection == null) {
+                rejection = isolated(m, m.mm(mm).presentAt(va).page());
+            }
+            return rejection == null ? Guards.notMlocked(m, mm, va, 1) : rejection;
+        }
+
+        @Override
+        public Outcome step(Machine m) {
+            Pte.Present entry = m.mm(mm).presentAt(va);
+            Folio folio = m.folio(entry.page());
+            return Outcome.ok(m.withFolio(entry.page(), folio.withDirty(folio.dirty() || entry.dirty()))
+                    .withMm(mm, m.mm(mm).withoutPte(va)));
+        }
+    }
+
+    /**
+     * The unmapped page gets a slot, moves to the swap cache, and leaves a swap entry in the shmem file;
+     * {@code reclaim.writeback} then writes it. On ENOSPC it stays in the page cache. Where tags are saved at unmap,
+     * shmem tags are saved here, which may fail with ENOMEM. Locks: folio lock.
+     *
+     * @param slot the slot to use, or null if none is found
+     * @param tagalloc the failing allocations, if the design saves tags in this step; Linux makes one
+     */
+    @Operation(kernel = "shmem_writepage", text = "shmem page {page} goes to slot {slot}")
+    public record Writepage(Pfn page, @Nullable SlotId slot, Alloc tagalloc) implements Op, SavesTags {
+        @Override
+        public Op withTagalloc(Alloc failing) {
+            return new Writepage(page, slot, failing);
+        }
+
+        @Override
+        public @Nullable Rejection guard(Machine m) {
+            Rejection rejection = isolatedAndUnmapped(m, page);
+            if (rejection != null) {
+                return rejection;
+            }
+            rejection = Guards.canAllocSlot(m, slot);
+            if (rejection != null) {
+                return rejection;
+            }
+            boolean saves = slot != null && Folios.savesTagsAt(m, SaveAt.UNMAP, page);
+            return tagalloc.injects() && !saves ? CANNOT_FAIL : null;
+        }
+
+        @Override
+        public Outcome step(Machine m) {
+            Offset off = m.file().offsetOf(page);
+            if (slot == null || off == null) {
+                return Outcome.failed(Errno.ENOSPC, unlocked(m, page));
+            }
+            if (tagalloc.failsAmong(1)) {
+                return Outcome.failed(Errno.ENOMEM, unlocked(m, page));
+            }
+            Folio folio = m.folio(page).withSlot(slot).withDirty(true).withLock(FolioLock.RECLAIM);
+            Machine out = m.withFolio(page, folio)
+                    .withSlot(slot, new Slot(SlotState.IN_USE, m.blank()))
+                    .withFile(m.file().with(off, new FileEntry.Swapped(slot)));
+            return Outcome.ok(Folios.saveTags(out, SaveAt.UNMAP, page, slot));
+        }
+    }
+
+    /**
+     * Frees an unmapped page that was never written, and leaves a hole. With an extra reference it is put back (EBUSY). Locks:
+     * folio lock.
+     */
+    @Operation(kernel = "__remove_mapping", ends = WORK, text = "shmem page {page} is dropped")
+    public record Drop(Pfn page) implements Op {
+        @Override
+        public @Nullable Rejection guard(Machine m) {
+            Rejection rejection = isolatedAndUnmapped(m, page);
+            if (rejection != null) {
+                return rejection;
+            }
+            return m.folio(page).dirty() ? DIRTY : null;
+        }
+
+        @Override
+        public Outcome step(Machine m) {
+            if (m.references(page) > m.kept(page)) {
+                return Outcome.failed(Errno.EBUSY, unlocked(m, page));
+            }
+            Offset off = Guards.guaranteed(m.file().offsetOf(page));
+            return Outcome.ok(Release.put(unlocked(m, page).withFile(m.file().without(off)), page));
+        }
+    }
+
+    /** Reclaim gives up on the page and unlocks it. */
+    @Operation(kernel = "folio_putback_lru", ends = WORK, text = "{page} is put back")
+    public record Putback(Pfn page) implements Op {
+        @Override
+        public @Nullable Rejection guard(Machine m) {
+            return isolated(m, page);
+        }
+
+        @Override
+        public Outcome step(Machine m) {
+            return Outcome.ok(unlocked(m, page));
+        }
+    }
+
+    private static @Nullable Rejection isolated(Machine m, Pfn page) {
+        return Guards.isolated(m, page, FolioLock.PAGEOUT);
+    }
+
+    private static @Nullable Rejection isolatedAndUnmapped(Machine m, Pfn page) {
+        Rejection rejection = isolated(m, page);
+        if (rejection != null) {
+            return rejection;
+        }
+        return m.mappings(page) > 0 ? STILL_MAPPED : null;
+    }
+
+    private static Machine unlocked(Machine m, Pfn page) {
+        return m.withFolio(page, m.folio(page).withLock(FolioLock.NONE));
+    }
+}

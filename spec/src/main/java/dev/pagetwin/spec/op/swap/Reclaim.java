@@ -1,0 +1,249 @@
+package dev.pagetwin.spec.op.swap;
+
+import static dev.pagetwin.spec.id.Rejection.*;
+import static dev.pagetwin.spec.op.Ends.WORK;
+
+import dev.pagetwin.spec.Machine;
+import dev.pagetwin.spec.Outcome;
+import dev.pagetwin.spec.Profile.Device;
+import dev.pagetwin.spec.Profile.SaveAt;
+import dev.pagetwin.spec.id.Errno;
+import dev.pagetwin.spec.id.FolioLock;
+import dev.pagetwin.spec.id.Rejection;
+import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.op.Operation;
+import dev.pagetwin.spec.op.SavesTags;
+import dev.pagetwin.spec.op.shared.Folios;
+import dev.pagetwin.spec.op.shared.Guards;
+import dev.pagetwin.spec.op.shared.Mapping;
+import dev.pagetwin.spec.op.shared.Release;
+import dev.pagetwin.spec.state.Folio;
+import dev.pagetwin.spec.state.MmId;
+import dev.pagetwin.spec.state.Pfn;
+import dev.pagetwin.spec.state.Pte;
+import dev.pagetwin.spec.state.SlotId;
+import dev.pagetwin.spec.state.Va;
+import java.util.List;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/** Swap-out ({@code shrink_folio_list}): add to the swap cache, unmap, write back, free. */
+public final class Reclaim {
+    private Reclaim() {}
+
+    /**
+     * Reclaim locks a mapped anonymous folio, allocates one swap slot per page, and adds the folio to the swap cache,
+     * dirty. Locks: folio lock, until writeback, drop or putback.
+     *
+     * @param slot the first slot to use, or null if none are found
+     */
+    @Operation(kernel = "add_to_swap", text = "{page} goes to slot {slot}")
+    public record AddToSwap(Pfn page, @Nullable SlotId slot) implements Op {
+        @Override
+        public @Nullable Rejection guard(Machine m) {
+            if (m.free(page)) {
+                return PAGE_FREE;
+            }
+            Folio folio = m.folio(page);
+            if (folio.locked()) {
+                return FOLIO_LOCKED;
+            }
+            if (folio.cached() || folio.lazyFree()) {
+                return folio.cached() ? CACHED : LAZY_FREE;
+            }
+            if (m.file().holds(page)) {
+                return FILE_BACKED;
+            }
+            if (Folios.mappings(m, page) == 0) {
+                return NOT_MAPPED;
+            }
+            return Folios.pins(m, page) > 0 ? PINNED : Guards.canAllocSlots(m, slot, folio.order());
+        }
+
+        @Override
+        public Outcome step(Machine m) {
+            if (slot == null) {
+                return Outcome.failed(Errno.ENOSPC, m);
+            }
+            Folio folio = m.folio(page).withDirty(true).withLock(FolioLock.RECLAIM);
+            return Outcome.ok(Folios.addToSwapCache(m.withFolio(page, folio), page, slot));
+        }
+    }
+
+    /** Reclaim isolates and locks a page that is already in the swap cache. */
+    @Operation(kernel = "isolate_lru_folios", text = "reclaim isolates {page}")
+    public record Isolate(Pfn page) implements Op {
+        @Override
+        public @Nullable Rejection guard(Machine m) {
+            return Guards.cachedAndIdle(m, page);
+        }
+
+        @Override
+        public Outcome step(Machine m) {
+            return Outcome.ok(m.withFolio(page, m.folio(page).withLock(FolioLock.RECLAIM)));
+        }
+    }
+
+    /**
+     * Replaces one PTE of an isolated page with a swap entry that keeps the exclusive bit. On ENOMEM, or EBUSY for a
+     * pinned page, the PTE and counts are restored. Locks: folio lock and page table lock.
+     *
+     * @param dup whether {@code swap_duplicate} succeeds
+     * @param tagalloc the failing allocations, if the design saves tags in this step; Linux makes one
+     */
+    @Operation(kernel = "try_to_unmap_one", text = "{va} of {mm} is unmapped")
+    public record Unmap(MmId mm, Va va, Alloc dup, Alloc tagalloc) implements Op, SavesTags {
+        @Override
+        public Op withTagalloc(Alloc failing) {
+            return new Unmap(mm, va, dup, failing);
+        }
+
+        @Override
+        public @Nullable Rejection guard(Machine m) {
+            Rejection rejection = Guards.canUnmapPte(m, mm, va);
+            if (rejection != null) {
+                return rejection;
+            }
+            Pte.Present entry = m.mm(mm).presentAt(va);
+            if (m.folio(entry.page()).lock() != FolioLock.RECLAIM) {
+                return NOT_ISOLATED;
+            }
+            rejection = Guards.notMlocked(m, mm, va, 1);
+            if (rejection != null) {
+                return rejection;
+            }
+            boolean savesForPte = entry.tagged() || !m.bounds().profile().scrub();
+            boolean saves = Folios.savesTagsAt(m, SaveAt.UNMAP, entry.page()) && savesForPte && !dup.injects();
+            return tagalloc.injects() && !saves ? CANNOT_FAIL : null;
+        }
+
+        @Override
+        public Outcome step(Machine m) {
+            if (dup.injects() || tagalloc.failsAmong(1)) {
+                return Outcome.failed(Errno.ENOMEM, m);
+            }
+            Pfn page = m.mm(mm).presentAt(va).page();
+            if (Mapping.staysExclusive(m, page)) {
+                return Outcome.failed(Errno.EBUSY, Mapping.clearAndRestore(m, mm, va));
+            }
+            SlotId slot = Folios.slot(m, page);
+            Pte.Swap nonPresent = new Pte.Swap(slot, m.page(page).exclusive());
+            return Outcome.ok(Mapping.replace(Folios.saveTags(m, SaveAt.UNMAP, page, slot), mm, va, nonPresent));
+        }
+    }
+
+    /**
+     * Writes an unmapped folio to swap and saves its tags. With no swap entry left, it leaves the swap cache instead.
+     * If saving tags fails (ENOMEM), the tags saved for its earlier pages are freed, and it stays dirty in the swap cache. Locks: folio lock.
+     *
+     * @param tagalloc the failing allocations, if the design saves tags in this step; Linux makes one for each tagged page
+     */
+    @Operation(kernel = "swap_writepage", ends = WORK, text = "{page} is written out")
+    public record Writeback(Pfn page, Alloc tagalloc) implements Op, SavesTags {
+        @Override
+        public Op withTagalloc(Alloc failing) {
+            return new Writeback(page, failing);
+        }
+
+        @Override
+        public @Nullable Rejection guard(Machine m) {
+            Rejection rejection = isolated(m, page);
+            if (rejection != null) {
+                return rejection;
+            }
+            if (Folios.mappings(m, page) > 0) {
+                return STILL_MAPPED;
+            }
+            if (!m.folio(page).dirty()) {
+                return CLEAN;
+            }
+            return tagalloc.injects() && !Folios.hasTagsToSave(m, page) ? CANNOT_FAIL : null;
+        }
+
+        @Override
+        public Outcome step(Machine m) {
+            if (Folios.swapCount(m, page) == 0) {
+                return Outcome.ok(Release.deleteFromSwapCache(unlocked(m, page), page));
+            }
+            List<Pfn> tagged = Folios.taggedPages(m, page);
+            if (tagalloc.failsAmong(tagged.size())) {
+                Machine undone = Folios.freeTagsSavedBefore(m, tagged.get(tagalloc.nth() - 1));
+                return Outcome.failed(Errno.ENOMEM, unlocked(undone, page));
+            }
+            boolean asynchronous = m.bounds().profile().device() == Device.ASYNC;
+            Folio written = m.folio(page).withDirty(false).withWriteback(asynchronous);
+            Machine out = m.withFolio(page, asynchronous ? written.withLock(FolioLock.NONE) : written);
+            for (Pfn subpage : m.pagesOf(page)) {
+                out = Folios.saveTags(out, SaveAt.WRITEBACK, subpage, Folios.slot(m, subpage));
+            }
+            return Outcome.ok(out);
+        }
+    }
+
+    /** An asynchronous swap device completes the write, and the folio is no longer under writeback. */
+    @Operation(kernel = "folio_end_writeback", ends = WORK, text = "{page} has been written")
+    public record EndWriteback(Pfn page) implements Op {
+        @Override
+        public @Nullable Rejection guard(Machine m) {
+            if (m.free(page)) {
+                return PAGE_FREE;
+            }
+            return m.folio(page).writeback() ? null : NOT_UNDER_WRITEBACK;
+        }
+
+        @Override
+        public Outcome step(Machine m) {
+            return Outcome.ok(m.withFolio(page, m.folio(page).withWriteback(false)));
+        }
+    }
+
+    /**
+     * Frees an unmapped, clean folio, leaving its data in swap. With an extra reference it is put back (EBUSY). Locks:
+     * folio lock.
+     *
+     * @param busy whether another task holds a transient reference
+     */
+    @Operation(kernel = "__remove_mapping", ends = WORK, text = "{page} is dropped")
+    public record Drop(Pfn page, boolean busy) implements Op {
+        @Override
+        public @Nullable Rejection guard(Machine m) {
+            Rejection rejection = isolated(m, page);
+            if (rejection != null) {
+                return rejection;
+            }
+            if (Folios.mappings(m, page) > 0) {
+                return STILL_MAPPED;
+            }
+            return m.folio(page).dirty() ? DIRTY : null;
+        }
+
+        @Override
+        public Outcome step(Machine m) {
+            if (busy || m.references(page) > Folios.expectedReferences(m.folio(page))) {
+                return Outcome.failed(Errno.EBUSY, unlocked(m, page));
+            }
+            return Outcome.ok(Folios.removeFromSwapCache(m, page));
+        }
+    }
+
+    /** Reclaim gives up on the page and unlocks it. */
+    @Operation(kernel = "folio_putback_lru", ends = WORK, text = "{page} is put back")
+    public record Putback(Pfn page) implements Op {
+        @Override
+        public @Nullable Rejection guard(Machine m) {
+            return isolated(m, page);
+        }
+
+        @Override
+        public Outcome step(Machine m) {
+            return Outcome.ok(unlocked(m, page));
+        }
+    }
+
+    private static @Nullable Rejection isolated(Machine m, Pfn page) {
+        return Guards.isolated(m, page, FolioLock.RECLAIM);
+    }
+
+    private static Machine unlocked(Machine m, Pfn page) {
+        return m.withFolio(page, m.folio(page).withLock(FolioLock.NONE));
+    }
+}

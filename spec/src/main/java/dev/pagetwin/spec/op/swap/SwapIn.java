@@ -1,0 +1,219 @@
+package dev.pagetwin.spec.op.swap;
+
+import static dev.pagetwin.spec.id.Rejection.*;
+import static dev.pagetwin.spec.op.Ends.CALL;
+import static dev.pagetwin.spec.op.Ends.WORK;
+
+import dev.pagetwin.spec.Machine;
+import dev.pagetwin.spec.Outcome;
+import dev.pagetwin.spec.Profile.Device;
+import dev.pagetwin.spec.id.Errno;
+import dev.pagetwin.spec.id.Rejection;
+import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.op.Operation;
+import dev.pagetwin.spec.op.shared.Guards;
+import dev.pagetwin.spec.op.shared.Mapping;
+import dev.pagetwin.spec.op.shared.Release;
+import dev.pagetwin.spec.op.shared.TagStorageUse;
+import dev.pagetwin.spec.state.Call.SwappingIn;
+import dev.pagetwin.spec.state.Folio;
+import dev.pagetwin.spec.state.MmId;
+import dev.pagetwin.spec.state.Pfn;
+import dev.pagetwin.spec.state.Pte;
+import dev.pagetwin.spec.state.Slot;
+import dev.pagetwin.spec.state.SlotId;
+import dev.pagetwin.spec.state.Va;
+import java.util.Objects;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/** A fault on a swap entry ({@code do_swap_page}): look the page up, read it if need be, map it. */
+public final class SwapIn {
+    private SwapIn() {}
+
+    /**
+     * A swap fault looks up the swap cache and takes a reference on the page, if any. Locks: {@code mmap_lock} (read),
+     * until the fault ends.
+     */
+    @Operation(kernel = "do_swap_page", text = "{mm} takes a swap fault at {va}")
+    public record Lookup(MmId mm, Va va) implements Op {
+        @Override
+        public @Nullable Rejection guard(Machine m) {
+            Rejection rejection = Guards.canBeginFault(m, mm, va);
+            if (rejection != null) {
+                return rejection;
+            }
+            if (!m.mm(mm).vmas().at(va).prot().readable()) {
+                return NOT_PERMITTED;
+            }
+            return m.mm(mm).swap(va) == null ? NOT_SWAPPED : null;
+        }
+
+        @Override
+        public Outcome step(Machine m) {
+            Pte.Swap entry = Guards.guaranteed(m.mm(mm).swap(va));
+            SlotId slot = entry.slot();
+            return Outcome.ok(m.withCall(mm, new SwappingIn(va, slot, m.cachedAt(slot), /* bypass= */ false)));
+        }
+    }
+
+    /**
+     * A swap fault reads the page's data from the device into the swap cache; the tags are not restored yet. The fault
+     * may bypass the swap cache if the device is synchronous, the swap count is 1, and the memory is private.
+     *
+     * @param page the frame to read into, or null if none can be allocated
+     * @param bypass whether the swap cache is skipped, which claims the slot
+     */
+    @Operation(kernel = "swap_read_folio", ends = CALL, text = "{page} is read for {mm}")
+    public record Read(MmId mm, @Nullable Pfn page, boolean bypass) implements Op {
+        @Override
+        public @Nullable Rejection guard(Machine m) {
+            Rejection rejection = needsPage(m, mm);
+            if (rejection != null) {
+                return rejection;
+            }
+            SwappingIn call = m.call(mm, SwappingIn.class);
+            Rejection unreadable = canReadSlot(m, call.slot());
+            if (unreadable != null) {
+                return unreadable;
+            }
+            if (bypass
+                    && (!bypassesSwapCache(m, call.slot())
+                            || m.mm(mm).vmas().at(call.va()).shared())) {
+                return NO_BYPASS;
+            }
+            return Guards.canAllocate(m, page, m.mm(mm).vmas().at(call.va()).mte());
+        }
+
+        @Override
+        public Outcome step(Machine m) {
+            SwappingIn call = m.call(mm, SwappingIn.class);
+            if (page == null) {
+                return Outcome.failed(Errno.ENOMEM, m.withCall(mm, null));
+            }
+            Machine read = SwapIn.read(
+                    m, call.slot(), page, 0, m.mm(mm).vmas().at(call.va()).mte(), bypass);
+            return Outcome.ok(read.withCall(mm, new SwappingIn(call.va(), call.slot(), page, bypass)));
+        }
+    }
+
+    /**
+     * Restores tags, installs the PTE and drops the swap count; fails with EAGAIN if page or PTE has changed. The page
+     * is exclusive if the swap entry was, or after swap cache bypass. {@code SWP_STABLE_WRITES} is not modelled, so
+     * writeback does not affect exclusivity. Locks: {@code mmap_lock} (read); folio lock; page table lock.
+     */
+    @Operation(kernel = "do_swap_page", ends = CALL, text = "{mm} maps the swapped-in page")
+    public record Map(MmId mm) implements Op {
+        @Override
+        public @Nullable Rejection guard(Machine m) {
+            Rejection rejection = canMap(m, mm);
+            if (rejection != null) {
+                return rejection;
+            }
+            SwappingIn call = m.call(mm, SwappingIn.class);
+            Pfn page = call.held();
+            if (call.bypass() && m.folio(page).large()) {
+                return LARGE;
+            }
+            return Mapping.waitsForTags(m, Mapping.swapInPte(m.mm(mm).vmas().at(call.va()), page));
+        }
+
+        @Override
+        public Outcome step(Machine m) {
+            SwappingIn call = m.call(mm, SwappingIn.class);
+            Pfn page = call.held();
+            boolean held = call.bypass() || Objects.equals(call.slot(), m.slotOf(page));
+            Pte.Swap entry = m.mm(mm).swap(call.va());
+            Machine out = m.withCall(mm, null);
+            if (!held || entry == null || !entry.slot().equals(call.slot())) {
+                out = Release.put(out, page);
+                return Outcome.failed(Errno.EAGAIN, call.bypass() ? Release.swapFree(out, call.slot()) : out);
+            }
+            boolean exclusive = entry.exclusive() || call.bypass();
+            return Outcome.ok(Mapping.restoreAndMap(out, mm, call.va(), page, call.slot(), exclusive));
+        }
+    }
+
+    /** Retries the fault, because another task has swapped the page in or freed the slot. */
+    @Operation(kernel = "do_swap_page", ends = WORK, text = "{mm} retries the fault")
+    public record Retry(MmId mm) implements Op {
+        @Override
+        public @Nullable Rejection guard(Machine m) {
+            Rejection rejection = needsPage(m, mm);
+            if (rejection != null) {
+                return rejection;
+            }
+            SwappingIn call = m.call(mm, SwappingIn.class);
+            return canReadSlot(m, call.slot()) == null ? SLOT_READABLE : null;
+        }
+
+        @Override
+        public Outcome step(Machine m) {
+            return Outcome.ok(m.withCall(mm, null));
+        }
+    }
+
+    static @Nullable Rejection inSwapFault(Machine m, MmId mm) {
+        if (!m.alive(mm)) {
+            return NO_SUCH_MM;
+        }
+        return m.mm(mm).call() instanceof SwappingIn ? null : NO_SUCH_CALL;
+    }
+
+    /** Preconditions for reading the slot, in a fault or in readahead. */
+    public static @Nullable Rejection canReadSlot(Machine m, SlotId slot) {
+        if (m.users(slot) == 0) {
+            return SLOT_UNUSED;
+        }
+        if (m.cachedAt(slot) != null) {
+            return CACHED;
+        }
+        return m.claimed(slot) ? SLOT_CLAIMED : null;
+    }
+
+    /** Whether swap cache bypass is allowed: a synchronous device and a swap count of 1. */
+    public static boolean bypassesSwapCache(Machine m, SlotId slot) {
+        return m.bounds().profile().device() == Device.SYNC && m.users(slot) == 1;
+    }
+
+    /** The fault has begun, and has no page yet. */
+    public static @Nullable Rejection needsPage(Machine m, MmId mm) {
+        Rejection rejection = inSwapFault(m, mm);
+        return rejection == null && m.call(mm, SwappingIn.class).page() != null ? CACHED : rejection;
+    }
+
+    /** Preconditions for mapping the page that the fault holds. */
+    public static @Nullable Rejection canMap(Machine m, MmId mm) {
+        Rejection rejection = inSwapFault(m, mm);
+        if (rejection != null) {
+            return rejection;
+        }
+        SwappingIn call = m.call(mm, SwappingIn.class);
+        if (m.mm(mm).vmas().at(call.va()).shared()) {
+            return NO_SUCH_CALL;
+        }
+        Pfn page = call.page();
+        if (page == null) {
+            return NOT_CACHED;
+        }
+        return m.folio(page).locked() ? FOLIO_LOCKED : null;
+    }
+
+    /**
+     * Reads the slots into a new folio, with or without the swap cache. Tags are restored when it is mapped.
+     *
+     * @param tagged whether they are read for a tagged VMA
+     */
+    public static Machine read(Machine m, SlotId first, Pfn page, int order, boolean tagged, boolean bypass) {
+        Folio folio = Folio.of(order).withSlot(bypass ? null : first);
+        Machine out = TagStorageUse.allocateFolio(m, page, folio, tagged);
+        for (int i = 0; i < folio.pages(); i++) {
+            Slot slot = m.slot(first.plus(i));
+            out = out.withPage(page.plus(i), m.blank().withData(slot.expected().data()));
+            if (!bypass) {
+                out = out.withSlot(
+                        first.plus(i), slot.withExpected(slot.expected().withData(0)));
+            }
+        }
+        return out;
+    }
+}

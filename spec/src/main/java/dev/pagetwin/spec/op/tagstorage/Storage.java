@@ -1,0 +1,226 @@
+package dev.pagetwin.spec.op.tagstorage;
+
+import static dev.pagetwin.spec.id.Rejection.*;
+import static dev.pagetwin.spec.op.Actor.PROGRAM;
+import static dev.pagetwin.spec.op.Ends.WORK;
+
+import dev.pagetwin.spec.Machine;
+import dev.pagetwin.spec.Outcome;
+import dev.pagetwin.spec.id.Errno;
+import dev.pagetwin.spec.id.Rejection;
+import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.op.Operation;
+import dev.pagetwin.spec.op.large.Large;
+import dev.pagetwin.spec.op.shared.Guards;
+import dev.pagetwin.spec.op.shared.Mapping;
+import dev.pagetwin.spec.op.shared.Release;
+import dev.pagetwin.spec.op.vma.Mprotect;
+import dev.pagetwin.spec.state.Call.Reserving;
+import dev.pagetwin.spec.state.Folio;
+import dev.pagetwin.spec.state.MmId;
+import dev.pagetwin.spec.state.Pfn;
+import dev.pagetwin.spec.state.Pte;
+import dev.pagetwin.spec.state.Va;
+import java.util.List;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * Dynamic tag storage, which holds data until it is needed for tags. A tagged PTE whose page has no storage is
+ * fault-on-access: the fault reserves storage (migrating data out), migrates the folio, or raises a signal.
+ */
+public final class Storage {
+    /** Attempts to reserve a busy block ({@code -EBUSY} from {@code cma_alloc_range}). */
+    public static final int TRIES = 3;
+
+    private Storage() {}
+
+    /**
+     * A fault finds that the page now has tag storage. Restores the VMA's permissions, subject to COW, and zeroes the
+     * tags of an untagged page. Locks: {@code mmap_lock} (read); page table lock.
+     */
+    @Operation(
+            kernel = "arch_do_page_fault_on_access",
+            ends = WORK,
+            text = "{mm} finds that its page at {va} has tag storage")
+    public record Map(MmId mm, Va va) implements Op {
+        @Override
+        public @Nullable Rejection guard(Machine m) {
+            Rejection rejection = StorageFaults.waitsForStorage(m, mm, va);
+            if (rejection != null) {
+                return rejection;
+            }
+            Pte.Present target = Mprotect.withVmaAttributes(
+                    m, m.mm(mm).presentAt(va), m.mm(mm).vmas().at(va));
+            return m.hasStorage(target.page()) ? Mapping.waitsForTags(m, target) : NO_STORAGE;
+        }
+
+        @Override
+        public Outcome step(Machine m) {
+            Pte.Present entry = m.mm(mm).presentAt(va);
+            return Outcome.ok(Mapping.setPte(
+                    m,
+                    mm,
+                    va,
+                    Mprotect.withVmaAttributes(m, entry, m.mm(mm).vmas().at(va))));
+        }
+    }
+
+    /**
+     * A fault or ptrace starts to reserve tag storage for a folio. Its blocks that are already reserved stay so; the
+     * others accept no new data. Locks: {@code mmap_lock} (read), and the mutex of tag storage, until the last claim.
+     */
+    @Operation(kernel = "reserve_tag_storage", text = "{mm} reserves tag storage for {va}")
+    public record Reserve(MmId mm, Va va) implements Op {
+        @Override
+        public @Nullable Rejection guard(Machine m) {
+            Rejection rejection = Guards.canBeginFault(m, mm, va);
+            if (rejection != null) {
+                return rejection;
+            }
+            Pte.Present entry = m.mm(mm).present(va);
+            if (entry == null) {
+                return NOT_PRESENT;
+            }
+            if (!entry.tagged()) {
+                return NOT_TAGGED;
+            }
+            if (m.mm(mm).pmdMapped(va)) {
+                return PMD_MAPPED;
+            }
+            if (m.hasStorage(entry.page())) {
+                return HAS_STORAGE;
+            }
+            if (!m.pagesOf(entry.page()).stream().allMatch(m::taggable)) {
+                return NOT_TAGGABLE;
+            }
+            if (m.claim() != null) {
+                return STORAGE_LOCKED;
+            }
+            // Linux takes the folio lock only after it has allocated the migration destination.
+            Folio folio = m.folio(entry.page());
+            return folio.locked() && !folio.awaitsCopy() ? FOLIO_LOCKED : null;
+        }
+
+        @Override
+        public Outcome step(Machine m) {
+            Pfn page = m.mm(mm).presentAt(va).page();
+            return Outcome.ok(
+                    m.withCall(mm, new Reserving(va, page, m.blocks(page).get(0), 0)));
+        }
+    }
+
+    /**
+     * Reserves the folio's next tag storage block, which must hold no data. With the last block, all pages get tag
+     * storage and their tags are restored in the same step. The folio of a {@link TaggedAlloc} is then mapped.
+     */
+    @Operation(kernel = "tag_storage_reserve_block", ends = WORK, text = "{mm} reserves a block")
+    public record Claim(MmId mm) implements Op {
+        @Override
+        public @Nullable Rejection guard(Machine m) {
+            Rejection rejection = StorageFaults.inReservation(m, mm);
+            if (rejection != null) {
+                return rejection;
+            }
+            return m.empty(m.call(mm, Reserving.class).next()) ? null : BLOCK_IN_USE;
+        }
+
+        @Override
+        public Outcome step(Machine m) {
+            Reserving call = m.call(mm, Reserving.class);
+            List<Pfn> blocks = m.blocks(call.page());
+            int next = blocks.indexOf(call.next()) + 1;
+            if (next < blocks.size()) {
+                return Outcome.ok(m.withCall(mm, call.at(blocks.get(next), 0)));
+            }
+            Machine out = m.withStorage(call.page()).withCall(mm, null);
+            return Outcome.ok(
+                    call.allocating()
+                            ? Large.mapZeroed(out, mm, call.va(), call.page())
+                            : Release.put(out, call.page()));
+        }
+    }
+
+    /** Why a block cannot be claimed. */
+    public enum Why {
+        /** A page in it cannot migrate: it is pinned or referenced. */
+        BUSY,
+        /** A fatal signal came. */
+        SIGNAL,
+        /** No memory to record the reservation. */
+        NOMEM
+    }
+
+    /**
+     * Reserving the next block fails. A busy block is retried (EAGAIN); after the last attempt the reservation is
+     * undone and the folio is isolated for migration (EBUSY). If it is pinned, the result is EFAULT. A
+     * {@link TaggedAlloc} instead frees its folio (ENOMEM).
+     */
+    @Operation(kernel = "reserve_tag_storage", ends = WORK, text = "{mm} cannot reserve a block: {why}")
+    public record Fail(MmId mm, Why why) implements Op {
+        @Override
+        public @Nullable Rejection guard(Machine m) {
+            Rejection rejection = StorageFaults.inReservation(m, mm);
+            if (rejection != null) {
+                return rejection;
+            }
+            boolean moves = m.empty(m.call(mm, Reserving.class).next());
+            return why == Why.BUSY && moves ? CANNOT_FAIL : null;
+        }
+
+        @Override
+        public Outcome step(Machine m) {
+            Reserving call = m.call(mm, Reserving.class);
+            if (why == Why.BUSY && call.tries() + 1 < TRIES) {
+                Reserving again = call.at(call.next(), call.tries() + 1);
+                return Outcome.failed(Errno.EAGAIN, m.withCall(mm, again));
+            }
+            Machine out = Release.put(m.withCall(mm, null), call.page());
+            if (why != Why.BUSY || call.allocating()) {
+                return Outcome.failed(why == Why.SIGNAL ? Errno.EINTR : Errno.ENOMEM, out);
+            }
+            return StorageFaults.isolatedForMigration(out, call.page());
+        }
+    }
+
+    /**
+     * A fault finds a page that cannot be tagged because it is tag storage itself, and isolates its folio for migration
+     * (EBUSY). If it is pinned, the result is EFAULT. Locks: {@code mmap_lock} (read); folio lock.
+     */
+    @Operation(kernel = "arch_do_page_fault_on_access", text = "{mm} must migrate {va} out of tag storage")
+    public record Evacuate(MmId mm, Va va) implements Op {
+        @Override
+        public @Nullable Rejection guard(Machine m) {
+            Rejection rejection = StorageFaults.waitsForStorage(m, mm, va);
+            if (rejection != null) {
+                return rejection;
+            }
+            Pfn page = m.mm(mm).presentAt(va).page();
+            return m.pagesOf(page).stream().allMatch(m::taggable) ? TAGGABLE : null;
+        }
+
+        @Override
+        public Outcome step(Machine m) {
+            return StorageFaults.isolatedForMigration(m, m.mm(mm).presentAt(va).page());
+        }
+    }
+
+    /**
+     * Takes a short-term pin on a private page ({@code pin_user_pages} without {@code FOLL_LONGTERM}, as direct I/O and
+     * vmsplice do). Unlike {@code pin}, it accepts a tag storage page, whose block cannot be claimed until the pin is
+     * gone.
+     *
+     * @param write whether the device may write, for which the PTE has to be writable
+     */
+    @Operation(kernel = "pin_user_pages", by = PROGRAM, text = "{mm} pins its page at {va} for a short time")
+    public record Pin(MmId mm, Va va, boolean write) implements Op {
+        @Override
+        public @Nullable Rejection guard(Machine m) {
+            return dev.pagetwin.spec.op.fork.Pin.canPin(m, mm, va, write);
+        }
+
+        @Override
+        public Outcome step(Machine m) {
+            return new dev.pagetwin.spec.op.fork.Pin(mm, va, write).step(m);
+        }
+    }
+}

@@ -1,0 +1,245 @@
+package dev.pagetwin.spec.op.vma;
+
+import static dev.pagetwin.spec.id.Rejection.*;
+import static dev.pagetwin.spec.op.Actor.PROGRAM;
+import static dev.pagetwin.spec.op.Ends.CALL;
+import static dev.pagetwin.spec.op.Ends.WORK;
+
+import dev.pagetwin.spec.Bounds;
+import dev.pagetwin.spec.Machine;
+import dev.pagetwin.spec.Outcome;
+import dev.pagetwin.spec.id.Errno;
+import dev.pagetwin.spec.id.Rejection;
+import dev.pagetwin.spec.id.ZapReason;
+import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.op.Operation;
+import dev.pagetwin.spec.op.shared.Guards;
+import dev.pagetwin.spec.op.shared.PmdMappings;
+import dev.pagetwin.spec.state.Call.Moving;
+import dev.pagetwin.spec.state.Content;
+import dev.pagetwin.spec.state.Leaf;
+import dev.pagetwin.spec.state.Mm;
+import dev.pagetwin.spec.state.MmId;
+import dev.pagetwin.spec.state.Pte;
+import dev.pagetwin.spec.state.Va;
+import dev.pagetwin.spec.state.Vma;
+import java.util.List;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * Resizes part of a VMA in place, or moves it. A move unmaps the destination and any truncated tail
+ * ({@code mremap.clear}), moves the PTEs one by one ({@code mremap.move-pte}), then removes the old VMA. A failure does
+ * not restore the destination or the tail. The kernel detects a range that spans VMAs only after unmapping the
+ * destination; the model rejects the whole call. Locks: {@code mmap_lock} (write), until the last PTE.
+ *
+ * @param len pages, at least 1
+ * @param size the new length in pages, at least 1
+ * @param to the new address ({@code MREMAP_FIXED}), or null to resize in place
+ */
+@Operation(kernel = "sys_mremap", by = PROGRAM, text = "{mm}: mremap on {va}")
+public record Mremap(
+        MmId mm, Va va, int len, int size, @Nullable Va to) implements Op {
+    @Override
+    public @Nullable Rejection guard(Machine m) {
+        Rejection rejection = Guards.canBeginRangeCall(m, mm, va, len);
+        if (rejection != null) {
+            return rejection;
+        }
+        if (!m.bounds().inRange(to == null ? va : to, size)) {
+            return OUT_OF_RANGE;
+        }
+        if (to != null && overlaps(to)) {
+            return OVERLAPS;
+        }
+        if (to == null && size <= len) {
+            return null;
+        }
+        Vma vma = m.mm(mm).vmas().at(va);
+        if (vma.offset() != null && !m.bounds().inFile(vma.offset(), size)) {
+            return OUT_OF_RANGE;
+        }
+        for (int i = 1; i < Math.min(len, size); i++) {
+            if (!m.mm(mm).vmas().at(va.plus(i)).equals(vma.plus(i))) {
+                return SPANS_VMAS;
+            }
+        }
+        return to == null ? growGuard(m) : null;
+    }
+
+    private @Nullable Rejection growGuard(Machine m) {
+        for (int i = len; i < size; i++) {
+            if (m.mm(mm).vmas().has(va.plus(i))) {
+                return ALREADY_MAPPED;
+            }
+        }
+        return null;
+    }
+
+    private boolean overlaps(Va place) {
+        return place.index() < va.index() + len && va.index() < place.index() + size;
+    }
+
+    @Override
+    public Outcome step(Machine m) {
+        if (to != null) {
+            return Outcome.ok(begin(m, new Moving(va, len, to, size)));
+        }
+        if (size < len) {
+            return Outcome.ok(Zap.begin(m, mm, va.plus(size), Guards.last(va, len), ZapReason.MUNMAP));
+        }
+        return Outcome.ok(
+                withVmas(m, mm, va.plus(len), size - len, m.mm(mm).vmas().at(va), len));
+    }
+
+    /** Removes the VMAs of the destination and the tail; their PTEs are cleared next. */
+    private Machine begin(Machine m, Moving call) {
+        Machine split = split(m, call);
+        Mm space = split.mm(mm);
+        for (Va page : m.bounds().vaIds()) {
+            if (call.clears(page)) {
+                space = space.withVmas(space.vmas().without(page));
+                if (!space.ptes().has(page)) {
+                    space = space.withGhost(space.ghost().without(page));
+                }
+            }
+        }
+        return startIfClear(split.withMm(mm, space), mm, call);
+    }
+
+    /** Splits PMD mappings that cross a range boundary or would be misaligned at the destination. */
+    private Machine split(Machine m, Moving call) {
+        Machine out = PmdMappings.splitAcross(m, mm, call.to(), Guards.last(call.to(), size));
+        out = PmdMappings.splitAcross(
+                PmdMappings.splitAcross(out, mm, va, Guards.last(va, len)), mm, va, call.lastMoved());
+        for (Va page = va; page.index() <= call.lastMoved().index(); page = page.plus(1)) {
+            boolean fits =
+                    Bounds.aligned(call.to().index() - va.index(), m.bounds().order(), Integer.MAX_VALUE);
+            if (!fits) {
+                out = PmdMappings.split(out, mm, page);
+            }
+        }
+        return out;
+    }
+
+    /** Once the destination is clear, creates the new VMA ({@code copy_vma}) and starts moving PTEs. */
+    private static Machine startIfClear(Machine m, MmId mm, Moving call) {
+        if (toClear(m, mm, call) != null) {
+            return m.withCall(mm, call);
+        }
+        Machine out = withVmas(m, mm, call.to(), call.size(), m.mm(mm).vmas().at(call.from()), 0);
+        return proceed(out, mm, call, call.from());
+    }
+
+    /** Maps {@code count} unpopulated pages that continue the VMA from its page {@code from}. */
+    private static Machine withVmas(Machine m, MmId mm, Va first, int count, Vma vma, int from) {
+        Mm space = m.mm(mm);
+        for (int i = 0; i < count; i++) {
+            Va page = first.plus(i);
+            space = space.withVmas(space.vmas().with(page, vma.plus(from + i)));
+            if (!vma.shared()) {
+                space = space.withGhost(space.ghost().with(page, m.zeroContent()));
+            }
+        }
+        return m.withMm(mm, space);
+    }
+
+    private static @Nullable Va toClear(Machine m, MmId mm, Moving call) {
+        for (Va page : m.mm(mm).ptes().keys()) {
+            if (call.clears(page)) {
+                return page;
+            }
+        }
+        return null;
+    }
+
+    /** Advances to the next PTE to move, or removes the old VMA and ends the call. */
+    private static Machine proceed(Machine m, MmId mm, Moving call, Va from) {
+        Mm space = m.mm(mm);
+        Va next = space.firstPopulated(from, call.lastMoved());
+        if (next != null) {
+            return m.withCall(mm, call.at(next));
+        }
+        for (int i = 0; i < call.len(); i++) {
+            Va page = call.from().plus(i);
+            space = space.withVmas(space.vmas().without(page))
+                    .withGhost(space.ghost().without(page));
+        }
+        return m.withMm(mm, space.withCall(null));
+    }
+
+    private static @Nullable Moving moving(Machine m, MmId mm) {
+        return m.mm(mm).call() instanceof Moving call ? call : null;
+    }
+
+    /** Zaps one PTE of the mremap destination or truncated tail. Locks: the page table lock. */
+    @Operation(kernel = "zap_pte_range", ends = WORK, text = "mremap zaps a PTE of {mm}")
+    public record Clear(MmId mm) implements Op {
+        @Override
+        public @Nullable Rejection guard(Machine m) {
+            if (!m.alive(mm)) {
+                return NO_SUCH_MM;
+            }
+            Moving call = moving(m, mm);
+            return call == null || call.next() != null ? NO_SUCH_CALL : null;
+        }
+
+        @Override
+        public Outcome step(Machine m) {
+            Moving call = m.call(mm, Moving.class);
+            Va page = toClear(m, mm, call);
+            Machine out = page == null ? m : Zap.zapPteOrPmd(m, mm, page, ZapReason.MUNMAP);
+            return Outcome.ok(startIfClear(out, mm, call));
+        }
+    }
+
+    /**
+     * Moves the next PTE unchanged, unless reclaim has cleared it. A PMD mapping moves whole ({@code move_huge_pmd}).
+     * If page table allocation fails, mremap rolls back and fails with ENOMEM. Locks: both page table locks.
+     *
+     * @param table whether the destination page table can be allocated
+     */
+    @Operation(kernel = "move_ptes", ends = CALL, text = "mremap moves a PTE of {mm}")
+    public record MovePte(MmId mm, Alloc table) implements Op {
+        @Override
+        public @Nullable Rejection guard(Machine m) {
+            if (!m.alive(mm)) {
+                return NO_SUCH_MM;
+            }
+            Moving call = moving(m, mm);
+            if (call == null || call.next() == null) {
+                return NO_SUCH_CALL;
+            }
+            return table.injects() && call.back() ? CANNOT_FAIL : null;
+        }
+
+        @Override
+        public Outcome step(Machine m) {
+            Moving call = m.call(mm, Moving.class);
+            if (table.injects()) {
+                Moving rollback = call.reversed();
+                return Outcome.failed(Errno.ENOMEM, proceed(m, mm, rollback, rollback.from()));
+            }
+            Va from = Guards.guaranteed(call.next());
+            Mm space = m.mm(mm);
+            Leaf leaf = space.leaves().get(from);
+            Mm moved = leaf == null ? space : space.withoutLeaf(from).withLeaf(call.target(from), leaf);
+            List<Va> pages = space.pagesAt(from);
+            for (Va page : pages) {
+                moved = moved(m, moved, page, call.target(page));
+            }
+            return Outcome.ok(proceed(m.withMm(mm, moved), mm, call, from.plus(pages.size())));
+        }
+
+        private static Mm moved(Machine m, Mm space, Va from, Va to) {
+            Pte pte = space.ptes().get(from);
+            if (pte == null) {
+                return space;
+            }
+            Content stored = space.ghost().get(from);
+            Mm moved = space.withoutPte(from).withPte(to, pte).withPinDisplaced(from);
+            return stored == null
+                    ? moved
+                    : moved.withGhost(moved.ghost().with(from, m.zeroContent()).with(to, stored));
+        }
+    }
+}
