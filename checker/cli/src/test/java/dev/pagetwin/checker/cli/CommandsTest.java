@@ -199,7 +199,7 @@ class CommandsTest {
         CliRun result = CliRun.of("show", FAST.get(0));
         assertThat(result)
                 .isEqualTo(CliRun.of(
-                        "show", Counterexamples.directory().resolve("mte").resolve(FAST.get(0) + ".cex")));
+                        "show", SeededBugs.named(FAST.get(0)).file()));
         assertThat(result.out()).contains("A a process; v0 a virtual page; p0 a page frame; s0 a swap slot");
     }
 
@@ -238,7 +238,7 @@ class CommandsTest {
     @Test
     void shrinkingKeepsTheUserVisibleEffect() throws Exception {
         Counterexample cex =
-                Counterexamples.load(Counterexamples.directory().resolve("mte/unuse-restore-skips-prot-none.cex"));
+                Counterexamples.load(Counterexamples.directory().resolve("mte/swap/unuse-restore-skips-prot-none.cex"));
         Design design = Objects.requireNonNull(SeededBugs.named("unuse-restore-skips-prot-none"))
                 .design();
         List<Op> ops = new ArrayList<>(cex.ops());

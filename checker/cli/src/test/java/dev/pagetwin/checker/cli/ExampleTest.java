@@ -269,7 +269,7 @@ class ExampleTest {
         assertThatThrownBy(test::fixedCounterexamplesPass)
                 .isInstanceOf(AssertionError.class)
                 .hasMessageContaining(directory + ": found no .cex file");
-        Files.copy(ROOT.resolve("counterexamples/mte/unuse-forgets-restore.cex"), directory.resolve("unuse.cex"));
+        Files.copy(ROOT.resolve("counterexamples/mte/swap/unuse-forgets-restore.cex"), directory.resolve("unuse.cex"));
         test.fixedCounterexamplesPass();
     }
 

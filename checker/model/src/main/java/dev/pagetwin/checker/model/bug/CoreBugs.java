@@ -26,77 +26,77 @@ final class CoreBugs {
     private CoreBugs() {}
 
     static final List<SeededBug> ALL = List.of(
-            bug("stg-writes-first-granule", "medium", "ContentChangesAsRequested")
+            bug("access", "stg-writes-first-granule", "medium", "ContentChangesAsRequested")
                     .in(Stg.class, k -> new Stg(k) {
                         @Override
                         public long stg(int mm, int va, int granule, int tag) {
                             return super.stg(mm, va, 0, tag);
                         }
                     }),
-            bug("swapoff-keeps-slot-cache", "small-mix", "SlotIsWellFormed").in(Swapoff.class, k -> new Swapoff(k) {
+            bug("swap", "swapoff-keeps-slot-cache", "small-mix", "SlotIsWellFormed").in(Swapoff.class, k -> new Swapoff(k) {
                 @Override
                 protected void drain() {}
             }),
-            bug("fork-forgets-swap-duplicate", "swap+fork", "SwapCountMatchesEntries")
+            bug("fork", "fork-forgets-swap-duplicate", "swap+fork", "SwapCountMatchesEntries")
                     .in(Fork.class, k -> new Fork(k) {
                         @Override
                         protected boolean duplicate(int slot) {
                             return true;
                         }
                     }),
-            bug("fork-skips-swap-entries", "swap+fork", "EmptyEntryReadsZero").in(Fork.class, k -> new Fork(k) {
+            bug("fork", "fork-skips-swap-entries", "swap+fork", "EmptyEntryReadsZero").in(Fork.class, k -> new Fork(k) {
                 @Override
                 protected void copySwap(int mm, int child, int va, long pte) {
                     setParent(mm, va, PteCodec.swapShared(pte));
                 }
             }),
-            bug("fork-ignores-wipeonfork", "fork+zero-page", AGREEMENT).in(Fork.class, k -> new Fork(k) {
+            bug("fork", "fork-ignores-wipeonfork", "fork+zero-page", AGREEMENT).in(Fork.class, k -> new Fork(k) {
                 @Override
                 protected boolean needsCopy(int mm, int va) {
                     return !VmaFlags.shared(k.mms.vma(mm, Ids.vpn(va)));
                 }
             }),
-            bug("fork-keeps-write", "swap+fork", "WritablePageHasOneOwner").in(Fork.class, k -> new Fork(k) {
+            bug("fork", "fork-keeps-write", "swap+fork", "WritablePageHasOneOwner").in(Fork.class, k -> new Fork(k) {
                 @Override
                 protected long wrprotect(long pte) {
                     return pte;
                 }
             }),
-            bug("cow-reuses-shared-page", "swap+fork", "WritablePageHasOneOwner")
+            bug("fork", "cow-reuses-shared-page", "swap+fork", "WritablePageHasOneOwner")
                     .in(Cow.class, k -> new Cow(k) {
                         @Override
                         protected boolean reusable(int pfn) {
                             return true;
                         }
                     }),
-            visible("cow-forgets-data", "fork+pin", "ProgramReadsItsData").in(Cow.class, k -> new Cow(k) {
+            visible("fork", "cow-forgets-data", "fork+pin", "ProgramReadsItsData").in(Cow.class, k -> new Cow(k) {
                 @Override
                 protected void copyPage(int to, int from, boolean tagged) {
                     copyTags(to, from, tagged);
                 }
             }),
-            visible("mprotect-makes-shared-writable", "fork+mprotect", "WritablePageHasOneOwner")
+            visible("vma", "mprotect-makes-shared-writable", "fork+mprotect", "WritablePageHasOneOwner")
                     .in(Mprotect.class, k -> new Mprotect(k) {
                         @Override
                         protected boolean isExclusive(int pfn) {
                             return true;
                         }
                     }),
-            bug("cow-map-forgets-put", "swap+fork", "RefcountMatchesReferences").in(Cow.class, k -> new Cow(k) {
+            bug("fork", "cow-map-forgets-put", "swap+fork", "RefcountMatchesReferences").in(Cow.class, k -> new Cow(k) {
                 @Override
                 protected void replace(int mm, int va, long pte, int from, int to) {
                     super.replace(mm, va, pte, from, to);
                     k.frames.get(from);
                 }
             }),
-            bug("cow-map-forgets-pte-same", "swap+fork", "SwapCountMatchesEntries")
+            bug("fork", "cow-map-forgets-pte-same", "swap+fork", "SwapCountMatchesEntries")
                     .in(Cow.class, k -> new Cow(k) {
                         @Override
                         protected boolean unchanged(long pte, int from) {
                             return true;
                         }
                     }),
-            bug("cow-map-puts-original-twice", "swap+fork", "MappedPageIsAllocated")
+            bug("fork", "cow-map-puts-original-twice", "swap+fork", "MappedPageIsAllocated")
                     .in(Cow.class, k -> new Cow(k) {
                         @Override
                         protected void replace(int mm, int va, long pte, int from, int to) {
@@ -104,15 +104,15 @@ final class CoreBugs {
                             k.release.put(from);
                         }
                     }),
-            bug("zap-forgets-mapcount", "tiny-swap", "MapcountMatchesMappings").in(Zap.class, k -> new Zap(k) {
+            bug("vma", "zap-forgets-mapcount", "tiny-swap", "MapcountMatchesMappings").in(Zap.class, k -> new Zap(k) {
                 @Override
                 protected void removeRmap(int pfn) {}
             }),
-            bug("zap-forgets-swap-free", "tiny-sync", "SlotInUseIsReferenced").in(Zap.class, k -> new Zap(k) {
+            bug("swap", "zap-forgets-swap-free", "tiny-sync", "SlotInUseIsReferenced").in(Zap.class, k -> new Zap(k) {
                 @Override
                 protected void swapFree(int slot) {}
             }),
-            bug("swap-free-forgets-cache", "tiny-sync", "CachedSlotIsInUse").in(Release.class, k -> new Release(k) {
+            bug("swap", "swap-free-forgets-cache", "tiny-sync", "CachedSlotIsInUse").in(Release.class, k -> new Release(k) {
                 @Override
                 public void swapFree(int slot) {
                     super.swapFree(slot);
@@ -121,7 +121,7 @@ final class CoreBugs {
                     }
                 }
             }),
-            bug("free-swap-ignores-users", "tiny-sync", "SwapEntrySlotIsInUse")
+            bug("swap", "free-swap-ignores-users", "tiny-sync", "SwapEntrySlotIsInUse")
                     .in(FreeSwap.class, k -> new FreeSwap(k) {
                         @Override
                         protected boolean hasUsers(int slot) {
@@ -131,30 +131,30 @@ final class CoreBugs {
                             return false;
                         }
                     }),
-            bug("readahead-ignores-cache", "tiny-sync", "SlotHasOnePage").in(Readahead.class, k -> new Readahead(k) {
+            bug("swap", "readahead-ignores-cache", "tiny-sync", "SlotHasOnePage").in(Readahead.class, k -> new Readahead(k) {
                 @Override
                 protected @Nullable Rejection unreadable(int slot) {
                     Rejection rejection = super.unreadable(slot);
                     return rejection == Rejection.CACHED ? null : rejection;
                 }
             }),
-            bug("drop-ignores-references", "tiny-sync", "StepGivesUpOnConflict").in(Reclaim.class, k -> new Reclaim(k) {
+            bug("swap", "drop-ignores-references", "tiny-sync", "StepGivesUpOnConflict").in(Reclaim.class, k -> new Reclaim(k) {
                 @Override
                 protected boolean hasExtraReference(int pfn, boolean busy) {
                     return false;
                 }
             }),
-            bug("drop-of-dirty-page", "tiny-swap", "NoLostData").in(Reclaim.class, k -> new Reclaim(k) {
+            bug("swap", "drop-of-dirty-page", "tiny-swap", "NoLostData").in(Reclaim.class, k -> new Reclaim(k) {
                 @Override
                 protected boolean needsWriteback(int pfn) {
                     return false;
                 }
             }),
-            bug("unmap-loses-dirty", "tiny-swap", "DirtyPageIsWrittenBack").in(Reclaim.class, k -> new Reclaim(k) {
+            bug("swap", "unmap-loses-dirty", "tiny-swap", "DirtyPageIsWrittenBack").in(Reclaim.class, k -> new Reclaim(k) {
                 @Override
                 protected void keepDirty(long pte, int pfn) {}
             }),
-            bug("end-writeback-clears-dirty", "tiny-swap", AGREEMENT).in(Reclaim.class, k -> new Reclaim(k) {
+            bug("swap", "end-writeback-clears-dirty", "tiny-swap", AGREEMENT).in(Reclaim.class, k -> new Reclaim(k) {
                 @Override
                 protected void written(int pfn) {
                     super.written(pfn);

@@ -13,7 +13,7 @@ final class HugeBugs {
     private HugeBugs() {}
 
     static final List<SeededBug> ALL = List.of(
-            bug("pmd-split-keeps-head-tags-only", "mprotect+thp", "ExposedTagsAreValid")
+            bug("large", "pmd-split-keeps-head-tags-only", "mprotect+thp", "ExposedTagsAreValid")
                     .in(Pmd.class, k -> new Pmd(k) {
                         @Override
                         protected long pteAfterSplit(long pte, int distance) {
@@ -23,12 +23,12 @@ final class HugeBugs {
                             return pte;
                         }
                     }),
-            bug("pmd-split-forgets-references", "mprotect+thp", "RefcountMatchesReferences")
+            bug("large", "pmd-split-forgets-references", "mprotect+thp", "RefcountMatchesReferences")
                     .in(Pmd.class, k -> new Pmd(k) {
                         @Override
                         protected void getMappings(int pfn, int more) {}
                     }),
-            bug("pmd-fault-tags-head-only", "mprotect+thp", "ExposedTagsAreValid")
+            bug("large", "pmd-fault-tags-head-only", "mprotect+thp", "ExposedTagsAreValid")
                     .in(Pmd.class, k -> new Pmd(k) {
                         @Override
                         protected void syncTags(int mm, int va, long pte, int distance) {
@@ -37,7 +37,7 @@ final class HugeBugs {
                             }
                         }
                     }),
-            bug("pmd-protect-forgets-tags", "mprotect+thp", "ExposedTagsAreValid")
+            bug("large", "pmd-protect-forgets-tags", "mprotect+thp", "ExposedTagsAreValid")
                     .from("synthetic, based on commit adfb6609c680")
                     .in(Pmd.class, k -> new Pmd(k) {
                         @Override
@@ -45,11 +45,11 @@ final class HugeBugs {
                             k.mms.setPmd(mm, va, pte);
                         }
                     }),
-            bug("pmd-part-unmapped-unsplit", "zap+thp", "PmdMapsOneFolio").in(Pmd.class, k -> new Pmd(k) {
+            bug("large", "pmd-part-unmapped-unsplit", "zap+thp", "PmdMapsOneFolio").in(Pmd.class, k -> new Pmd(k) {
                 @Override
                 public void splitAcross(int mm, int first, int last) {}
             }),
-            bug("pmd-zap-unmaps-migration-entry", "tiny-pmd-migrate", "MapcountMatchesMappings")
+            bug("large", "pmd-zap-unmaps-migration-entry", "tiny-pmd-migrate", "MapcountMatchesMappings")
                     .in(Pmd.class, k -> new Pmd(k) {
                         @Override
                         protected void zapMigration(int pfn) {
@@ -58,12 +58,12 @@ final class HugeBugs {
                             }
                         }
                     }),
-            bug("pmd-fork-keeps-exclusive", "fork+migration+thp", "ExclusivePageHasOneOwner")
+            bug("large", "pmd-fork-keeps-exclusive", "fork+migration+thp", "ExclusivePageHasOneOwner")
                     .in(Pmd.class, k -> new Pmd(k) {
                         @Override
                         protected void clearExclusive(int pfn, int pages) {}
                     }),
-            bug("pmd-split-writable-migration-entry", "fork+migration+thp", "WritablePageHasOneOwner")
+            bug("large", "pmd-split-writable-migration-entry", "fork+migration+thp", "WritablePageHasOneOwner")
                     .in(Pmd.class, k -> new Pmd(k) {
                         @Override
                         protected long pteAfterSplit(long pte, int distance) {
@@ -75,14 +75,14 @@ final class HugeBugs {
                                     : pte;
                         }
                     }),
-            bug("pmd-move-leaves-old", "mremap+thp", "PmdMapsOneFolio").in(Pmd.class, k -> new Pmd(k) {
+            bug("large", "pmd-move-leaves-old", "mremap+thp", "PmdMapsOneFolio").in(Pmd.class, k -> new Pmd(k) {
                 @Override
                 protected void clearOld(int mm, int from) {
                     super.clearOld(mm, from);
                     k.mms.setLeaf(mm, from, true);
                 }
             }),
-            bug("pmd-move-splits-aligned", "mremap+thp", "PmdIsSplitOnlyIfNeeded")
+            bug("large", "pmd-move-splits-aligned", "mremap+thp", "PmdIsSplitOnlyIfNeeded")
                     .in(Mremap.class, k -> new Mremap(k) {
                         @Override
                         protected void splitHuge(int mm, int va, int len, int size, int to) {
@@ -92,7 +92,7 @@ final class HugeBugs {
                             }
                         }
                     }),
-            visible("pmd-protect-loses-dirty", "mprotect+thp+madv-free", "EmptyEntryReadsZero")
+            visible("large", "pmd-protect-loses-dirty", "mprotect+thp+madv-free", "EmptyEntryReadsZero")
                     .from("fixed in Linux 6.12.111 by \"x86/mm: Fix user-space data loss with MADV_FREE and THP\"")
                     .in(Pmd.class, k -> new Pmd(k) {
                         @Override

@@ -11,7 +11,7 @@ final class KsmBugs {
     private KsmBugs() {}
 
     static final List<SeededBug> ALL = List.of(
-            bug("ksm-compares-data-only", "swap+ksm", "ProgramReadsItsTags")
+            bug("fork", "ksm-compares-data-only", "swap+ksm", "ProgramReadsItsTags")
                     .from("prevented by commit 4d1a8a2dc0f4")
                     .in(Ksm.class, k -> new Ksm(k) {
                         @Override
@@ -19,7 +19,7 @@ final class KsmBugs {
                             return true;
                         }
                     }),
-            bug("ksm-zero-ignores-tags", "swap+ksm", "ZeroPageReadsZero")
+            bug("fork", "ksm-zero-ignores-tags", "swap+ksm", "ZeroPageReadsZero")
                     .from("synthetic: a KSM variant of the bug fixed by commit 1ce6473d17e7")
                     .in(Ksm.class, k -> new Ksm(k) {
                         @Override
@@ -27,20 +27,20 @@ final class KsmBugs {
                             return k.frames.data(pfn) == 0;
                         }
                     }),
-            bug("ksm-merges-writable-page", "swap+ksm", "WritablePageHasOneOwner")
+            bug("fork", "ksm-merges-writable-page", "swap+ksm", "WritablePageHasOneOwner")
                     .in(Ksm.class, k -> new Ksm(k) {
                         @Override
                         protected boolean isKsm(int pfn) {
                             return true;
                         }
                     }),
-            bug("ksm-protect-ignores-references", "swap+ksm", AGREEMENT).in(Ksm.class, k -> new Ksm(k) {
+            bug("fork", "ksm-protect-ignores-references", "swap+ksm", AGREEMENT).in(Ksm.class, k -> new Ksm(k) {
                 @Override
                 protected boolean hasExtraReference(int pfn, boolean busy) {
                     return false;
                 }
             }),
-            bug("ksm-forgets-reference", "swap+ksm", "RefcountMatchesReferences")
+            bug("fork", "ksm-forgets-reference", "swap+ksm", "RefcountMatchesReferences")
                     .in(Ksm.class, k -> new Ksm(k) {
                         @Override
                         protected void getMerged(int pfn) {}

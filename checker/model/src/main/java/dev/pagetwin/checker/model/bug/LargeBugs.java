@@ -23,7 +23,7 @@ final class LargeBugs {
     private LargeBugs() {}
 
     static final List<SeededBug> ALL = List.of(
-            bug("save-stops-at-untagged", "tiny-large-protect", "NoLostTags").inHooks(() -> new MteSwapTags() {
+            bug("large", "save-stops-at-untagged", "tiny-large-protect", "NoLostTags").inHooks(() -> new MteSwapTags() {
                 @Override
                 public boolean prepareToSwapFolio(int head, int slot, int pages) {
                     int tagged = 0;
@@ -33,7 +33,7 @@ final class LargeBugs {
                     return super.prepareToSwapFolio(head, slot, tagged);
                 }
             }),
-            bug("rollback-off-by-one", "tiny-large", "NoLostTags")
+            bug("swap", "rollback-off-by-one", "tiny-large", "NoLostTags")
                     .from("RFC v2 of " + Subjects.LARGE_FOLIO_SWAP)
                     .inHooks(() -> new MteSwapTags() {
                         @Override
@@ -44,13 +44,13 @@ final class LargeBugs {
                             }
                         }
                     }),
-            bug("restore-key-not-rounded", "tiny-large-protect", "NoLostTags").in(Mapping.class, k -> new Mapping(k) {
+            bug("large", "restore-key-not-rounded", "tiny-large-protect", "NoLostTags").in(Mapping.class, k -> new Mapping(k) {
                 @Override
                 protected int firstSlot(int slot, int distance) {
                     return slot;
                 }
             }),
-            bug("zap-frees-large-folio-early", "tiny-large", "MappedPageIsAllocated")
+            bug("large", "zap-frees-large-folio-early", "tiny-large", "MappedPageIsAllocated")
                     .in(Zap.class, k -> new Zap(k) {
                         @Override
                         protected void zapPresent(long pte, int pfn) {
@@ -60,14 +60,14 @@ final class LargeBugs {
                             }
                         }
                     }),
-            bug("free-swap-checks-first-slot", "tiny-large", "NoLostTags").in(FreeSwap.class, k -> new FreeSwap(k) {
+            bug("large", "free-swap-checks-first-slot", "tiny-large", "NoLostTags").in(FreeSwap.class, k -> new FreeSwap(k) {
                 @Override
                 protected boolean hasUsers(int slot) {
                     int head = k.frames.head(k.swap.cachedAt(slot));
                     return k.frames.slot(head) == slot && super.hasUsers(slot);
                 }
             }),
-            bug("split-forgets-tail-flag", "swap+split", "NoLostTags")
+            bug("large", "split-forgets-tail-flag", "swap+split", "NoLostTags")
                     .from("prevented by \"Preserve the PG_arch_2 flag in __split_huge_page_tail\"")
                     .in(Split.class, k -> new Split(k) {
                         @Override
@@ -76,7 +76,7 @@ final class LargeBugs {
                             k.frames.clearTagFlags(tail);
                         }
                     }),
-            bug("split-gives-tails-the-first-flag", "mprotect+split", "NoLostTags")
+            bug("large", "split-gives-tails-the-first-flag", "mprotect+split", "NoLostTags")
                     .from("reproduces on Linux 6.1, 6.12 and 7.2")
                     .in(Split.class, k -> new Split(k) {
                         @Override
@@ -89,7 +89,7 @@ final class LargeBugs {
                             }
                         }
                     }),
-            bug("split-gives-heads-the-first-flag", "tiny-split-order", "NoLostTags")
+            bug("large", "split-gives-heads-the-first-flag", "tiny-split-order", "NoLostTags")
                     .from("reproduces on Linux 6.12 and 7.3")
                     .in(Split.class, k -> new Split(k) {
                         @Override
@@ -100,13 +100,13 @@ final class LargeBugs {
                             }
                         }
                     }),
-            bug("split-ignores-references", "swap+split", AGREEMENT).in(Split.class, k -> new Split(k) {
+            bug("large", "split-ignores-references", "swap+split", AGREEMENT).in(Split.class, k -> new Split(k) {
                 @Override
                 protected boolean hasExtraReference(int pfn, boolean busy) {
                     return false;
                 }
             }),
-            bug("migrate-copies-first-tags-only", "tiny-large-migrate", AGREEMENT)
+            bug("large", "migrate-copies-first-tags-only", "tiny-large-migrate", AGREEMENT)
                     .in(Migrate.class, k -> new Migrate(k) {
                         @Override
                         protected void copyTags(int to, int from) {
@@ -115,45 +115,45 @@ final class LargeBugs {
                             }
                         }
                     }),
-            visible("collapse-forgets-tags", "zap+collapse", "ProgramReadsItsTags")
+            visible("large", "collapse-forgets-tags", "zap+collapse", "ProgramReadsItsTags")
                     .in(Collapse.class, k -> new Collapse(k) {
                         @Override
                         protected void copyTags(int to, int from) {}
                     }),
-            bug("collapse-flags-a-hole", "swap+collapse", "FlagAfterTags").in(Collapse.class, k -> new Collapse(k) {
+            bug("large", "collapse-flags-a-hole", "swap+collapse", "FlagAfterTags").in(Collapse.class, k -> new Collapse(k) {
                 @Override
                 protected void clearPage(int to) {
                     super.clearPage(to);
                     k.frames.setTagged(to);
                 }
             }),
-            bug("collapse-abort-forgets-unlock", "swap+collapse", "FolioIsWellFormed")
+            bug("large", "collapse-abort-forgets-unlock", "swap+collapse", "FolioIsWellFormed")
                     .in(Collapse.class, k -> new Collapse(k) {
                         @Override
                         protected void abandonSources(int mm, int first, int last) {}
                     }),
-            bug("large-reuse-ignores-other-processes", "contpte+fork", "ExclusivePageHasOneOwner")
+            bug("large", "large-reuse-ignores-other-processes", "contpte+fork", "ExclusivePageHasOneOwner")
                     .in(LargeReuse.class, k -> new LargeReuse(k) {
                         @Override
                         protected boolean mappedByOthers(int mm, int pfn) {
                             return false;
                         }
                     }),
-            bug("large-swap-in-restores-first-page", "tiny-large-swap-in", "TagStateIsWellFormed")
+            bug("large", "large-swap-in-restores-first-page", "tiny-large-swap-in", "TagStateIsWellFormed")
                     .in(LargeSwapIn.class, k -> new LargeSwapIn(k) {
                         @Override
                         protected void restore(int slot, int head) {
                             k.arch.swapRestore(slot, head);
                         }
                     }),
-            bug("large-swap-in-forgets-pte-same", "tiny-large-swap-in", "MapcountMatchesMappings")
+            bug("large", "large-swap-in-forgets-pte-same", "tiny-large-swap-in", "MapcountMatchesMappings")
                     .in(LargeSwapIn.class, k -> new LargeSwapIn(k) {
                         @Override
                         protected boolean ptesSame(int mm, int first, int slot, int pages) {
                             return true;
                         }
                     }),
-            bug("large-swap-in-takes-folio-from-cache", "tiny-large-swap-in", AGREEMENT)
+            bug("large", "large-swap-in-takes-folio-from-cache", "tiny-large-swap-in", AGREEMENT)
                     .in(LargeSwapIn.class, k -> new LargeSwapIn(k) {
                         @Override
                         protected boolean inUse(int pfn) {

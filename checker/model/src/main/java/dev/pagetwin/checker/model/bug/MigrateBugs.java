@@ -20,7 +20,7 @@ final class MigrateBugs {
     private MigrateBugs() {}
 
     static final List<SeededBug> ALL = List.of(
-            bug("migrate-ignores-folio-lock", "swap+migration", "LocksExcludeOthers")
+            bug("migrate", "migrate-ignores-folio-lock", "swap+migration", "LocksExcludeOthers")
                     .in(Migrate.class, k -> new Migrate(k) {
                         @Override
                         public long isolate(int page) {
@@ -30,12 +30,12 @@ final class MigrateBugs {
                             return super.isolate(page);
                         }
                     }),
-            visible("migrate-forgets-tags", "swap+mprotect+migration", "ProgramReadsItsTags")
+            visible("migrate", "migrate-forgets-tags", "swap+mprotect+migration", "ProgramReadsItsTags")
                     .in(Migrate.class, k -> new Migrate(k) {
                         @Override
                         protected void copyTags(int to, int from) {}
                     }),
-            bug("migrate-sets-flag-early", "zap+migration", "FlagAfterTags")
+            bug("migrate", "migrate-sets-flag-early", "zap+migration", "FlagAfterTags")
                     .from("the ordering bug described in commit e059853d14ca")
                     .in(Migrate.class, k -> new Migrate(k) {
                         @Override
@@ -46,27 +46,27 @@ final class MigrateBugs {
                             super.copyTags(to, from);
                         }
                     }),
-            bug("remap-ignores-prot-mte", "swap+mprotect+migration", AGREEMENT).in(Migrate.class, k -> new Migrate(k) {
+            bug("migrate", "remap-ignores-prot-mte", "swap+mprotect+migration", AGREEMENT).in(Migrate.class, k -> new Migrate(k) {
                 @Override
                 protected boolean needsTaggableDestination(int pfn, byte vma) {
                     return k.frames.tagged(pfn);
                 }
             }),
-            bug("remap-forgets-write-protect", "swap+fork+migration", "WritablePageHasOneOwner")
+            bug("migrate", "remap-forgets-write-protect", "swap+fork+migration", "WritablePageHasOneOwner")
                     .in(Migrate.class, k -> new Migrate(k) {
                         @Override
                         protected Prot maxProt(long entry) {
                             return Prot.RW;
                         }
                     }),
-            bug("fork-keeps-migration-write", "swap+fork+migration", "WritablePageHasOneOwner")
+            bug("migrate", "fork-keeps-migration-write", "swap+fork+migration", "WritablePageHasOneOwner")
                     .in(Fork.class, k -> new Fork(k) {
                         @Override
                         protected void copyMigration(int mm, int child, int va, long pte) {
                             k.mms.setPte(child, va, pte);
                         }
                     }),
-            bug("reuse-ignores-isolation", "swap+fork+migration", "OnlySharedPageIsCopied")
+            bug("migrate", "reuse-ignores-isolation", "swap+fork+migration", "OnlySharedPageIsCopied")
                     .in(Cow.class, k -> new Cow(k) {
                         @Override
                         protected boolean reusable(int pfn) {
@@ -74,45 +74,45 @@ final class MigrateBugs {
                             return isolated || super.reusable(pfn);
                         }
                     }),
-            bug("undo-leaks-destination", "swap+mprotect+migration", "DestinationHasOneSource")
+            bug("migrate", "undo-leaks-destination", "swap+mprotect+migration", "DestinationHasOneSource")
                     .in(Migrate.class, k -> new Migrate(k) {
                         @Override
                         protected void putDestination(int to) {}
                     }),
-            bug("finish-forgets-migration-entries", "swap+mprotect+migration", "MigrationEntryPageIsLocked")
+            bug("migrate", "finish-forgets-migration-entries", "swap+mprotect+migration", "MigrationEntryPageIsLocked")
                     .in(Migrate.class, k -> new Migrate(k) {
                         @Override
                         protected boolean hasMigrationEntries(int pfn) {
                             return false;
                         }
                     }),
-            bug("move-forgets-slot", "swap+mprotect+migration", AGREEMENT)
+            bug("migrate", "move-forgets-slot", "swap+mprotect+migration", AGREEMENT)
                     .from("synthetic, based on \"migrate high-order folios in swap cache correctly\"")
                     .in(Migrate.class, k -> new Migrate(k) {
                         @Override
                         protected void moveSlot(int to, int from, int slot) {}
                     }),
-            bug("move-ignores-references", "swap+mprotect+migration", AGREEMENT).in(Migrate.class, k -> new Migrate(k) {
+            bug("migrate", "move-ignores-references", "swap+mprotect+migration", AGREEMENT).in(Migrate.class, k -> new Migrate(k) {
                 @Override
                 protected boolean hasExtraReference(int pfn, boolean busy) {
                     return busy;
                 }
             }),
-            bug("move-loses-dirty", "swap+mprotect+migration", AGREEMENT).in(Migrate.class, k -> new Migrate(k) {
+            bug("migrate", "move-loses-dirty", "swap+mprotect+migration", AGREEMENT).in(Migrate.class, k -> new Migrate(k) {
                 @Override
                 protected void moveDirty(int to, int from) {}
             }),
-            bug("migrate-unmap-loses-dirty", "swap+mprotect+migration", AGREEMENT)
+            bug("migrate", "migrate-unmap-loses-dirty", "swap+mprotect+migration", AGREEMENT)
                     .in(Migrate.class, k -> new Migrate(k) {
                         @Override
                         protected void keepDirty(long pte, int pfn) {}
                     }),
-            bug("migrate-unmap-forgets-put", "swap+mprotect+migration", "RefcountMatchesReferences")
+            bug("migrate", "migrate-unmap-forgets-put", "swap+mprotect+migration", "RefcountMatchesReferences")
                     .in(Migrate.class, k -> new Migrate(k) {
                         @Override
                         protected void putMapping(int pfn) {}
                     }),
-            bug("zap-puts-migrating-page", "zap+migration", AGREEMENT).in(Zap.class, k -> new Zap(k) {
+            bug("migrate", "zap-puts-migrating-page", "zap+migration", AGREEMENT).in(Zap.class, k -> new Zap(k) {
                 @Override
                 protected void zapMigration(int pfn) {
                     k.release.put(pfn);

@@ -13,20 +13,20 @@ final class MremapBugs {
     private MremapBugs() {}
 
     static final List<SeededBug> ALL = List.of(
-            bug("mremap-skips-swap-entries", "tiny-mremap", AGREEMENT).in(Mremap.class, k -> new Mremap(k) {
+            bug("vma", "mremap-skips-swap-entries", "tiny-mremap", AGREEMENT).in(Mremap.class, k -> new Mremap(k) {
                 @Override
                 protected int nextToMove(int mm, int from, int last) {
                     return k.mms.firstWithPage(mm, from, last);
                 }
             }),
-            bug("mremap-keeps-old-pte", "tiny-mremap", "MapcountMatchesMappings")
+            bug("vma", "mremap-keeps-old-pte", "tiny-mremap", "MapcountMatchesMappings")
                     .in(Mremap.class, k -> new Mremap(k) {
                         @Override
                         protected void moveOnePte(int mm, int from, int to) {
                             k.mms.setPte(mm, to, k.mms.pte(mm, from));
                         }
                     }),
-            bug("mremap-overwrites-destination", "tiny-mremap", AGREEMENT).in(Mremap.class, k -> new Mremap(k) {
+            bug("vma", "mremap-overwrites-destination", "tiny-mremap", AGREEMENT).in(Mremap.class, k -> new Mremap(k) {
                 @Override
                 protected int firstPopulatedToClear(int mm) {
                     int first = super.firstPopulatedToClear(mm);
@@ -35,7 +35,7 @@ final class MremapBugs {
                     return destination ? Ids.NO_VPN : first;
                 }
             }),
-            bug("mremap-forgets-tail", "tiny-mremap", AGREEMENT).in(Mremap.class, k -> new Mremap(k) {
+            bug("vma", "mremap-forgets-tail", "tiny-mremap", AGREEMENT).in(Mremap.class, k -> new Mremap(k) {
                 @Override
                 protected int firstPopulatedToClear(int mm) {
                     int first = super.firstPopulatedToClear(mm);
@@ -44,14 +44,14 @@ final class MremapBugs {
                     return destination ? first : Ids.NO_VPN;
                 }
             }),
-            bug("mremap-failure-keeps-both-vmas", "tiny-mremap", "AddressSpaceIsWellFormed")
+            bug("vma", "mremap-failure-keeps-both-vmas", "tiny-mremap", "AddressSpaceIsWellFormed")
                     .in(Mremap.class, k -> new Mremap(k) {
                         @Override
                         protected void rollBack(int mm) {
                             k.calls.end(mm);
                         }
                     }),
-            bug("mremap-loses-dirty", "tiny-mremap", AGREEMENT).in(Mremap.class, k -> new Mremap(k) {
+            bug("vma", "mremap-loses-dirty", "tiny-mremap", AGREEMENT).in(Mremap.class, k -> new Mremap(k) {
                 @Override
                 protected void moveOnePte(int mm, int from, int to) {
                     super.moveOnePte(mm, from, to);
@@ -65,7 +65,7 @@ final class MremapBugs {
                     }
                 }
             }),
-            bug("mremap-loses-tagged-attribute", "tiny-mremap", "PteFollowsVma").in(Mremap.class, k -> new Mremap(k) {
+            bug("vma", "mremap-loses-tagged-attribute", "tiny-mremap", "PteFollowsVma").in(Mremap.class, k -> new Mremap(k) {
                 @Override
                 protected void moveOnePte(int mm, int from, int to) {
                     super.moveOnePte(mm, from, to);

@@ -19,7 +19,7 @@ final class ProgressBugs {
     private ProgressBugs() {}
 
     static final List<SeededBug> ALL = List.of(
-            bug("migration-waits-for-swap-fault", "migration+adi", "CallsFinish")
+            bug("migrate", "migration-waits-for-swap-fault", "migration+adi", "CallsFinish")
                     .byProgress()
                     .in(Migrate.class, k -> new Migrate(k) {
                         @Override
@@ -47,7 +47,7 @@ final class ProgressBugs {
                             return super.fail(mm, why);
                         }
                     }),
-            bug("zap-leaks-uncached-slot", "mprotect+swapoff", "TeardownFreesAll")
+            bug("swap", "zap-leaks-uncached-slot", "mprotect+swapoff", "TeardownFreesAll")
                     .byProgress()
                     .in(Zap.class, k -> new Zap(k) {
                         @Override

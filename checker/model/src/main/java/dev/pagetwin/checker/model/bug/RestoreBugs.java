@@ -14,13 +14,13 @@ final class RestoreBugs {
     private RestoreBugs() {}
 
     static final List<SeededBug> ALL = List.of(
-            bug("unuse-forgets-restore", "fork+swapoff", "ProgramReadsItsTags")
+            bug("swap", "unuse-forgets-restore", "fork+swapoff", "ProgramReadsItsTags")
                     .from("synthetic, from the review of " + Subjects.ADI_FIX)
                     .in(Unuse.class, k -> new Unuse(k) {
                         @Override
                         protected void restore(long pte, int slot, int pfn) {}
                     }),
-            bug("unuse-restore-skips-prot-none", "mprotect+swapoff", "NoLostTags")
+            bug("swap", "unuse-restore-skips-prot-none", "mprotect+swapoff", "NoLostTags")
                     .from("derived from unuse_pte; reproduces on Linux 6.1")
                     .in(Unuse.class, k -> new Unuse(k) {
                         @Override
@@ -30,13 +30,13 @@ final class RestoreBugs {
                             }
                         }
                     }),
-            bug("swap-in-forgets-restore", "tiny-swap", "ProgramReadsItsTags")
+            bug("swap", "swap-in-forgets-restore", "tiny-swap", "ProgramReadsItsTags")
                     .from("synthetic, based on " + Subjects.RESTORE_FIX)
                     .in(SwapIn.class, k -> new SwapIn(k) {
                         @Override
                         protected void restore(int slot, int pfn, boolean bypass) {}
                     }),
-            bug("swap-free-before-restore", "tiny-sync", "ProgramReadsItsTags")
+            bug("swap", "swap-free-before-restore", "tiny-sync", "ProgramReadsItsTags")
                     .from("introduced by commit c145e0b47c77, fixed by " + Subjects.RESTORE_FIX)
                     .in(SwapIn.class, k -> new SwapIn(k) {
                         @Override
@@ -49,10 +49,10 @@ final class RestoreBugs {
                             install(mm, va, slot, pfn, writable);
                         }
                     }),
-            bug("restore-deferred-to-set-pte", "tiny-swap-in-free", "ProgramReadsItsTags")
+            bug("swap", "restore-deferred-to-set-pte", "tiny-swap-in-free", "ProgramReadsItsTags")
                     .from("introduced by commit c145e0b47c77, fixed by " + Subjects.RESTORE_FIX)
                     .inHooks(WithEntry::new),
-            bug("bypass-forgets-restore", "tiny-sync", "ProgramReadsItsTags").in(SwapIn.class, k -> new SwapIn(k) {
+            bug("swap", "bypass-forgets-restore", "tiny-sync", "ProgramReadsItsTags").in(SwapIn.class, k -> new SwapIn(k) {
                 @Override
                 protected void restore(int slot, int pfn, boolean bypass) {
                     if (!bypass) {
@@ -60,14 +60,14 @@ final class RestoreBugs {
                     }
                 }
             }),
-            bug("restore-erases-saved-tags", "tiny-sync", "NoLostTags").inHooks(() -> new MteSwapTags() {
+            bug("swap", "restore-erases-saved-tags", "tiny-sync", "NoLostTags").inHooks(() -> new MteSwapTags() {
                 @Override
                 protected void restore(int slot, int pfn, byte[] tags) {
                     super.restore(slot, pfn, tags);
                     erase(slot);
                 }
             }),
-            bug("restore-sets-flag-early", "tiny-sync", "FlagAfterTags")
+            bug("swap", "restore-sets-flag-early", "tiny-sync", "FlagAfterTags")
                     .from("the ordering bug described in commit e059853d14ca")
                     .inHooks(() -> new MteSwapTags() {
                         @Override
@@ -78,7 +78,7 @@ final class RestoreBugs {
                             }
                         }
                     }),
-            bug("restore-leaves-tags-locked", "tiny-sync", "TagLockHasOneHolder")
+            bug("swap", "restore-leaves-tags-locked", "tiny-sync", "TagLockHasOneHolder")
                     .from("derived from v3 to v7 of " + Subjects.COMPRESSION)
                     .inHooks(() -> new MteSwapTags() {
                         @Override
@@ -93,14 +93,14 @@ final class RestoreBugs {
                             }
                         }
                     }),
-            bug("swap-in-map-forgets-pte-same", "fork+swapoff", "SwapCountMatchesEntries")
+            bug("swap", "swap-in-map-forgets-pte-same", "fork+swapoff", "SwapCountMatchesEntries")
                     .in(SwapIn.class, k -> new SwapIn(k) {
                         @Override
                         protected boolean pteSame(int mm, int va, int slot) {
                             return true;
                         }
                     }),
-            visible("canary", "medium", "ProgramReadsItsTags")
+            visible("swap", "canary", "medium", "ProgramReadsItsTags")
                     .from("synthetic: a rare failure that tests the path from search to report")
                     .inHooks(Canary::new));
 

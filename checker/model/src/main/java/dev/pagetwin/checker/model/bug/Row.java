@@ -17,14 +17,14 @@ import java.util.function.Supplier;
 record Row(String id, String category, String preset, Compare compare, String property, String origin) {
     private static final String SYNTHETIC = "synthetic";
 
-    /** An MTE bug detected by comparing states. */
-    static Row bug(String id, String preset, String property) {
-        return new Row(id, "mte", preset, Compare.STATE, property, SYNTHETIC);
+    /** An MTE bug detected by comparing states. It is filed under a chapter of the specification. */
+    static Row bug(String chapter, String id, String preset, String property) {
+        return new Row(id, "mte/" + chapter, preset, Compare.STATE, property, SYNTHETIC);
     }
 
     /** An MTE bug detected by comparing operation results only. */
-    static Row visible(String id, String preset, String property) {
-        return new Row(id, "mte", preset, Compare.RESULTS, property, SYNTHETIC);
+    static Row visible(String chapter, String id, String preset, String property) {
+        return new Row(id, "mte/" + chapter, preset, Compare.RESULTS, property, SYNTHETIC);
     }
 
     /** A dynamic tag storage bug. */

@@ -15,7 +15,7 @@ final class SaveBugs {
     private SaveBugs() {}
 
     static final List<SeededBug> ALL = List.of(
-            bug("failed-save-reports-success", "tiny-sync", AGREEMENT)
+            bug("swap", "failed-save-reports-success", "tiny-sync", AGREEMENT)
                     .from("derived from v3 to v7 of " + Subjects.COMPRESSION)
                     .inHooks(() -> new MteSwapTags() {
                         @Override
@@ -23,13 +23,13 @@ final class SaveBugs {
                             return true;
                         }
                     }),
-            bug("save-never-stores", "tiny-sync", "NoLostTags").inHooks(() -> new MteSwapTags() {
+            bug("swap", "save-never-stores", "tiny-sync", "NoLostTags").inHooks(() -> new MteSwapTags() {
                 @Override
                 protected boolean store(int slot, byte[] tags) {
                     return true;
                 }
             }),
-            bug("failed-save-erases-neighbour", "tiny-pair", "NoLostTags")
+            bug("swap", "failed-save-erases-neighbour", "tiny-pair", "NoLostTags")
                     .from("synthetic, based on RFC v2 of " + Subjects.LARGE_FOLIO_SWAP)
                     .inHooks(() -> new MteSwapTags() {
                         @Override
@@ -38,7 +38,7 @@ final class SaveBugs {
                             return false;
                         }
                     }),
-            bug("failed-save-leaks-tags", "tiny-pair", "NoLeakedTagStorage")
+            bug("swap", "failed-save-leaks-tags", "tiny-pair", "NoLeakedTagStorage")
                     .from("synthetic, based on RFC v2 of " + Subjects.LARGE_FOLIO_SWAP)
                     .inHooks(() -> new MteSwapTags() {
                         @Override
@@ -49,7 +49,7 @@ final class SaveBugs {
                             return false;
                         }
                     }),
-            bug("save-keeps-old-tags", "tiny-sync", "NoLostTags")
+            bug("swap", "save-keeps-old-tags", "tiny-sync", "NoLostTags")
                     .from("synthetic, from the review of " + Subjects.MTE_SWAP)
                     .inHooks(() -> new MteSwapTags() {
                         @Override
@@ -57,7 +57,7 @@ final class SaveBugs {
                             return savedTags(slot) != null || super.store(slot, tags);
                         }
                     }),
-            bug("save-fails-on-old-tags", "tiny-sync", AGREEMENT)
+            bug("swap", "save-fails-on-old-tags", "tiny-sync", AGREEMENT)
                     .from("synthetic, from the review of " + Subjects.MTE_SWAP)
                     .inHooks(() -> new MteSwapTags() {
                         @Override
@@ -66,13 +66,13 @@ final class SaveBugs {
                             return super.store(slot, tags) && !old;
                         }
                     }),
-            bug("save-skips-zeroes", "tiny-sync", "NoLostTags").in(Reclaim.class, k -> new Reclaim(k) {
+            bug("swap", "save-skips-zeroes", "tiny-sync", "NoLostTags").in(Reclaim.class, k -> new Reclaim(k) {
                 @Override
                 protected boolean prepareToSwap(int pfn, int slot) {
                     return k.frames.data(pfn) == 0 || super.prepareToSwap(pfn, slot);
                 }
             }),
-            bug("failed-store-keeps-older-content", "tiny-sync", "NoLostData").in(Reclaim.class, k -> new Reclaim(k) {
+            bug("swap", "failed-store-keeps-older-content", "tiny-sync", "NoLostData").in(Reclaim.class, k -> new Reclaim(k) {
                 @Override
                 protected void store(int slot, int data) {
                     if (k.swap.data(slot) == 0) {
@@ -80,19 +80,19 @@ final class SaveBugs {
                     }
                 }
             }),
-            bug("flush-slot-forgets-invalidate", "tiny-swap", "NoLeakedTagStorage")
+            bug("swap", "flush-slot-forgets-invalidate", "tiny-swap", "NoLeakedTagStorage")
                     .in(FlushSlot.class, k -> new FlushSlot(k) {
                         @Override
                         protected void free(int slot) {
                             k.swap.setFree(slot);
                         }
                     }),
-            bug("swap-range-free-forgets-invalidate", "tiny-sync", "NoLeakedTagStorage")
+            bug("swap", "swap-range-free-forgets-invalidate", "tiny-sync", "NoLeakedTagStorage")
                     .in(Release.class, k -> new Release(k) {
                         @Override
                         protected void invalidate(int slot) {}
                     }),
-            bug("swapoff-forgets-invalidate", "small-mix", "NoLeakedTagStorage").in(Swapoff.class, k -> new Swapoff(k) {
+            bug("swap", "swapoff-forgets-invalidate", "small-mix", "NoLeakedTagStorage").in(Swapoff.class, k -> new Swapoff(k) {
                 @Override
                 protected void drain() {
                     for (int slot = 0; slot < k.geometry.slots(); slot++) {

@@ -37,13 +37,13 @@ final class SeriesBugs {
             adi("adi-split-leaks-tags", "tiny-pmd-migrate", "NoLeakedTagStorage")
                     .from("review of " + Subjects.ADI_FIX)
                     .in(AdiDesign.POSTED),
-            bug("mte-2020-restores-over-newer-tags", "tiny-swap", "ProgramReadsItsTags")
+            bug("swap", "mte-2020-restores-over-newer-tags", "tiny-swap", "ProgramReadsItsTags")
                     .from("review of " + Subjects.MTE_SWAP)
                     .in(Mte2020Design.FLAG_LAST),
-            bug("mte-implicit-slot-freed-first", "tiny-sync", "ProgramReadsItsTags")
+            bug("swap", "mte-implicit-slot-freed-first", "tiny-sync", "ProgramReadsItsTags")
                     .from("introduced by commit c145e0b47c77, fixed by " + Subjects.RESTORE_FIX)
                     .in(Mte2020Design.IMPLICIT),
-            bug("mte-cached-forgets-drop", "tiny-swap", "NoLostTags")
+            bug("swap", "mte-cached-forgets-drop", "tiny-swap", "NoLostTags")
                     .from("review of " + Subjects.MTE_SWAP)
                     .in(Mte2020Design.CACHED_ONLY));
 }

@@ -21,17 +21,17 @@ final class ShmemBugs {
     private ShmemBugs() {}
 
     static final List<SeededBug> ALL = List.of(
-            bug("shmem-forgets-restore", "swap+fork+shmem", "NoLostTags")
+            bug("shmem", "shmem-forgets-restore", "swap+fork+shmem", "NoLostTags")
                     .from("prevented by commit 8a84802e2a2b")
                     .in(Shmem.class, k -> new Shmem(k) {
                         @Override
                         protected void restore(int off, int slot, int pfn) {}
                     }),
-            bug("zap-loses-shmem-dirty", "swap+shmem", AGREEMENT).in(Zap.class, k -> new Zap(k) {
+            bug("shmem", "zap-loses-shmem-dirty", "swap+shmem", AGREEMENT).in(Zap.class, k -> new Zap(k) {
                 @Override
                 protected void keepDirty(long pte, int pfn) {}
             }),
-            bug("shmem-restores-after-free", "swap+fork+shmem", "NoLostTags")
+            bug("shmem", "shmem-restores-after-free", "swap+fork+shmem", "NoLostTags")
                     .from("synthetic, based on " + Subjects.RESTORE_FIX)
                     .in(Shmem.class, k -> new Shmem(k) {
                         @Override
@@ -42,7 +42,7 @@ final class ShmemBugs {
                             restore(off, slot, pfn);
                         }
                     }),
-            bug("shmem-unuse-forgets-restore", "swapoff+shmem", "NoLostTags").in(Shmem.class, k -> new Shmem(k) {
+            bug("shmem", "shmem-unuse-forgets-restore", "swapoff+shmem", "NoLostTags").in(Shmem.class, k -> new Shmem(k) {
                 @Override
                 protected void unuseEntry(int off, int slot, int pfn) {
                     addToPageCache(off, pfn);
@@ -50,34 +50,34 @@ final class ShmemBugs {
                     k.release.freeSwap(pfn);
                 }
             }),
-            bug("shmem-swap-in-ignores-punch", "swapoff+shmem", AGREEMENT).in(Shmem.class, k -> new Shmem(k) {
+            bug("shmem", "shmem-swap-in-ignores-punch", "swapoff+shmem", AGREEMENT).in(Shmem.class, k -> new Shmem(k) {
                 @Override
                 protected boolean unchanged(int off, int slot, int pfn) {
                     return k.frames.slot(pfn) == slot;
                 }
             }),
-            bug("punch-forgets-slot", "swapoff+shmem", "SlotInUseIsReferenced").in(Punch.class, k -> new Punch(k) {
+            bug("shmem", "punch-forgets-slot", "swapoff+shmem", "SlotInUseIsReferenced").in(Punch.class, k -> new Punch(k) {
                 @Override
                 protected void freeSwap(int off, int slot) {}
             }),
-            bug("punch-forgets-mappings", "swapoff+shmem", "SharedPteMapsFilePage")
+            bug("shmem", "punch-forgets-mappings", "swapoff+shmem", "SharedPteMapsFilePage")
                     .in(Punch.class, k -> new Punch(k) {
                         @Override
                         protected void unmapMapping(int pfn) {}
                     }),
-            bug("wipeonfork-accepts-shared-vma", "fork+shmem", "WipeOnForkVmaIsPrivate")
+            bug("shmem", "wipeonfork-accepts-shared-vma", "fork+shmem", "WipeOnForkVmaIsPrivate")
                     .in(MadviseFork.class, k -> new MadviseFork(k) {
                         @Override
                         protected boolean canWipe(int mm, int va) {
                             return true;
                         }
                     }),
-            bug("writepage-keeps-reference", "swapoff+shmem", "RefcountMatchesReferences")
+            bug("shmem", "writepage-keeps-reference", "swapoff+shmem", "RefcountMatchesReferences")
                     .in(Pageout.class, k -> new Pageout(k) {
                         @Override
                         protected void putPageCache(int pfn) {}
                     }),
-            bug("writepage-takes-used-slot", "tiny-shmem-mremap", "ShmemSlotHasOneUser")
+            bug("shmem", "writepage-takes-used-slot", "tiny-shmem-mremap", "ShmemSlotHasOneUser")
                     .in(Pageout.class, k -> new Pageout(k) {
                         @Override
                         protected @Nullable Rejection canAllocSlot(int slot) {
@@ -85,19 +85,19 @@ final class ShmemBugs {
                             return rejection == Rejection.SLOT_IN_USE ? null : rejection;
                         }
                     }),
-            bug("shmem-fork-copies-ptes", "swap+fork+shmem", AGREEMENT).in(Fork.class, k -> new Fork(k) {
+            bug("shmem", "shmem-fork-copies-ptes", "swap+fork+shmem", AGREEMENT).in(Fork.class, k -> new Fork(k) {
                 @Override
                 protected boolean needsCopy(int mm, int va) {
                     return true;
                 }
             }),
-            bug("migrate-forgets-file", "swap+migration+shmem", "SharedPteMapsFilePage")
+            bug("shmem", "migrate-forgets-file", "swap+migration+shmem", "SharedPteMapsFilePage")
                     .from("synthetic, based on \"fix shmem xarray update during migration\"")
                     .in(Migrate.class, k -> new Migrate(k) {
                         @Override
                         protected void moveInFile(int to, int from) {}
                     }),
-            bug("shmem-untagged-mapper-hides-tags", "swap+fork+shmem", "ExposedTagsAreValid")
+            bug("shmem", "shmem-untagged-mapper-hides-tags", "swap+fork+shmem", "ExposedTagsAreValid")
                     .inHooks(() -> new MteSwapTags() {
                         @Override
                         public void setPte(int mm, int va, long newPte) {

@@ -15,10 +15,10 @@ final class StoreBugs {
     private StoreBugs() {}
 
     static final List<SeededBug> ALL = List.of(
-            bug("compressed-drops-last-run", "medium", "NoLostTags")
+            bug("swap", "compressed-drops-last-run", "medium", "NoLostTags")
                     .from("synthetic, from the review of " + Subjects.MTE_SWAP)
                     .inHooks(() -> new MteSwapTags(n -> new CompressedTagStore(n, new ThreeAtMost(n))) {}),
-            bug("compressed-loses-longest-run", "tiny-runs", "NoLostTags")
+            bug("swap", "compressed-loses-longest-run", "tiny-runs", "NoLostTags")
                     .from("synthetic, from the review of " + Subjects.MTE_SWAP)
                     .inHooks(() -> new MteSwapTags() {
                         @Override
@@ -26,13 +26,13 @@ final class StoreBugs {
                             return super.store(slot, isOneRun(tags) ? new byte[tags.length] : tags);
                         }
                     }),
-            bug("spilled-forgets-staging", "tiny-sync", "ProgramReadsItsTags")
+            bug("swap", "spilled-forgets-staging", "tiny-sync", "ProgramReadsItsTags")
                     .from("synthetic, from the review of " + Subjects.MTE_SWAP)
                     .inHooks(() -> new MteSpilled(0) {
                         @Override
                         protected void stage(int slot) {}
                     }),
-            bug("slab-keeps-freed-object", "tiny-sync", "NoLeakedTagStorage")
+            bug("swap", "slab-keeps-freed-object", "tiny-sync", "NoLeakedTagStorage")
                     .from("synthetic, from the review of " + Subjects.MTE_SWAP)
                     .inHooks(() -> new MteSwapTags(Unforgetful::new) {}));
 

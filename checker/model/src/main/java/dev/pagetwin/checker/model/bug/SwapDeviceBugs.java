@@ -17,7 +17,7 @@ final class SwapDeviceBugs {
     private SwapDeviceBugs() {}
 
     static final List<SeededBug> ALL = List.of(
-            bug("swapoff-invalidates-all-devices", "tiny-devices", "NoLostTags").inHooks(() -> new MteSwapTags() {
+            bug("swap", "swapoff-invalidates-all-devices", "tiny-devices", "NoLostTags").inHooks(() -> new MteSwapTags() {
                 @Override
                 public void swapInvalidateArea(int type) {
                     for (int device = 0; device < env().geometry().devices(); device++) {
@@ -25,20 +25,20 @@ final class SwapDeviceBugs {
                     }
                 }
             }),
-            bug("store-forgets-type", "tiny-devices", "NoLostTags").inHooks(() -> new MteSwapTags() {
+            bug("swap", "store-forgets-type", "tiny-devices", "NoLostTags").inHooks(() -> new MteSwapTags() {
                 @Override
                 protected long key(int slot) {
                     return slot % env().geometry().slotsPerDevice();
                 }
             }),
-            bug("swapoff-checks-first-device", "tiny-devices", "DisabledSwapDeviceIsEmpty")
+            bug("swap", "swapoff-checks-first-device", "tiny-devices", "DisabledSwapDeviceIsEmpty")
                     .in(Swapoff.class, k -> new Swapoff(k) {
                         @Override
                         protected boolean inUse(int device) {
                             return super.inUse(0);
                         }
                     }),
-            bug("allocation-ignores-swapoff", "tiny-devices", "NewSlotWasAvailable")
+            bug("swap", "allocation-ignores-swapoff", "tiny-devices", "NewSlotWasAvailable")
                     .in(Reclaim.class, k -> new Reclaim(k) {
                         @Override
                         protected @Nullable Rejection canAllocSlots(int slot, int order) {
@@ -48,7 +48,7 @@ final class SwapDeviceBugs {
                             return inSwapoff ? k.guards.slotsAreFree(slot, order) : super.canAllocSlots(slot, order);
                         }
                     }),
-            bug("allocation-ignores-priority", "tiny-devices", AGREEMENT).in(Reclaim.class, k -> new Reclaim(k) {
+            bug("swap", "allocation-ignores-priority", "tiny-devices", AGREEMENT).in(Reclaim.class, k -> new Reclaim(k) {
                 @Override
                 protected @Nullable Rejection canAllocSlots(int slot, int order) {
                     Rejection rejection = super.canAllocSlots(slot, order);

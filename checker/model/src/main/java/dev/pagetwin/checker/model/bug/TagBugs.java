@@ -18,21 +18,21 @@ final class TagBugs {
     private TagBugs() {}
 
     static final List<SeededBug> ALL = List.of(
-            bug("mprotect-only-sets-flag", "swap+fork+mprotect", "ClearingPrecedesFlag")
+            bug("vma", "mprotect-only-sets-flag", "swap+fork+mprotect", "ClearingPrecedesFlag")
                     .inHooks(() -> new MteSwapTags() {
                         @Override
                         public void clearTags(int pfn) {
                             env().setTagged(pfn);
                         }
                     }),
-            bug("allocator-flags-every-page", "swap+mremap", "NoStaleTags").inHooks(() -> new MteSwapTags() {
+            bug("access", "allocator-flags-every-page", "swap+mremap", "NoStaleTags").inHooks(() -> new MteSwapTags() {
                 @Override
                 public void prepNewPage(int pfn, boolean zero, boolean zeroTags) {
                     super.prepNewPage(pfn, zero, zeroTags);
                     env().setTagged(pfn);
                 }
             }),
-            bug("tag-init-does-not-zero", "swap+mremap", "FlagAfterTags")
+            bug("vma", "tag-init-does-not-zero", "swap+mremap", "FlagAfterTags")
                     .from("synthetic, based on commit c4c597f1b367")
                     .inHooks(() -> new MteSwapTags() {
                         @Override
@@ -40,13 +40,13 @@ final class TagBugs {
                             env().tryTagLock(pfn);
                         }
                     }),
-            bug("set-pte-forgets-tags", "swap+fork+mprotect", "ExposedTagsAreValid")
+            bug("access", "set-pte-forgets-tags", "swap+fork+mprotect", "ExposedTagsAreValid")
                     .from("synthetic, based on commit adfb6609c680")
                     .in(Mapping.class, k -> new Mapping(k) {
                         @Override
                         protected void syncTags(int mm, int va, long pte) {}
                     }),
-            bug("tag-lock-ignored", "swap+fork+mprotect", "TagLockHasOneHolder")
+            bug("vma", "tag-lock-ignored", "swap+fork+mprotect", "TagLockHasOneHolder")
                     .from("fixed in Linux 6.2 by commit d77e59a8fccd")
                     .in(Row.hooks(Wipe::new).with(Mapping.class, k -> new Mapping(k) {
                         @Override
@@ -54,7 +54,7 @@ final class TagBugs {
                             return false;
                         }
                     })),
-            bug("tag-init-without-lock", "tiny-tag-init", "ProgramReadsItsTags")
+            bug("vma", "tag-init-without-lock", "tiny-tag-init", "ProgramReadsItsTags")
                     .from("synthetic, based on commit d77e59a8fccd")
                     .inHooks(() -> new MteSwapTags() {
                         @Override
@@ -65,12 +65,12 @@ final class TagBugs {
                             }
                         }
                     }),
-            bug("tag-init-loser-clears", "tiny-tag-init", "ProgramReadsItsTags").inHooks(Wipe::new),
-            visible("cow-forgets-tags", "swap+fork", "ProgramReadsItsTags").in(Cow.class, k -> new Cow(k) {
+            bug("vma", "tag-init-loser-clears", "tiny-tag-init", "ProgramReadsItsTags").inHooks(Wipe::new),
+            visible("fork", "cow-forgets-tags", "swap+fork", "ProgramReadsItsTags").in(Cow.class, k -> new Cow(k) {
                 @Override
                 protected void copyTags(int to, int from, boolean tagged) {}
             }),
-            bug("copy-sets-flag-early", "swap+fork", "FlagAfterTags")
+            bug("fork", "copy-sets-flag-early", "swap+fork", "FlagAfterTags")
                     .from("the ordering bug described in commit e059853d14ca")
                     .inHooks(() -> new MteSwapTags() {
                         @Override
@@ -79,7 +79,7 @@ final class TagBugs {
                             env().copyTags(to, from);
                         }
                     }),
-            bug("copy-flags-untagged-page", "swap+fork+mprotect", "FlagAfterTags")
+            bug("fork", "copy-flags-untagged-page", "swap+fork+mprotect", "FlagAfterTags")
                     .from("synthetic, based on commit a8e5e5146ad0")
                     .inHooks(() -> new MteSwapTags() {
                         @Override
@@ -88,7 +88,7 @@ final class TagBugs {
                             env().setTagged(to);
                         }
                     }),
-            bug("new-page-keeps-tags", "swap+mremap", "FlagAfterTags").inHooks(() -> new MteSwapTags() {
+            bug("access", "new-page-keeps-tags", "swap+mremap", "FlagAfterTags").inHooks(() -> new MteSwapTags() {
                 @Override
                 public void prepNewPage(int pfn, boolean zero, boolean zeroTags) {
                     if (zeroTags) {
@@ -96,22 +96,22 @@ final class TagBugs {
                     }
                 }
             }),
-            bug("free-keeps-flag", "swap+mremap", "FreePageHasNoState").inHooks(() -> new MteSwapTags() {
+            bug("access", "free-keeps-flag", "swap+mremap", "FreePageHasNoState").inHooks(() -> new MteSwapTags() {
                 @Override
                 public void freePagesPrepare(int pfn) {}
             }),
-            bug("mprotect-drops-mte", "small-mix", "VmasChangeAsRequested").in(Mprotect.class, k -> new Mprotect(k) {
+            bug("vma", "mprotect-drops-mte", "small-mix", "VmasChangeAsRequested").in(Mprotect.class, k -> new Mprotect(k) {
                 @Override
                 protected byte changed(byte vma, Prot prot, boolean mte) {
                     return VmaFlags.of(prot, mte);
                 }
             }),
-            bug("poke-forgets-dirty", "swap+madv-free+ptrace", "OnlyLazyFreeIsDiscardable")
+            bug("access", "poke-forgets-dirty", "swap+madv-free+ptrace", "OnlyLazyFreeIsDiscardable")
                     .in(Ptrace.class, k -> new Ptrace(k) {
                         @Override
                         protected void markDirty(int pfn) {}
                     }),
-            bug("poke-writes-read-only-page", "zap+ptrace", "AccessGoesThroughPte")
+            bug("access", "poke-writes-read-only-page", "zap+ptrace", "AccessGoesThroughPte")
                     .in(Ptrace.class, k -> new Ptrace(k) {
                         @Override
                         protected boolean followsWrite(long pte) {

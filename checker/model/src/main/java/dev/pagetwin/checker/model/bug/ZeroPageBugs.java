@@ -17,7 +17,7 @@ final class ZeroPageBugs {
     private ZeroPageBugs() {}
 
     static final List<SeededBug> ALL = List.of(
-            visible("zero-page-keeps-old-tags", "swap+zero-page", "LoadReturnsLastStore")
+            visible("fork", "zero-page-keeps-old-tags", "swap+zero-page", "LoadReturnsLastStore")
                     .from("synthetic, based on commit adfb6609c680")
                     .in(Ldg.class, k -> new Ldg(k) {
                         @Override
@@ -25,7 +25,7 @@ final class ZeroPageBugs {
                             return 1;
                         }
                     }),
-            visible("zero-page-cow-keeps-tags", "zap+zero-page", "ProgramReadsItsTags")
+            visible("fork", "zero-page-cow-keeps-tags", "zap+zero-page", "ProgramReadsItsTags")
                     .in(ZeroPage.class, k -> new ZeroPage(k) {
                         @Override
                         protected void allocZeroed(int pfn, boolean mte) {
@@ -35,13 +35,13 @@ final class ZeroPageBugs {
                             }
                         }
                     }),
-            bug("mprotect-skips-zero-page", "mprotect+zero-page", AGREEMENT).in(Mprotect.class, k -> new Mprotect(k) {
+            bug("vma", "mprotect-skips-zero-page", "mprotect+zero-page", AGREEMENT).in(Mprotect.class, k -> new Mprotect(k) {
                 @Override
                 protected long changedZero(long pte, byte vma) {
                     return pte;
                 }
             }),
-            bug("remap-maps-zero-page", "tiny-split-zero", "ZeroPageReadsZero")
+            bug("large", "remap-maps-zero-page", "tiny-split-zero", "ZeroPageReadsZero")
                     .from("fixed by commit 1ce6473d17e7")
                     .in(ZeroPage.class, k -> new ZeroPage(k) {
                         @Override

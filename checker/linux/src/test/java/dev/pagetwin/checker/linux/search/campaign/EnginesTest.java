@@ -222,7 +222,7 @@ class EnginesTest {
 
     @Test
     void aStepLevelCounterexampleCanBeSentAsText() throws IOException, CexException {
-        String text = Files.readString(Counterexamples.directory().resolve("mte/free-keeps-flag.cex"));
+        String text = Files.readString(Counterexamples.directory().resolve("mte/access/free-keeps-flag.cex"));
         KernelInput input = new KernelInput.Steps("a", Counterexamples.parse("a", text));
         String sent =
                 Codec.encode(new Codec.Jobs(List.of(new SavedPrograms(List.of(input), Set.of(), new Dice(1)).next())));

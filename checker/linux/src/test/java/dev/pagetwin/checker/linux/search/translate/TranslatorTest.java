@@ -79,14 +79,14 @@ class TranslatorTest {
 
     @Test
     void protNoneIsLiftedForTheFinalReads() throws Exception {
-        assertThat(Translator.translate(load("mte/unuse-restore-skips-prot-none"), kernel(4096))
+        assertThat(Translator.translate(load("mte/swap/unuse-restore-skips-prot-none"), kernel(4096))
                         .toString())
                 .containsSubsequence("stg", "pageout", "prot=none", "swapoff", "prot=ro", "read");
     }
 
     @Test
     void racesAndMissingFeaturesAreNamed() {
-        assertThatThrownBy(() -> Translator.translate(load("mte/cow-map-forgets-pte-same"), kernel(4096)))
+        assertThatThrownBy(() -> Translator.translate(load("mte/fork/cow-map-forgets-pte-same"), kernel(4096)))
                 .hasMessageContaining("it races with step");
         assertThatThrownBy(() -> Translator.translate(
                         load("contpte/set-keeps-cont"), FakeSearch.without(kernel(4096), Feature.MTHP, "too old")))
@@ -133,7 +133,7 @@ class TranslatorTest {
 
     @Test
     void aCounterexampleIsAboutTheFunctionOfItsLastStep() throws Exception {
-        KernelInput input = new KernelInput.Steps("swapoff", load("mte/unuse-forgets-restore"));
+        KernelInput input = new KernelInput.Steps("swapoff", load("mte/swap/unuse-forgets-restore"));
         assertThat(input.endsIn(Set.of("unuse_pte"))).isTrue();
         assertThat(input.endsIn(Set.of("mmap_region", "swap_writepage"))).isFalse();
     }
