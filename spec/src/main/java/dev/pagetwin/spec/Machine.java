@@ -15,6 +15,7 @@ import dev.pagetwin.spec.state.SharedFile;
 import dev.pagetwin.spec.state.Slot;
 import dev.pagetwin.spec.state.SlotId;
 import dev.pagetwin.spec.state.SwapDeviceId;
+import dev.pagetwin.spec.state.TagStore;
 import dev.pagetwin.spec.state.Va;
 import java.util.function.UnaryOperator;
 import org.apiguardian.api.API;
@@ -30,6 +31,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param folios the allocations, by first page; a frame in none is free
  * @param pages the content of every frame, blank for a free one
  * @param slots every swap slot
+ * @param tagStore the saved tags of the slots
  * @param devices the swap devices
  */
 @API(status = API.Status.EXPERIMENTAL, since = "1.0")
@@ -40,6 +42,7 @@ public record Machine(
         IdMap<Pfn, Folio> folios,
         IdMap<Pfn, Page> pages,
         IdMap<SlotId, Slot> slots,
+        TagStore tagStore,
         IdMap<SwapDeviceId, SwapDeviceState> devices)
         implements Derived {
 
@@ -52,7 +55,8 @@ public record Machine(
                 SharedFile.empty(b.offsetIds(), b.granules()),
                 IdMap.empty(b.pfns()),
                 IdMap.filled(b.pfns(), Page.blank(b.granules())),
-                IdMap.filled(b.slotIds(), Slot.free(b.granules())),
+                IdMap.filled(b.slotIds(), Slot.FREE),
+ TagStore.empty(b.slotIds()),
                 IdMap.filled(b.deviceIds(), SwapDeviceState.ON));
     }
 
@@ -83,11 +87,11 @@ public record Machine(
     }
 
     public Machine withMm(MmId id, Mm mm) {
-        return new Machine(bounds, mms.with(id, mm), file, folios, pages, slots, devices);
+        return new Machine(bounds, mms.with(id, mm), file, folios, pages, slots, tagStore, devices);
     }
 
     public Machine withoutMm(MmId id) {
-        return new Machine(bounds, mms.without(id), file, folios, pages, slots, devices);
+        return new Machine(bounds, mms.without(id), file, folios, pages, slots, tagStore, devices);
     }
 
     public Machine withCall(MmId id, @Nullable Call call) {
@@ -100,13 +104,13 @@ public record Machine(
 
     /** Replaces the page's folio; for a free page, allocates a folio that starts there. */
     public Machine withFolio(Pfn page, Folio folio) {
-        return new Machine(bounds, mms, file, folios.with(head(page), folio), pages, slots, devices);
+        return new Machine(bounds, mms, file, folios.with(head(page), folio), pages, slots, tagStore, devices);
     }
 
     /** Replaces the page's content and keeps its tag storage reservation. */
     public Machine withPage(Pfn page, Page content) {
         Page kept = content.withReserved(page(page).reserved());
-        return new Machine(bounds, mms, file, folios, pages.with(page, kept), slots, devices);
+        return new Machine(bounds, mms, file, folios, pages.with(page, kept), slots, tagStore, devices);
     }
 
     /** Reserves tag storage for every page of the folio. */
@@ -115,7 +119,7 @@ public record Machine(
         for (Pfn subpage : pagesOf(page)) {
             reserved = reserved.with(subpage, page(subpage).withReserved(true));
         }
-        return new Machine(bounds, mms, file, folios, reserved, slots, devices);
+        return new Machine(bounds, mms, file, folios, reserved, slots, tagStore, devices);
     }
 
     /** Sets or clears {@code PageAnonExclusive}. */
@@ -129,19 +133,23 @@ public record Machine(
         for (Pfn subpage : pagesOf(page)) {
             blanked = blanked.with(subpage, blank());
         }
-        return new Machine(bounds, mms, file, folios.without(head(page)), blanked, slots, devices);
+        return new Machine(bounds, mms, file, folios.without(head(page)), blanked, slots, tagStore, devices);
     }
 
     public Machine withSlot(SlotId id, Slot slot) {
-        return new Machine(bounds, mms, file, folios, pages, slots.with(id, slot), devices);
+        return new Machine(bounds, mms, file, folios, pages, slots.with(id, slot), tagStore, devices);
+    }
+
+    public Machine withTagStore(TagStore value) {
+        return new Machine(bounds, mms, file, folios, pages, slots, value, devices);
     }
 
     public Machine withDeviceState(SwapDeviceId id, SwapDeviceState value) {
-        return new Machine(bounds, mms, file, folios, pages, slots, devices.with(id, value));
+        return new Machine(bounds, mms, file, folios, pages, slots, tagStore, devices.with(id, value));
     }
 
     public Machine withFile(SharedFile value) {
-        return new Machine(bounds, mms, value, folios, pages, slots, devices);
+        return new Machine(bounds, mms, value, folios, pages, slots, tagStore, devices);
     }
 
     /** Updates the expected content (ghost state) of one page. */

@@ -19,8 +19,8 @@ import dev.pagetwin.spec.state.Pfn;
 import dev.pagetwin.spec.state.PinnedPage;
 import dev.pagetwin.spec.state.Pte;
 import dev.pagetwin.spec.state.SharedFile;
-import dev.pagetwin.spec.state.Slot;
 import dev.pagetwin.spec.state.SlotId;
+import dev.pagetwin.spec.state.TagStore;
 import dev.pagetwin.spec.state.Tags;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -119,7 +119,8 @@ public record Renaming(List<Integer> mms, List<Integer> pages, List<Integer> slo
                         m.file().ghost().map(ghost -> new Content(ghost.data(), tags(ghost.tags())))),
                 moved(m.folios(), this::page, this::folio),
                 moved(m.pages(), this::page, this::content),
-                moved(m.slots(), this::slot, s -> new Slot(s.state(), content(s.expected()))),
+                moved(m.slots(), this::slot, slot -> slot),
+ new TagStore(moved(m.tagStore().saved(), this::slot, this::tags)),
                 m.devices());
     }
 

@@ -1,6 +1,7 @@
 package dev.pagetwin.spec.invariant;
 
 import dev.pagetwin.spec.KernelCheck;
+import dev.pagetwin.spec.id.SlotState;
 import dev.pagetwin.spec.invariant.Invariant.Trait;
 import dev.pagetwin.spec.state.Content;
 import dev.pagetwin.spec.state.Folio;
@@ -96,11 +97,12 @@ final class ContentInvariants {
                     .harm("saved tags leak: {0}")
                     .with(Trait.SHOWS_AS_LEAK)
                     .onKernels(KernelCheck.SAVED_TAGS)
-                    .checkedBy((m, accounting, checks) -> checks.expect(
-                            accounting.leakedTags().isEmpty(),
-                            accounting.leakedTags().isEmpty()
-                                    ? ""
-                                    : accounting.leakedTags().get(0))),
+                    .checkedBy((m, accounting, checks) -> {
+ m.tagStore().saved().forEach((slot, tags) -> checks.expect(m.slot(slot).state() == SlotState.IN_USE, slot));
+ // A design reports the tags that it keeps for no slot at all.
+ List<String> leaked = accounting.leakedTags();
+ checks.expect(leaked.isEmpty(), leaked.isEmpty() ? "" : leaked.get(0));
+ }),
 
             // An empty PTE or shmem hole reads as zero, so clearing one by mistake loses data.
             Invariant.named("EmptyEntryReadsZero")

@@ -1,6 +1,7 @@
 package dev.pagetwin.spec.invariant;
 
 import dev.pagetwin.spec.Machine;
+import dev.pagetwin.spec.id.TagState;
 import dev.pagetwin.spec.state.Call;
 import dev.pagetwin.spec.state.Content;
 import dev.pagetwin.spec.state.FileEntry;
@@ -8,9 +9,10 @@ import dev.pagetwin.spec.state.Id;
 import dev.pagetwin.spec.state.Mm;
 import dev.pagetwin.spec.state.MmId;
 import dev.pagetwin.spec.state.Page;
+import dev.pagetwin.spec.state.Pfn;
 import dev.pagetwin.spec.state.Pte;
-import dev.pagetwin.spec.state.Slot;
 import dev.pagetwin.spec.state.SlotId;
+import dev.pagetwin.spec.state.Tags;
 import dev.pagetwin.spec.state.Va;
 
 /** Visits a machine's PTEs together with their expected content. */
@@ -79,16 +81,14 @@ final class PteWalker {
         });
     }
 
-    /** The result of a swap-in: the swap cache page with its tags restored, else the slot's content. */
-    private static Page afterSwapIn(Machine m, SlotId id) {
-        Slot slot = m.slot(id);
-        var cached = m.cachedAt(id);
-        if (cached == null) {
-            return slot.expected();
+    /** What a swap-in would find: the swap cache page or else the device's data, with the page's tags or else the saved ones. */
+    private static Page afterSwapIn(Machine m, SlotId slot) {
+        Pfn cached = m.cachedAt(slot);
+        if (cached != null && m.page(cached).tagged()) {
+            return m.page(cached);
         }
-        Page page = m.page(cached);
-        return page.tagged() || !slot.expected().tagged()
-                ? page
-                : page.withTags(slot.expected().tags());
+        int data = cached == null ? m.slot(slot).data() : m.page(cached).data();
+        Tags saved = m.tagStore().saved().get(slot);
+        return saved == null ? new Page(data, m.blank().tags(), TagState.UNTAGGED) : new Page(data, saved, TagState.TAGGED);
     }
 }

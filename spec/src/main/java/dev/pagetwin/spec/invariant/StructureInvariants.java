@@ -18,6 +18,7 @@ import dev.pagetwin.spec.state.Pfn;
 import dev.pagetwin.spec.state.Pte;
 import dev.pagetwin.spec.state.Slot;
 import dev.pagetwin.spec.state.SlotId;
+import dev.pagetwin.spec.state.Tags;
 import dev.pagetwin.spec.state.Va;
 import java.util.BitSet;
 import java.util.List;
@@ -61,7 +62,7 @@ final class StructureInvariants {
             // This is arm64's mechanism. Refinement lets a design keep its tags in another way.
             Invariant.named("TagStateIsWellFormed")
                     .says(
-                            "Only tagged pages and slots in use hold tags, only taggable pages reserve storage, and a clean swap cache page has its tags saved.")
+                            "Only tagged pages hold tags, only taggable pages reserve storage, and a clean swap cache page has its tags saved.")
                     .onKernels(MODEL_ONLY)
                     .checkedBy((m, accounting, checks) -> checkTagState(m, checks)));
 
@@ -128,7 +129,7 @@ final class StructureInvariants {
 
     private static boolean slotFits(Machine m, SlotId id, Slot slot) {
         boolean dataIsOnDevice = slot.state() == SlotState.IN_USE && m.cachedAt(id) == null;
-        if (!dataIsOnDevice && (slot.expected().data() != 0 || m.claimed(id))) {
+        if (!dataIsOnDevice && (slot.data() != 0 || m.claimed(id))) {
             return false;
         }
         return slot.state() != SlotState.IN_SLOT_CACHE || m.bounds().profile().slotCache() && !m.swapoffRunning();
@@ -175,16 +176,12 @@ final class StructureInvariants {
             if (!page.tagged()) {
                 checks.expect(page.tags().isZero(), id);
             } else if (slot != null && !dirty.get(id.index()) && needsSavedTags(m, id, slot)) {
-                checks.expect(page.tags().equals(m.slot(slot).expected().tags()), id);
+                Tags saved = m.tagStore().saved().get(slot);
+                checks.expect(saved == null ? page.tags().isZero() : page.tags().equals(saved), id);
             }
             if (page.reserved()) {
                 checks.expect(
                         m.managed() && m.bounds().profile().claim() != Profile.Claim.ALWAYS && m.taggable(id), id);
-            }
-        });
-        m.slots().forEach((id, slot) -> {
-            if (slot.state() != SlotState.IN_USE) {
-                checks.expect(!slot.expected().tagged(), id);
             }
         });
     }

@@ -24,7 +24,6 @@ import dev.pagetwin.spec.state.Page;
 import dev.pagetwin.spec.state.Pfn;
 import dev.pagetwin.spec.state.Pte;
 import dev.pagetwin.spec.state.SharedFile;
-import dev.pagetwin.spec.state.Slot;
 import dev.pagetwin.spec.state.SlotId;
 import dev.pagetwin.spec.state.Va;
 import java.util.List;
@@ -106,17 +105,14 @@ public final class Refinement {
                 specified.bounds().pfns(),
                 pfn -> withTagsOf(design.page(pfn), specified.page(pfn))
                         .withReserved(design.page(pfn).reserved()));
-        IdMap<SlotId, Slot> slots = IdMap.of(specified.bounds().slotIds(), id -> {
-            Slot slot = specified.slot(id);
-            return slot.withExpected(withTagsOf(design.slot(id).expected(), slot.expected()));
-        });
         Machine out = new Machine(
                 specified.bounds(),
                 specified.mms(),
                 specified.file(),
                 specified.folios(),
                 pages,
-                slots,
+                specified.slots(),
+ design.tagStore(),
                 specified.devices());
         for (MmId mm : specified.mms().keys()) {
             for (Va va : specified.mm(mm).ptes().keys()) {

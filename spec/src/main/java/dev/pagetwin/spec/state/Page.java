@@ -5,17 +5,17 @@ import org.apiguardian.api.API;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The content of a page frame or swap slot. Invalid tags are stored as zero, so equivalent pages are equal.
+ * The content of a page frame. Invalid tags are stored as zero, so equivalent pages are equal.
  *
  * @param data the data, one value for the whole page
  * @param tags the tags; zero unless TAGGED
  * @param tagState whether the tags are valid
- * @param exclusive {@code PageAnonExclusive}; never set for an unmapped page or a slot
+ * @param exclusive {@code PageAnonExclusive}; never set for an unmapped page
  * @param reserved whether dynamic tag storage is reserved for the frame; stays set until the frame is freed
  */
 @API(status = API.Status.EXPERIMENTAL, since = "2.1")
 public record Page(int data, Tags tags, TagState tagState, boolean exclusive, boolean reserved) {
-    /** The results of {@link #blank}. Sharing them makes thousands of free slots cheap to compare. */
+    /** The results of {@link #blank}. Sharing them makes thousands of free frames cheap to compare. */
     private static final @Nullable Page[] BLANKS = new Page[Tags.MAX_GRANULES + 1];
 
     /** A page for which no tag storage is reserved. */

@@ -61,11 +61,11 @@ import dev.pagetwin.spec.state.FileEntry;
 import dev.pagetwin.spec.state.Folio;
 import dev.pagetwin.spec.state.IdMap;
 import dev.pagetwin.spec.state.Offset;
-import dev.pagetwin.spec.state.Page;
 import dev.pagetwin.spec.state.Pfn;
 import dev.pagetwin.spec.state.PinnedPage;
 import dev.pagetwin.spec.state.Pte;
 import dev.pagetwin.spec.state.Slot;
+import dev.pagetwin.spec.state.TagStore;
 import dev.pagetwin.spec.state.Tags;
 import dev.pagetwin.spec.state.Vma;
 import dev.pagetwin.spec.tagstorage.Region;
@@ -195,7 +195,7 @@ class WitnessTest {
                         "SlotIsWellFormed",
                         "data in a free slot",
                         BOOT,
-                        m -> m.withSlot(S0, m.slot(S0).withExpected(m.blank().withData(1)))),
+                        m -> m.withSlot(S0, m.slot(S0).withData(1))),
                 state(
                         "AddressSpaceIsWellFormed",
                         "content without a VMA",
@@ -208,9 +208,10 @@ class WitnessTest {
                         m -> m.withPte(A, V0, m.mm(A).presentAt(V0).withAge(AccessFlag.OLD))),
                 state(
                         "TagStateIsWellFormed",
-                        "tags in a free slot",
-                        BOOT,
-                        m -> m.withSlot(S0, m.slot(S0).withExpected(m.blank().withTags(SEVEN)))),
+                        "a clean swap cache page with other tags than those saved",
+                        AHEAD,
+                        m -> m.withPage(m.cachedAt(S0), m.page(m.cachedAt(S0)).withTags(SEVEN))),
+                state("NoLeakedTagStorage", "tags in a free slot", BOOT, m -> withSavedTags(m, SEVEN)),
                 state(
                         "PteFollowsVma",
                         "writable after mprotect",
@@ -294,7 +295,7 @@ class WitnessTest {
                         "NoLostData",
                         "the device forgot",
                         SWAPPED,
-                        m -> withSlotContent(m, m.blank().withTags(expectedTags(m)))),
+                        m -> m.withSlot(S0, m.slot(S0).withData(0))),
                 state(
                         "NoLostData",
                         "the page read ahead has other data",
@@ -304,17 +305,17 @@ class WitnessTest {
                         "NoLostTags",
                         "the record is lost",
                         SWAPPED,
-                        m -> withSlotContent(m, m.slot(S0).expected().withoutTags(TagState.UNTAGGED))),
+                        m -> m.withTagStore(m.tagStore().invalidate(S0))),
                 state(
                         "NoLostTags",
                         "the record is lost while the page is read ahead",
                         AHEAD,
-                        m -> withSlotContent(m, m.slot(S0).expected().withoutTags(TagState.UNTAGGED))),
+                        m -> m.withTagStore(m.tagStore().invalidate(S0))),
                 state(
                         "NoLostTags",
                         "the record is somebody else's",
                         SWAPPED,
-                        m -> withSlotContent(m, m.slot(S0).expected().withTags(SEVEN))),
+                        m -> withSavedTags(m, SEVEN)),
                 state(
                         "NoLostTags",
                         "the page read ahead has foreign tags, which overrule the record",
@@ -436,12 +437,12 @@ class WitnessTest {
                         "NoLostData",
                         "the device forgot what is the file's",
                         FILE_STORED,
-                        m -> withSlotContent(m, m.blank().withTags(expectedTags(m)))),
+                        m -> m.withSlot(S0, m.slot(S0).withData(0))),
                 state(
                         "NoLostTags",
                         "the record is lost that is the file's",
                         FILE_STORED,
-                        m -> withSlotContent(m, m.slot(S0).expected().withoutTags(TagState.UNTAGGED))),
+                        m -> m.withTagStore(m.tagStore().invalidate(S0))),
                 state(
                         "EmptyEntryReadsZero",
                         "a hole that remembers",
@@ -451,7 +452,7 @@ class WitnessTest {
                         "SwapEntrySlotIsInUse",
                         "the slot is free, and the file names it",
                         FILE_SWAPPED,
-                        m -> m.withSlot(S0, Slot.free(2))),
+                        m -> m.withSlot(S0, Slot.FREE)),
                 state(
                         "MappedPageIsAllocated",
                         "the frame was freed that the file has",
@@ -491,23 +492,19 @@ class WitnessTest {
                         "PteFollowsVma"));
     }
 
-    private static Machine withSlotContent(Machine m, Page expected) {
-        return m.withSlot(S0, m.slot(S0).withExpected(expected));
-    }
-
-    private static Tags expectedTags(Machine m) {
-        return m.slot(S0).expected().tags();
+    private static Machine withSavedTags(Machine m, Tags tags) {
+        return m.withTagStore(new TagStore(m.tagStore().saved().with(S0, tags)));
     }
 
     private static List<Witness> slots() {
         return List.of(
-                state("SwapEntrySlotIsInUse", "the slot is free", BLANK_SWAPPED, m -> m.withSlot(S0, Slot.free(2))),
+                state("SwapEntrySlotIsInUse", "the slot is free", BLANK_SWAPPED, m -> m.withSlot(S0, Slot.FREE)),
                 state(
                         "SwapEntrySlotIsInUse",
                         "the slot is on its way to be free",
                         BLANK_SWAPPED,
-                        m -> m.withSlot(S0, Slot.free(2).withState(SlotState.IN_SLOT_CACHE))),
-                state("CachedSlotIsInUse", "the slot is free", CACHED, m -> m.withSlot(S0, Slot.free(2))),
+                        m -> m.withSlot(S0, Slot.IN_SLOT_CACHE)),
+                state("CachedSlotIsInUse", "the slot is free", CACHED, m -> m.withSlot(S0, Slot.FREE)),
                 state(
                         "SlotInUseIsReferenced",
                         "nobody names it",
@@ -534,7 +531,7 @@ class WitnessTest {
                         "DisabledSwapDeviceIsEmpty",
                         "swapoff ended too early",
                         OFF,
-                        m -> m.withSlot(S0, m.slot(S0).withState(SlotState.IN_SLOT_CACHE))));
+                        m -> m.withSlot(S0, Slot.IN_SLOT_CACHE)));
     }
 
     private static List<Witness> pages() {
@@ -724,6 +721,7 @@ class WitnessTest {
                 m.folios(),
                 m.pages().with(page, m.page(page).withReserved(false)),
                 m.slots(),
+ m.tagStore(),
                 m.devices());
     }
 

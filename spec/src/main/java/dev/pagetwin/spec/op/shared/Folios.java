@@ -125,7 +125,7 @@ public final class Folios {
     public static Machine addToSwapCache(Machine m, Pfn page, SlotId first) {
         Machine out = m.withFolio(page, m.folio(page).withSlot(first));
         for (int i = 0; i < m.folio(page).pages(); i++) {
-            out = out.withSlot(first.plus(i), new Slot(SlotState.IN_USE, m.blank()));
+            out = out.withSlot(first.plus(i), Slot.ALLOCATED);
         }
         return out;
     }
@@ -149,21 +149,20 @@ public final class Folios {
 
     /** Removes the folio from the swap cache and frees it; its slots now hold the data. */
     public static Machine removeFromSwapCache(Machine m, Pfn page) {
-        return withExpectedInSlots(m.withFree(page), m, page);
+        return withDataInSlots(m.withFree(page), m, page);
     }
 
     /** Like {@link #removeFromSwapCache}, but the folio survives while it has references. */
     public static Machine removeFromSwapCacheAndPut(Machine m, Pfn page) {
-        return Release.put(withExpectedInSlots(m.withFolio(page, m.folio(page).withSlot(null)), m, page), page);
+        return Release.put(withDataInSlots(m.withFolio(page, m.folio(page).withSlot(null)), m, page), page);
     }
 
-    private static Machine withExpectedInSlots(Machine without, Machine m, Pfn page) {
+    private static Machine withDataInSlots(Machine without, Machine m, Pfn page) {
         Machine out = without;
         List<Pfn> pages = m.pagesOf(page);
         for (Pfn subpage : pages) {
             SlotId slot = slot(m, subpage);
-            Page expected = m.slot(slot).expected().withData(m.page(subpage).data());
-            out = out.withSlot(slot, m.slot(slot).withExpected(expected));
+            out = out.withSlot(slot, m.slot(slot).withData(m.page(subpage).data()));
         }
         return Release.putSwapFolio(out, slot(m, pages.get(0)), pages.size());
     }
@@ -173,10 +172,9 @@ public final class Folios {
         return m.bounds().profile().save() == site && m.page(page).tagged();
     }
 
-    /** Saves the page's tags to the slot, if the profile saves at this site. */
+    /** Saves the page's tags for the slot, if the profile saves at this site. */
     public static Machine saveTags(Machine m, SaveAt site, Pfn page, SlotId slot) {
-        Page expected = m.slot(slot).expected().withTags(m.page(page).tags());
-        return savesTagsAt(m, site, page) ? m.withSlot(slot, m.slot(slot).withExpected(expected)) : m;
+        return savesTagsAt(m, site, page) ? m.withTagStore(m.tagStore().save(slot, m.page(page))) : m;
     }
 
     /** The pages of a folio that have tags. */
@@ -191,10 +189,7 @@ public final class Folios {
         Machine out = m;
         for (Pfn earlier :
                 m.pagesOf(failed).subList(0, failed.index() - m.head(failed).index())) {
-            SlotId id = slot(m, earlier);
-            Slot slot = m.slot(id);
-            out = out.withSlot(
-                    id, slot.withExpected(m.blank().withData(slot.expected().data())));
+            out = out.withTagStore(out.tagStore().invalidate(slot(m, earlier)));
         }
         return out;
     }

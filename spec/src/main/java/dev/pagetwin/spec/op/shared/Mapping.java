@@ -108,9 +108,7 @@ public final class Mapping {
 
     /** {@code arch_swap_restore}: gives an untagged page the slot's saved tags. */
     public static Machine restoreTags(Machine m, Pfn page, SlotId id) {
-        Page expected = m.slot(id).expected();
-        boolean restoresTags = expected.tagged() && !m.page(page).tagged();
-        return restoresTags ? m.withPage(page, m.page(page).withTags(expected.tags())) : m;
+        return m.withPage(page, m.tagStore().restore(id, m.page(page)));
     }
 
     /** Preconditions for removing a migration entry that is not part of a PMD. */

@@ -1,7 +1,6 @@
 package dev.pagetwin.spec.op.shared;
 
 import dev.pagetwin.spec.Machine;
-import dev.pagetwin.spec.id.SlotState;
 import dev.pagetwin.spec.state.Folio;
 import dev.pagetwin.spec.state.Pfn;
 import dev.pagetwin.spec.state.Slot;
@@ -18,7 +17,7 @@ public final class Release {
     }
 
     /**
-     * {@code swap_free}: frees an unreferenced slot and discards its content. It goes to the swap slot cache unless
+     * {@code swap_free}: frees an unreferenced slot, and invalidates its saved tags. The slot goes to the swap slot cache unless
      * that is disabled or swapoff is running.
      */
     public static Machine swapFree(Machine m, SlotId slot) {
@@ -29,7 +28,9 @@ public final class Release {
         if (m.users(slot) > 0 || m.cachedAt(slot) != null || m.claimed(slot)) {
             return m;
         }
-        return m.withSlot(slot, new Slot(direct ? SlotState.FREE : SlotState.IN_SLOT_CACHE, m.blank()));
+        // Linux invalidates only when the slot leaves the swap slot cache. Nothing may read the tags until then.
+        Machine out = m.withTagStore(m.tagStore().invalidate(slot));
+        return out.withSlot(slot, direct ? Slot.FREE : Slot.IN_SLOT_CACHE);
     }
 
     /** {@code put_swap_folio}: a large folio's slots skip the swap slot cache if all are unreferenced. */

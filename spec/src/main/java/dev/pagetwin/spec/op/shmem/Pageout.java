@@ -10,8 +10,8 @@ import dev.pagetwin.spec.Profile.SaveAt;
 import dev.pagetwin.spec.id.Errno;
 import dev.pagetwin.spec.id.FolioLock;
 import dev.pagetwin.spec.id.Rejection;
-import dev.pagetwin.spec.id.SlotState;
 import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.op.Op.Alloc;
 import dev.pagetwin.spec.op.Operation;
 import dev.pagetwin.spec.op.SavesTags;
 import dev.pagetwin.spec.op.shared.Folios;
@@ -120,7 +120,7 @@ public final class Pageout {
             }
             Folio folio = m.folio(page).withSlot(slot).withDirty(true).withLock(FolioLock.RECLAIM);
             Machine out = m.withFolio(page, folio)
-                    .withSlot(slot, new Slot(SlotState.IN_USE, m.blank()))
+                    .withSlot(slot, Slot.ALLOCATED)
                     .withFile(m.file().with(off, new FileEntry.Swapped(slot)));
             return Outcome.ok(Folios.saveTags(out, SaveAt.UNMAP, page, slot));
         }

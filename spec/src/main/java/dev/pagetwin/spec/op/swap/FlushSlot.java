@@ -14,8 +14,8 @@ import dev.pagetwin.spec.state.SlotId;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * A slot leaves the per-CPU swap slot cache. Its saved tags are freed, and it can be allocated again
- * ({@code swap_range_free}). Locks: swap device lock.
+ * A slot leaves the per-CPU swap slot cache. It can be allocated again
+ * ({@code swap_range_free}), so a design must have freed its saved tags by now. Locks: swap device lock.
  */
 @Operation(kernel = "swapcache_free_entries", ends = WORK, text = "{slot} is free")
 public record FlushSlot(SlotId slot) implements Op {
@@ -26,6 +26,6 @@ public record FlushSlot(SlotId slot) implements Op {
 
     @Override
     public Outcome step(Machine m) {
-        return Outcome.ok(m.withSlot(slot, Slot.free(m.bounds().granules())));
+        return Outcome.ok(m.withSlot(slot, Slot.FREE));
     }
 }

@@ -208,10 +208,10 @@ public final class SwapIn {
         Machine out = TagStorageUse.allocateFolio(m, page, folio, tagged);
         for (int i = 0; i < folio.pages(); i++) {
             Slot slot = m.slot(first.plus(i));
-            out = out.withPage(page.plus(i), m.blank().withData(slot.expected().data()));
+            out = out.withPage(page.plus(i), m.blank().withData(slot.data()));
             if (!bypass) {
                 out = out.withSlot(
-                        first.plus(i), slot.withExpected(slot.expected().withData(0)));
+                        first.plus(i), slot.withData(0));
             }
         }
         return out;

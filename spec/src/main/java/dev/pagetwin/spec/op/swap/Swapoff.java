@@ -38,11 +38,10 @@ public record Swapoff(SwapDeviceId device) implements Op {
 
     @Override
     public Outcome step(Machine m) {
-        Slot free = Slot.free(m.bounds().granules());
         Machine out = m.withDeviceState(device, SwapDeviceState.IN_SWAPOFF);
         for (var slot : m.bounds().slotIds()) {
             if (m.slot(slot).state() == SlotState.IN_SLOT_CACHE) {
-                out = out.withSlot(slot, free);
+                out = out.withSlot(slot, Slot.FREE);
             }
         }
         return Outcome.ok(out);

@@ -186,7 +186,7 @@ public class LargeTest extends PathTest {
     void aSaveThatFailsInTheMiddleLosesNothing() {
         Scenario s = unmapped().fails(SAVE_FAILS, Errno.ENOMEM);
         s.shows(m -> m.folio(P0).dirty() && !m.folio(P0).locked(), true)
-                .shows(m -> m.slot(S0).expected().tagged(), false);
+                .shows(m -> m.tagStore().saved().has(S0), false);
         s.then(new Reclaim.Isolate(P0)).write(P0).drop(P0).swapIn(A, V0, P0).readsTag(A, V0, 5);
     }
 

@@ -303,7 +303,7 @@ class ShmemTest extends PathTest {
                 .stg(A, V0, 6)
                 .then(ISOLATE)
                 .then(UNMAP);
-        assertThat(unmapped.then(WRITEPAGE).machine().slot(S0).expected().tagged())
+        assertThat(unmapped.then(WRITEPAGE).machine().tagStore().saved().has(S0))
                 .isTrue();
         Machine kept = unmapped.fails(new Pageout.Writepage(P0, S0, Alloc.FAILS), Errno.ENOMEM)
                 .machine();

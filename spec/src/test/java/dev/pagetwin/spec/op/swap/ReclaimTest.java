@@ -27,6 +27,7 @@ import dev.pagetwin.spec.op.fork.Cow;
 import dev.pagetwin.spec.op.vma.Mprotect;
 import dev.pagetwin.spec.op.vma.Munmap;
 import dev.pagetwin.spec.state.Folio;
+import dev.pagetwin.spec.state.Page;
 import dev.pagetwin.spec.state.Pte;
 import dev.pagetwin.spec.state.Slot;
 import java.util.ArrayList;
@@ -61,7 +62,8 @@ class ReclaimTest extends PathTest {
         Machine m = ISOLATED.machine();
         assertThat(m.folio(P0))
                 .isEqualTo(new Folio(0, FolioLock.RECLAIM, null, /* dirty= */ true, /* writeback= */ false, S0));
-        assertThat(m.slot(S0)).isEqualTo(Slot.free(2).withState(SlotState.IN_USE));
+        assertThat(m.slot(S0)).isEqualTo(Slot.ALLOCATED);
+        assertThat(m.tagStore().saved().keys()).isEmpty();
     }
 
     @Test
@@ -128,15 +130,17 @@ class ReclaimTest extends PathTest {
     void writebackOfAnUnusedPageRemovesItFromTheSwapCache() {
         Machine m = zappedWhileLocked().then(WRITE).machine();
         assertThat(m.free(P0)).isTrue();
-        assertThat(m.slot(S0)).isEqualTo(Slot.free(2).withState(SlotState.IN_SLOT_CACHE));
+        assertThat(m.slot(S0)).isEqualTo(Slot.IN_SLOT_CACHE);
+        assertThat(m.tagStore().saved().keys()).isEmpty();
     }
 
     @Test
     void dropMovesDataAndTagsToTheSlot() {
         Machine m = WRITTEN.drop(P0).machine();
         assertThat(m.free(P0)).isTrue();
-        assertThat(m.slot(S0))
-                .isEqualTo(new Slot(SlotState.IN_USE, OWNER.machine().page(P0).withExclusive(false)));
+        Page before = OWNER.machine().page(P0);
+        assertThat(m.slot(S0)).isEqualTo(new Slot(SlotState.IN_USE, before.data()));
+        assertThat(m.tagStore().saved().get(S0)).isEqualTo(before.tags());
     }
 
     @Test

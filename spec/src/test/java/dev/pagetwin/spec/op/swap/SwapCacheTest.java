@@ -15,7 +15,6 @@ import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.Profile;
 import dev.pagetwin.spec.Scenario;
 import dev.pagetwin.spec.id.Rejection;
-import dev.pagetwin.spec.id.SlotState;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.Op.Alloc;
 import dev.pagetwin.spec.op.PathTest;
@@ -42,15 +41,15 @@ class SwapCacheTest extends PathTest {
         Machine m = SWAPPED.then(AHEAD).machine();
         assertThat(m.folio(P1)).isEqualTo(Folio.NEW.withSlot(S0));
         assertThat(m.page(P1)).isEqualTo(m.blank().withData(5));
-        assertThat(m.slot(S0).expected().tags())
-                .isEqualTo(SWAPPED.machine().slot(S0).expected().tags());
+        assertThat(m.tagStore()).isEqualTo(SWAPPED.machine().tagStore());
     }
 
     @Test
     void freeSwapTakesThePageOutAndMakesItDirty() {
         Machine m = BACK.then(FREE).machine();
         assertThat(m.folio(P0)).isEqualTo(Folio.NEW.withDirty(true));
-        assertThat(m.slot(S0)).isEqualTo(Slot.free(2).withState(SlotState.IN_SLOT_CACHE));
+        assertThat(m.slot(S0)).isEqualTo(Slot.IN_SLOT_CACHE);
+        assertThat(m.tagStore().saved().keys()).isEmpty();
     }
 
     @Test
@@ -67,17 +66,18 @@ class SwapCacheTest extends PathTest {
     void withoutASlotCacheTheSlotIsFreeAtOnce() {
         Machine m =
                 owner(DIRECT).swapOut(A, V0, S0).swapIn(A, V0, P0).then(FREE).machine();
-        assertThat(m.slot(S0)).isEqualTo(Slot.free(2));
+        assertThat(m.slot(S0)).isEqualTo(Slot.FREE);
+        assertThat(m.tagStore().saved().keys()).isEmpty();
     }
 
     @Test
     void whileSwapoffRunsTheSlotIsFreeAtOnce() {
-        assertThat(BACK.then(new Swapoff()).then(FREE).machine().slot(S0)).isEqualTo(Slot.free(2));
+        assertThat(BACK.then(new Swapoff()).then(FREE).machine().slot(S0)).isEqualTo(Slot.FREE);
     }
 
     @Test
     void flushSlotMakesTheSlotFree() {
-        assertThat(BACK.then(FREE).then(new FlushSlot(S0)).machine().slot(S0)).isEqualTo(Slot.free(2));
+        assertThat(BACK.then(FREE).then(new FlushSlot(S0)).machine().slot(S0)).isEqualTo(Slot.FREE);
     }
 
     @Override

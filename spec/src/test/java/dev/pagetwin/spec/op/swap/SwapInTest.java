@@ -26,6 +26,7 @@ import dev.pagetwin.spec.op.vma.Mprotect;
 import dev.pagetwin.spec.state.Call.SwappingIn;
 import dev.pagetwin.spec.state.Folio;
 import dev.pagetwin.spec.state.Pte;
+import dev.pagetwin.spec.state.Slot;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -56,8 +57,8 @@ class SwapInTest extends PathTest {
         Machine m = READ.machine();
         assertThat(m.folio(P1)).isEqualTo(Folio.NEW.withSlot(S0));
         assertThat(m.page(P1)).isEqualTo(m.blank().withData(5));
-        assertThat(m.slot(S0).expected())
-                .isEqualTo(SWAPPED.machine().slot(S0).expected().withData(0));
+        assertThat(m.slot(S0)).isEqualTo(Slot.ALLOCATED);
+        assertThat(m.tagStore()).isEqualTo(SWAPPED.machine().tagStore());
     }
 
     @Test

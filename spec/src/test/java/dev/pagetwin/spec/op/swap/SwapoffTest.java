@@ -52,7 +52,8 @@ class SwapoffTest extends PathTest {
 
         Machine m = inSlotCache.then(new Swapoff()).machine();
         assertThat(m.devices().at(SwapDeviceId.FIRST)).isEqualTo(SwapDeviceState.IN_SWAPOFF);
-        assertThat(m.slot(S0)).isEqualTo(Slot.free(2));
+        assertThat(m.slot(S0)).isEqualTo(Slot.FREE);
+        assertThat(m.tagStore().saved().keys()).isEmpty();
     }
 
     @Test

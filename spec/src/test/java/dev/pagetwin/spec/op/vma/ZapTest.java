@@ -66,7 +66,8 @@ class ZapTest extends PathTest {
         Scenario ahead = OWNER.swapOut(A, V0, S0).then(new Readahead(S0, P1));
         Machine m = ahead.then(new Munmap(A, V0, 1)).then(ZAP).machine();
         assertThat(m.free(P1)).isTrue();
-        assertThat(m.slot(S0)).isEqualTo(Slot.free(2).withState(SlotState.IN_SLOT_CACHE));
+        assertThat(m.slot(S0)).isEqualTo(Slot.IN_SLOT_CACHE);
+        assertThat(m.tagStore().saved().keys()).isEmpty();
     }
 
     @Test

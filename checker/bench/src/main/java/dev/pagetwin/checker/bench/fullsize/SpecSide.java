@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.bench.fullsize;
 
+import dev.pagetwin.checker.model.twin.ReportedMachine;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.Outcome;
@@ -170,9 +171,9 @@ final class SpecSide implements Side {
         }
         Pte entry = machine.mm(MmId.of(mm)).ptes().get(Va.of(va));
         if (entry instanceof Pte.Swap swap) {
-            Page expected = machine.slot(swap.slot()).expected();
+            Page saved = ReportedMachine.content(machine, swap.slot());
             return "swap" + (swap.exclusive() ? " exclusive" : "") + " users=" + machine.users(swap.slot()) + " data="
-                    + expected.data() + " tags=" + (expected.tagged() ? formatTags(expected.tags()) : "none");
+                    + saved.data() + " tags=" + (saved.tagged() ? formatTags(saved.tags()) : "none");
         }
         if (entry instanceof Pte.Present present) {
             Page page = machine.page(present.page());

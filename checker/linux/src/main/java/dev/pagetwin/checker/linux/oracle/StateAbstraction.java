@@ -120,7 +120,7 @@ final class StateAbstraction {
 
     private void addSlot(SlotId id, GuestState.Slot slot) {
         SlotState state = slotState(id, slot.use());
-        machine = machine.withSlot(id, new Slot(state, machine.blank()));
+        machine = machine.withSlot(id, new Slot(state, 0));
         if (slot.use() == Use.SHMEM) {
             Offset offset = Offset.of(machine.bounds().pages() + id.index());
             machine = machine.withFile(machine.file().with(offset, new FileEntry.Swapped(id)));

@@ -157,7 +157,7 @@ public record AbstractPage(Entry pte, Backing folio, Set<Flag> flags, int mapcou
     private AbstractPage withSlot(Machine m, @Nullable SlotId slot) {
         return slot == null
                 ? this
-                : withSlot(m.users(slot), m.slot(slot).expected().tagged());
+                : withSlot(m.users(slot), m.tagStore().saved().has(slot));
     }
 
     /** This page with a swap slot that has this swap count. */

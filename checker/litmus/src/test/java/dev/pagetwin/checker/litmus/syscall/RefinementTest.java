@@ -6,12 +6,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.Outcome;
 import dev.pagetwin.spec.Walk;
-import dev.pagetwin.spec.id.TagState;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.catalog.Ops;
 import dev.pagetwin.spec.preset.Preset;
 import dev.pagetwin.spec.preset.Presets;
-import dev.pagetwin.spec.state.Slot;
 import dev.pagetwin.spec.state.SlotId;
 import java.util.EnumSet;
 import java.util.List;
@@ -113,9 +111,7 @@ class RefinementTest {
                 "reclaim.drop",
                 (op, before) -> {
                     Machine m = op.step(before).machine();
-                    Slot slot = m.slot(SlotId.of(0));
-                    return Outcome.ok(m.withSlot(
-                            SlotId.of(0), slot.withExpected(slot.expected().withoutTags(TagState.UNTAGGED))));
+                    return Outcome.ok(m.withTagStore(m.tagStore().invalidate(SlotId.of(0))));
                 },
                 "read tag 0");
     }

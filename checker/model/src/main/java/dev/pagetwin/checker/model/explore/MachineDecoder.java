@@ -26,6 +26,7 @@ import dev.pagetwin.spec.state.Pte;
 import dev.pagetwin.spec.state.SharedFile;
 import dev.pagetwin.spec.state.Slot;
 import dev.pagetwin.spec.state.SlotId;
+import dev.pagetwin.spec.state.TagStore;
 import dev.pagetwin.spec.state.Tags;
 import dev.pagetwin.spec.state.Va;
 import dev.pagetwin.spec.state.Vma;
@@ -58,7 +59,14 @@ final class MachineDecoder {
             }
             pages = pages.with(Pfn.of(i), page());
         }
-        IdMap<SlotId, Slot> slots = IdMap.of(bounds.slotIds(), id -> new Slot(SlotState.values()[nibble()], page()));
+        IdMap<SlotId, Slot> slots = boot.slots();
+        IdMap<SlotId, Tags> saved = boot.tagStore().saved();
+        for (int i = 0; i < bounds.slots(); i++) {
+            slots = slots.with(SlotId.of(i), new Slot(SlotState.values()[nibble()], nibble()));
+            if (flag()) {
+                saved = saved.with(SlotId.of(i), tags());
+            }
+        }
         SharedFile file = file();
         return new Machine(
                 bounds,
@@ -67,6 +75,7 @@ final class MachineDecoder {
                 folios,
                 pages,
                 slots,
+ new TagStore(saved),
                 IdMap.of(bounds.deviceIds(), id -> SwapDeviceState.values()[nibble()]));
     }
 

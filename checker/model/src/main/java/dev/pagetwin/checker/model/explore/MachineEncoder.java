@@ -69,7 +69,11 @@ final class MachineEncoder {
         for (int i = 0; i < bounds.slots(); i++) {
             out.beginSection();
             nibble(m.slot(SlotId.of(i)).state().ordinal());
-            page(m.slot(SlotId.of(i)).expected());
+            nibble(m.slot(SlotId.of(i)).data());
+            Tags saved = m.tagStore().saved().get(SlotId.of(i));
+            if (present(saved)) {
+                tags(saved);
+            }
         }
         out.beginSection();
         for (int i = 0; i < bounds.offsets(); i++) {

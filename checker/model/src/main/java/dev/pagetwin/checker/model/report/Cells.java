@@ -1,11 +1,11 @@
 package dev.pagetwin.checker.model.report;
 
 import dev.pagetwin.checker.common.text.Phrases;
+import dev.pagetwin.checker.model.twin.ReportedMachine;
 import dev.pagetwin.checker.model.twin.RunLengths;
 import dev.pagetwin.checker.model.twin.ValueText;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.id.FolioLock;
-import dev.pagetwin.spec.id.TagState;
 import dev.pagetwin.spec.state.AccessFlag;
 import dev.pagetwin.spec.state.Destination;
 import dev.pagetwin.spec.state.FileEntry;
@@ -14,7 +14,6 @@ import dev.pagetwin.spec.state.Mm;
 import dev.pagetwin.spec.state.Page;
 import dev.pagetwin.spec.state.PinnedPage;
 import dev.pagetwin.spec.state.Pte;
-import dev.pagetwin.spec.state.Slot;
 import dev.pagetwin.spec.state.SlotId;
 import dev.pagetwin.spec.state.Vma;
 import java.util.LinkedHashMap;
@@ -53,7 +52,7 @@ final class Cells {
         m.pages().forEach((pfn, page) -> out.page(pfn.symbol(), page, m.folios().get(pfn)));
         m.slots()
                 .forEach((id, slot) ->
-                        out.put(LaneKind.SLOT, id.symbol(), ValueText.text(slot.state()), expected(slot)));
+                        out.put(LaneKind.SLOT, id.symbol(), ValueText.text(slot.state()), content(ReportedMachine.content(m, id))));
         for (var offset : m.bounds().offsetIds()) {
             out.put(
                     LaneKind.OFFSET,
@@ -183,10 +182,9 @@ final class Cells {
         return (to.moved() ? "moved to " : "copied to ") + to.page();
     }
 
-    private static String expected(Slot slot) {
-        Page expected = slot.expected();
-        boolean nothing = expected.data() == 0 && expected.tagState() == TagState.UNTAGGED;
-        return nothing ? "holds nothing" : "holds data " + Integer.toHexString(expected.data()) + ", " + tags(expected);
+    private static String content(Page saved) {
+        boolean nothing = saved.data() == 0 && !saved.tagged();
+        return nothing ? "holds nothing" : "holds data " + Integer.toHexString(saved.data()) + ", " + tags(saved);
     }
 
     private static String tags(Page page) {

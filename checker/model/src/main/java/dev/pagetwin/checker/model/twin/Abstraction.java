@@ -13,6 +13,8 @@ import dev.pagetwin.spec.id.Rejection;
 import dev.pagetwin.spec.id.SlotState;
 import dev.pagetwin.spec.id.TagState;
 import dev.pagetwin.spec.monitor.HardwareEvent;
+import dev.pagetwin.spec.monitor.HardwareEvent.BlockAfterStep;
+import dev.pagetwin.spec.monitor.HardwareEvent.Translation;
 import dev.pagetwin.spec.refinement.Refinement;
 import dev.pagetwin.spec.state.AccessFlag;
 import dev.pagetwin.spec.state.Call;
@@ -32,6 +34,7 @@ import dev.pagetwin.spec.state.SharedFile;
 import dev.pagetwin.spec.state.Slot;
 import dev.pagetwin.spec.state.SlotId;
 import dev.pagetwin.spec.state.SwapDeviceId;
+import dev.pagetwin.spec.state.TagStore;
 import dev.pagetwin.spec.state.Tags;
 import dev.pagetwin.spec.state.Va;
 import dev.pagetwin.spec.state.Vma;
@@ -60,10 +63,10 @@ import org.eclipse.collections.impl.list.mutable.primitive.LongArrayList;
  *       next owner overwrites it, or the cached page holds it.
  *   <li>Saved tags are optional while a tagged page is in the swap cache: the page holds the tags.
  *   <li>A page that was read into the swap cache but is not mapped yet, or its migration copy, may already have the
- *       slot's expected tags: they are not visible. Once it leaves the swap cache, only a page fault still holds a
+ *       slot's saved tags: they are not visible. Once it leaves the swap cache, only a page fault still holds a
  *       reference, and will drop it.
  *   <li>A page may lack its tags until the page fault sets its PTE.
- *   <li>The expected content of a slot with swap count 0 is taken from the specification. Saved tags are optional there
+ *   <li>The content of a slot with swap count 0 is taken from the specification. Saved tags are optional there
  *       and in the swap slot cache, but must be gone once the slot is free.
  *   <li>With contpte, a PTE may be dirty because another PTE of the same folio and mm is: hardware records a write for
  *       the whole block. The specification adopts that bit, because later steps read it.
@@ -223,6 +226,7 @@ final class Abstraction {
     }
 
     private Machine machine(Machine spec, Function<Pfn, Page> pages) {
+        Map<SlotId, ReportedMachine.Slot> differing = differingSlots(spec);
         return new Machine(
                 spec.bounds(),
                 IdMap.of(spec.bounds().mmIds(), id -> view.alive(id.index()) ? mm(id, spec) : null),
@@ -231,7 +235,8 @@ final class Abstraction {
                         spec.file().ghost()),
                 IdMap.of(spec.bounds().pfns(), id -> isHead(id.index()) ? folio(id.index()) : null),
                 IdMap.of(spec.bounds().pfns(), pages::apply),
-                slots(spec),
+                slots(spec, differing),
+ tagStore(spec, differing),
                 IdMap.of(spec.bounds().deviceIds(), id -> view.deviceState(id.index())));
     }
 
@@ -339,7 +344,7 @@ final class Abstraction {
     }
 
     private boolean agreesOnSlots(Machine spec) {
-        if (slots(spec) != spec.slots()) {
+        if (!differingSlots(spec).isEmpty()) {
             return false;
         }
         for (SwapDeviceId id : spec.bounds().deviceIds()) {
@@ -544,8 +549,7 @@ final class Abstraction {
             return spec.mms()
                     .any(mm -> mm.call() instanceof Call.SwappingIn s && !s.bypass() && Objects.equals(id, s.page()));
         }
-        Page expected = spec.slot(slot).expected();
-        return expected.tagged() && expected.tags().equals(page.tags());
+        return page.tags().equals(spec.tagStore().saved().get(slot));
     }
 
     /** During migration, whichever of source and destination holds the swap cache entry; otherwise the page itself. */
@@ -571,9 +575,34 @@ final class Abstraction {
         return new Page(data, Tags.of(tags), TagState.TAGGED, exclusive, reserved);
     }
 
-    /** The implementation's swap slots. They are the specification's own object if they are equal. */
-    private IdMap<SlotId, Slot> slots(Machine spec) {
-        Map<SlotId, Slot> differing = new HashMap<>();
+    /** The implementation's swap slots. They are the specification's own object if none differs. */
+    private IdMap<SlotId, Slot> slots(Machine spec, Map<SlotId, ReportedMachine.Slot> differing) {
+        if (differing.isEmpty()) {
+            return spec.slots();
+        }
+        return IdMap.of(bounds.slotIds(), id -> {
+            ReportedMachine.Slot slot = differing.get(id);
+            return slot == null ? spec.slot(id) : new Slot(slot.state(), slot.content().data());
+        });
+    }
+
+    /** The implementation's saved tags. They are the specification's own object if no slot differs. */
+    private TagStore tagStore(Machine spec, Map<SlotId, ReportedMachine.Slot> differing) {
+        if (differing.isEmpty()) {
+            return spec.tagStore();
+        }
+        return new TagStore(IdMap.of(bounds.slotIds(), id -> {
+            ReportedMachine.Slot slot = differing.get(id);
+            if (slot == null) {
+                return spec.tagStore().saved().get(id);
+            }
+            return slot.content().tagged() ? slot.content().tags() : null;
+        }));
+    }
+
+    /** The implementation's slots whose state, data or saved tags are not the specification's. */
+    private Map<SlotId, ReportedMachine.Slot> differingSlots(Machine spec) {
+        Map<SlotId, ReportedMachine.Slot> differing = new HashMap<>();
         for (int mm = 0; mm < bounds.mms(); mm++) {
             for (int va = 0; view.alive(mm) && va < bounds.vas(); va++) {
                 if (PteCodec.isSwap(view.rawPte(mm, va)) && view.pteSwap(mm, va) && isInUse(view.pteSlot(mm, va))) {
@@ -588,18 +617,16 @@ final class Abstraction {
                 compareSavedContent(view.expectedFileTags(offset, slot, tags), SlotId.of(slot), spec, differing);
             }
         }
-        Page blank = spec.blank();
         for (SlotId id : bounds.slotIds()) {
             SlotState state = view.slotState(id.index());
             Slot twin = spec.slot(id);
-            Page content = state == SlotState.IN_USE ? twin.expected() : blank;
-            if (state != twin.state() || !Objects.equals(content, twin.expected())) {
-                differing.putIfAbsent(id, new Slot(state, content));
+            boolean inUse = state == SlotState.IN_USE;
+            if (state != twin.state() || !inUse && (twin.data() != 0 || spec.tagStore().saved().has(id))) {
+                Page content = inUse ? ReportedMachine.content(spec, id) : spec.blank();
+                differing.putIfAbsent(id, new ReportedMachine.Slot(state, content));
             }
         }
-        return differing.isEmpty()
-                ? spec.slots()
-                : IdMap.of(bounds.slotIds(), id -> differing.getOrDefault(id, spec.slot(id)));
+        return differing;
     }
 
     private boolean isInUse(int slot) {
@@ -607,23 +634,23 @@ final class Abstraction {
     }
 
     /** Each user of a slot may get other tags from a swap-in. The first mismatch stands for the slot. */
-    private void compareSavedContent(boolean hasTags, SlotId id, Machine spec, Map<SlotId, Slot> differing) {
-        Page expected = spec.slot(id).expected();
-        Page answer = expected(hasTags, id, expected);
-        if (!Objects.equals(answer, expected)) {
-            differing.putIfAbsent(id, new Slot(SlotState.IN_USE, answer));
+    private void compareSavedContent(boolean hasTags, SlotId id, Machine spec, Map<SlotId, ReportedMachine.Slot> differing) {
+        Page specified = ReportedMachine.content(spec, id);
+        Page answer = savedContent(hasTags, id, specified);
+        if (!Objects.equals(answer, specified)) {
+            differing.putIfAbsent(id, new ReportedMachine.Slot(SlotState.IN_USE, answer));
         }
     }
 
     /** The content that swap-in would return; {@code hasTags} says whether saved tags were read into {@link #tags}. */
-    private Page expected(boolean hasTags, SlotId slot, Page expected) {
+    private Page savedContent(boolean hasTags, SlotId slot, Page specified) {
         int cached = view.cachedAt(slot.index());
-        Page data = expected.withData(cached < 0 ? view.slotData(slot.index()) : 0);
+        Page data = specified.withData(cached < 0 ? view.slotData(slot.index()) : 0);
         if (cached >= 0 && view.tagState(cached) == TagState.TAGGED) {
             return data;
         }
-        if (hasTags && expected.tagged() && expected.tags().are(tags)) {
-            return data.equals(expected) ? expected : data;
+        if (hasTags && specified.tagged() && specified.tags().are(tags)) {
+            return data.equals(specified) ? specified : data;
         }
         return hasTags ? data.withTags(Tags.of(tags)) : data.withoutTags(TagState.UNTAGGED);
     }

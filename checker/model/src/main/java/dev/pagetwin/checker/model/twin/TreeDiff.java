@@ -29,7 +29,6 @@ final class TreeDiff {
 
     /** Labels of fields whose Java name would be unclear in a report. */
     private static final Map<String, String> LABELS = Map.of(
-            "expected", "content",
             "leakedTags", "leaked tag storage",
             "ghost", "expected",
             "to", "destination",

@@ -1,6 +1,7 @@
 package dev.pagetwin.checker.model.random.generate;
 
 import dev.pagetwin.checker.model.twin.Goal;
+import dev.pagetwin.checker.model.twin.ReportedMachine;
 import dev.pagetwin.checker.model.twin.ending.KernelGoals;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Machine;
@@ -255,7 +256,7 @@ final class Activities extends KernelGoals {
             highest = Math.max(highest, m.page(pfn).tags().get(0));
         }
         for (SlotId slot : m.bounds().slotIds()) {
-            highest = Math.max(highest, m.slot(slot).expected().tags().get(0));
+            highest = Math.max(highest, ReportedMachine.content(m, slot).tags().get(0));
         }
         return 1 + highest % (m.bounds().tags() - 1);
     }

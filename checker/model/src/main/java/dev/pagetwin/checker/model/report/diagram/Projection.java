@@ -183,7 +183,7 @@ public final class Projection {
     }
 
     private static @Nullable DiagramState placeOfTags(Machine m, @Nullable Pfn page, @Nullable SlotId slot) {
-        boolean saved = slot != null && m.slot(slot).expected().tagged();
+        boolean saved = slot != null && m.tagStore().saved().has(slot);
         if (page != null && m.page(page).tagged()) {
             return saved ? DiagramState.TAGS_IN_BOTH : DiagramState.TAGS_IN_PAGE;
         }
@@ -216,7 +216,7 @@ public final class Projection {
     }
 
     private static DiagramState savedTags(Machine m, SlotId slot) {
-        if (!m.slot(slot).expected().tagged()) {
+        if (!m.tagStore().saved().has(slot)) {
             return DiagramState.SAVED_NONE;
         }
         return switch (m.users(slot)) {

@@ -1,6 +1,7 @@
 package dev.pagetwin.checker.model.report.html;
 
 import dev.pagetwin.checker.model.report.RecordedRun;
+import dev.pagetwin.checker.model.twin.ReportedMachine;
 import dev.pagetwin.checker.model.twin.ValueReader;
 import dev.pagetwin.spec.state.MmId;
 import dev.pagetwin.spec.state.Va;
@@ -82,7 +83,7 @@ record States(List<String> paths, boolean whole, List<StepState> stepStates, int
     }
 
     private static Map<String, String> parts(ValueReader reader, RecordedRun.Side side) {
-        Map<String, String> parts = reader.parts(side.machine());
+        Map<String, String> parts = reader.parts(ReportedMachine.of(side.machine()));
         // The bounds are constant and shown separately.
         parts.remove("bounds");
         parts.putAll(reader.parts(side.accounting()));

@@ -80,7 +80,7 @@ class RoomTest {
         assertThat(happens(
                         hasRoom,
                         (before, op, outcome) -> before.slots().keys().stream()
-                                        .filter(id -> before.slot(id).expected().tagged())
+                                        .filter(id -> before.tagStore().saved().has(id))
                                         .count()
                                 > 1))
                 .isTrue();
