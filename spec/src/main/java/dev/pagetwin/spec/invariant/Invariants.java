@@ -16,6 +16,7 @@ public final class Invariants {
                     SwapInvariants.ALL,
                     CountInvariants.ALL,
                     TagInvariants.ALL,
+ TagStorageInvariants.ALL,
                     StructureInvariants.ALL,
                     VmaInvariants.ALL,
                     AccessInvariants.ALL,

@@ -1,10 +1,21 @@
 package dev.pagetwin.spec.monitor;
 
+import dev.pagetwin.spec.KernelCheck;
+import dev.pagetwin.spec.monitor.HardwareEvent.BlockAfterStep;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** Arm's rules for a block of PTEs of which one has {@code PTE_CONT}. Hardware may use any of them for any of its pages. */
+/**
+ * The rule for a contpte block: an aligned group of {@code CONT_PTES} PTEs that {@code PTE_CONT} lets a TLB hold as one entry.
+ * Hardware may then use any of the PTEs for any of the pages. So after every step, a block in which one PTE has that bit is
+ * {@link #WHOLE}, {@link #ALIGNED} and {@link #UNIFORM}, and maps one folio.
+ *
+ * <p>A design chooses when to fold a block. It must unfold the block before it clears, moves or protects a part of it. Folding and
+ * unfolding replace valid PTEs, so the TLB rules of {@link MmuRule} apply as to any other PTE.
+ */
 public enum ContpteRule {
     WHOLE(
             "ContpteBlockIsWhole",
@@ -23,6 +34,16 @@ public enum ContpteRule {
             "The PTEs of a contpte block have the same permissions and memory type.",
             "Arm ARM rule RJQQTC; the comment in contpte_wrprotect_ptes()",
             "an access to the contpte block at {0} may get the wrong permissions");
+
+    /** Linux's own rule: a block's PTEs share their access and dirty flags, and core mm tracks these per folio. */
+    static final Monitor ONE_FOLIO = new Monitor(
+            "ContpteBlockIsOneFolio",
+            "A contpte block maps pages of one folio.",
+            new Rationale(
+                    "the comments in __contpte_try_fold() and contpte_clear_young_dirty_ptes()",
+                    "cleaning one folio of the contpte block at {0} may lose the dirty bit of another"),
+            KernelCheck.PAGES,
+            everyContpteBlock(block -> block.folios().size() == 1));
 
     private final String title;
     private final String sentence;
@@ -63,6 +84,26 @@ public enum ContpteRule {
      */
     public boolean holds(List<@Nullable Descriptor> ptes, int size) {
         return IntStream.range(0, ptes.size()).allMatch(i -> holdsAt(ptes, i, size));
+    }
+
+    /** The monitor that applies this rule to the model's steps. */
+    Monitor monitor() {
+        return new Monitor(title, sentence, rationale, KernelCheck.PAGE_TABLES, everyContpteBlock(block -> {
+            List<@Nullable Descriptor> ptes = new ArrayList<>();
+            block.entries().forEach(pte -> ptes.add(ModelTlbs.descriptor(pte)));
+            return holds(ptes, ptes.size());
+        }));
+    }
+
+    /** The rule that each contpte block which a step wrote has this property afterwards. */
+    private static Monitor.Rule everyContpteBlock(Predicate<BlockAfterStep> property) {
+        return (before, events, checks) -> {
+            for (HardwareEvent event : events) {
+                if (event instanceof BlockAfterStep block && block.contiguous()) {
+                    checks.expect(property.test(block), block.first());
+                }
+            }
+        };
     }
 
     private boolean holdsAt(List<@Nullable Descriptor> ptes, int index, int size) {

@@ -1,17 +1,14 @@
 package dev.pagetwin.spec.monitor;
 
 import dev.pagetwin.spec.KernelCheck;
-import dev.pagetwin.spec.monitor.HardwareEvent.BlockAfterStep;
 import dev.pagetwin.spec.monitor.HardwareEvent.PteWritten;
 import dev.pagetwin.spec.monitor.HardwareEvent.Translation;
 import dev.pagetwin.spec.monitor.MmuEvent.Entry;
-import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.function.Predicate;
-import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** TLBs never hold a wrong translation, and every contpte block is well formed. */
 final class TlbMonitors {
@@ -76,20 +73,6 @@ final class TlbMonitors {
                 }
             });
 
-    static final Monitor CONTPTE_BLOCK_IS_WHOLE = of(ContpteRule.WHOLE);
-    static final Monitor CONTPTE_BLOCK_IS_ALIGNED = of(ContpteRule.ALIGNED);
-    static final Monitor CONTPTE_BLOCK_IS_UNIFORM = of(ContpteRule.UNIFORM);
-
-    /** A block's PTEs share their access and dirty flags, and core mm tracks these per folio. */
-    static final Monitor CONTPTE_BLOCK_IS_ONE_FOLIO = new Monitor(
-            "ContpteBlockIsOneFolio",
-            "A contpte block maps pages of one folio.",
-            new Rationale(
-                    "the comments in __contpte_try_fold() and contpte_clear_young_dirty_ptes()",
-                    "cleaning one folio of the contpte block at {0} may lose the dirty bit of another"),
-            KernelCheck.PAGES,
-            everyContpteBlock(block -> block.folios().size() == 1));
-
     private TlbMonitors() {}
 
     /** Whether a write replaces a young entry, and the next valid one is old. {@code rest} begins with that write. */
@@ -133,25 +116,5 @@ final class TlbMonitors {
                 }
             }
         });
-    }
-
-    /** The rule that each contpte block which a step wrote has this property afterwards. */
-    private static Monitor.Rule everyContpteBlock(Predicate<BlockAfterStep> property) {
-        return (before, events, checks) -> {
-            for (HardwareEvent event : events) {
-                if (event instanceof BlockAfterStep block && block.contiguous()) {
-                    checks.expect(property.test(block), block.first());
-                }
-            }
-        };
-    }
-
-    private static Monitor of(ContpteRule rule) {
-        return new Monitor(
-                rule.title(), rule.sentence(), rule.rationale(), KernelCheck.PAGE_TABLES, everyContpteBlock(block -> {
-                    List<@Nullable Descriptor> ptes = new ArrayList<>();
-                    block.entries().forEach(pte -> ptes.add(ModelTlbs.descriptor(pte)));
-                    return rule.holds(ptes, ptes.size());
-                }));
     }
 }
