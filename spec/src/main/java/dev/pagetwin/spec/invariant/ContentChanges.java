@@ -91,7 +91,7 @@ final class ContentChanges {
                 Va va = Va.of(index);
                 Vma vma = now.vmas().get(va);
                 if (vma != null && !vma.shared()) {
-                    Content expected = vma.copied() ? after.stored(id, va) : after.zeroContent();
+                    Content expected = !vma.dontCopy() && !vma.wipeOnFork() ? after.stored(id, va) : after.zeroContent();
                     checks.expect(
                             after.alive(fork.child()) && readsAlike(expected, after.stored(fork.child(), va)),
                             fork.child(),
@@ -148,11 +148,9 @@ final class ContentChanges {
                             && fork.child().equals(id));
             return parent != null && readsAlike(before.stored(parent, va), after.stored(id, va));
         }
-        Va from = va.isBetween(move.to(), move.target(move.lastMoved()))
-                ? move.reversed().target(va)
-                : va;
-        return from.isBetween(move.from(), move.lastMoved())
-                && readsAlike(privateContent(before.mm(id), from), privateContent(after.mm(id), move.target(from)));
+        int distance = MoveRanges.distance(move);
+ Va from = va.isIn(move.to(), move.size()) ? va.plus(-distance) : va;
+ return MoveRanges.isMoved(move, from) && readsAlike(privateContent(before.mm(id), from), privateContent(after.mm(id), from.plus(distance)));
     }
 
     private boolean isGivenUp(MmId id, Va va) {
@@ -160,7 +158,7 @@ final class ContentChanges {
         return before.stored(id, va).discardable()
                 || isAdvisedFree(id, va)
                 || call instanceof Call.Zapping zap && va.isBetween(zap.first(), zap.last())
-                || call instanceof Call.Moving move && move.next() == null && move.clears(va)
+                || call instanceof Call.Moving move && move.next() == null && MoveRanges.isUnmapped(move, va)
                 || step.op() instanceof ReplaceFolio replace
                         && replace.mm().equals(id)
                         && va.isIn(replace.va(), 1 << replace.order());

@@ -119,7 +119,7 @@ final class FailureInvariants {
     private static void checkSave(TakenStep step, Checks checks) {
         boolean hasNoMemory = step.failedWith(Errno.ENOMEM);
         if (step.op() instanceof Reclaim.Unmap unmap) {
-            boolean isInjected = unmap.dup().injects() || unmap.tagalloc().failsAmong(1);
+            boolean isInjected = unmap.dup().nth() > 0 || failsOneOf(unmap.tagalloc(), 1);
             checks.expect(hasNoMemory == isInjected, unmap.mm(), unmap.va());
         } else if (step.op() instanceof Reclaim.Writeback write) {
             Machine before = step.before();
@@ -127,10 +127,14 @@ final class FailureInvariants {
                     .filter(page -> before.page(page).tagged())
                     .count();
             // A design may also allocate for a folio without tags.
-            checks.expect(hasNoMemory == write.tagalloc().failsAmong(Math.max(1, tagged)), write.page());
+            checks.expect(hasNoMemory == failsOneOf(write.tagalloc(), Math.max(1, tagged)), write.page());
         } else if (step.op() instanceof Pageout.Writepage write) {
-            checks.expect(hasNoMemory == write.tagalloc().failsAmong(1), write.page());
+            checks.expect(hasNoMemory == failsOneOf(write.tagalloc(), 1), write.page());
         }
+    }
+
+    private static boolean failsOneOf(Op.Alloc failing, int allocations) {
+        return failing.nth() >= 1 && failing.nth() <= allocations;
     }
 
     /** Only a busy block is tried again, and only so often. A signal or a lack of memory is reported as that. */
@@ -145,7 +149,8 @@ final class FailureInvariants {
             };
             int tries = call.tries() + 1;
             boolean retries = fail.why() == Storage.Why.BUSY && tries < Storage.TRIES;
-            checks.expect(isReported && Objects.equals(next, retries ? call.at(call.next(), tries) : null), fail.mm());
+            Call again = new Call.Reserving(call.va(), call.page(), call.next(), tries, call.allocating());
+ checks.expect(isReported && Objects.equals(next, retries ? again : null), fail.mm());
         }
     }
 

@@ -97,7 +97,7 @@ final class MappingInvariants {
     /** The same PTE, advanced by {@code pages} pages. */
     private static Pte ahead(Pte pte, int pages) {
         if (pte instanceof Pte.Present p) {
-            return p.withPage(p.page().plus(pages));
+            return new Pte.Present(p.page().plus(pages), p.prot(), p.tagged(), p.dirty(), p.age(), p.waits());
         }
         return pte instanceof Pte.Migration e ? new Pte.Migration(e.page().plus(pages), e.kind(), e.dirty()) : pte;
     }

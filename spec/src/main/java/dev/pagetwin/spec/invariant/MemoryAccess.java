@@ -39,37 +39,37 @@ record MemoryAccess(
 
     private static @Nullable MemoryAccess load(Op op) {
         if (op instanceof Load load) {
-            return ofData(load.mm(), load.va(), null);
+            return dataLoad(load.mm(), load.va());
         }
         if (op instanceof Age.Touch load) {
-            return ofData(load.mm(), load.va(), null);
+            return dataLoad(load.mm(), load.va());
         }
         if (op instanceof Smmu.Touch load) {
-            return ofData(load.mm(), load.va(), null);
+            return dataLoad(load.mm(), load.va());
         }
         return op instanceof Ldg load ? new MemoryAccess(load.mm(), load.va(), /* isTagAccess= */ true, null) : null;
     }
 
     private static @Nullable MemoryAccess store(Op op, int granules) {
         if (op instanceof Store store) {
-            return ofData(store.mm(), store.va(), old -> old.withData(store.data()));
+            return dataStore(store.mm(), store.va(), store.data());
         }
         if (op instanceof Smmu.Store store) {
-            return ofData(store.mm(), store.va(), old -> old.withData(store.data()));
+            return dataStore(store.mm(), store.va(), store.data());
         }
         if (op instanceof GupWrite store) {
-            return ofData(store.mm(), store.va(), old -> old.withData(store.data()));
+            return dataStore(store.mm(), store.va(), store.data());
         }
         if (op instanceof Stg store) {
-            return tagStore(store.mm(), store.va(), old -> old.with(store.granule(), store.tag()));
+            return tagStore(store.mm(), store.va(), old -> retagged(old, store.granule(), store.granule() + 1, store.tag()));
         }
         if (op instanceof Ptrace.Poke store) {
-            return tagStore(store.mm(), store.va(), old -> old.with(store.granule(), store.tag()));
+            return tagStore(store.mm(), store.va(), old -> retagged(old, store.granule(), store.granule() + 1, store.tag()));
         }
         if (op instanceof TagRange store) {
             TagSpan span = store.granules();
             return tagStore(
-                    store.mm(), store.va(), old -> old.with(span.first(granules), span.end(granules), store.tag()));
+                    store.mm(), store.va(), old -> retagged(old, span.first(granules), span.end(granules), store.tag()));
         }
         if (op instanceof TagHeap store) {
             return tagStore(
@@ -78,13 +78,22 @@ record MemoryAccess(
         return null;
     }
 
-    private static MemoryAccess ofData(MmId mm, Va va, @Nullable UnaryOperator<Content> store) {
-        return new MemoryAccess(mm, va, /* isTagAccess= */ false, store);
-    }
+    private static MemoryAccess dataLoad(MmId mm, Va va) { return new MemoryAccess(mm, va, /* isTagAccess= */ false, null); }
+
+ /** Like a tag store, this cancels {@code MADV_FREE}. */
+ private static MemoryAccess dataStore(MmId mm, Va va, int data) { return new MemoryAccess(mm, va, /* isTagAccess= */ false, old -> new Content(data, old.tags(), /* discardable= */ false)); }
 
     private static MemoryAccess tagStore(MmId mm, Va va, UnaryOperator<Tags> change) {
-        return new MemoryAccess(mm, va, /* isTagAccess= */ true, old -> old.withTags(change.apply(old.tags())));
-    }
+        return new MemoryAccess(mm, va, /* isTagAccess= */ true, old -> new Content(old.data(), change.apply(old.tags()), /* discardable= */ false));
+ }
+
+ private static Tags retagged(Tags old, int first, int end, int tag) {
+ byte[] tags = new byte[old.granules()];
+ for (int granule = 0; granule < tags.length; granule++) {
+ tags[granule] = (byte) (granule >= first && granule < end ? tag : old.get(granule));
+ }
+ return Tags.of(tags);
+ }
 
     boolean isStore() {
         return store != null;

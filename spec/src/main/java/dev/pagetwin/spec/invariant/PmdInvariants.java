@@ -50,7 +50,7 @@ final class PmdInvariants {
         }
         return mm.call() instanceof Call.Moving move
                 && fate(move, first) == Fate.MOVED
-                && move.target(first).index() % pages != 0;
+                && (first.index() + MoveRanges.distance(move)) % pages != 0;
     }
 
     /** What a call in progress has yet to do with a PTE. mremap unmaps its destination and its tail one after the other. */
@@ -70,8 +70,8 @@ final class PmdInvariants {
             return Fate.ZAPPED;
         }
         if (call instanceof Call.Moving move && va.isIn(move.from(), move.len())) {
-            return move.clears(va) ? Fate.ZAPPED : Fate.MOVED;
+            return MoveRanges.isUnmapped(move, va) ? Fate.ZAPPED : Fate.MOVED;
         }
-        return call instanceof Call.Moving move && move.clears(va) ? Fate.REPLACED : Fate.KEPT;
+        return call instanceof Call.Moving move && MoveRanges.isUnmapped(move, va) ? Fate.REPLACED : Fate.KEPT;
     }
 }

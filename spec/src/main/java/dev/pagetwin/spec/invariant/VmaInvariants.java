@@ -3,6 +3,7 @@ package dev.pagetwin.spec.invariant;
 import dev.pagetwin.spec.Checks;
 import dev.pagetwin.spec.KernelCheck;
 import dev.pagetwin.spec.Machine;
+import dev.pagetwin.spec.id.ForkAdvice;
 import dev.pagetwin.spec.id.ZapReason;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.fork.Fork;
@@ -18,6 +19,7 @@ import dev.pagetwin.spec.op.vma.Munmap;
 import dev.pagetwin.spec.state.Call;
 import dev.pagetwin.spec.state.Mm;
 import dev.pagetwin.spec.state.MmId;
+import dev.pagetwin.spec.state.Offset;
 import dev.pagetwin.spec.state.Pte;
 import dev.pagetwin.spec.state.Va;
 import dev.pagetwin.spec.state.Vma;
@@ -56,7 +58,7 @@ final class VmaInvariants {
         if (call instanceof Call.Zapping zapping) {
             return zapping.reason() != ZapReason.DONTNEED && va.isBetween(zapping.first(), zapping.last());
         }
-        return call instanceof Call.Moving moving && moving.next() == null && moving.clears(va);
+        return call instanceof Call.Moving moving && moving.next() == null && MoveRanges.isUnmapped(moving, va);
     }
 
     private static boolean follows(Machine m, Pte pte, Vma vma) {
@@ -87,7 +89,8 @@ final class VmaInvariants {
             Mm old = step.before().mms().get(id);
             Request own = request != null && request.mm().equals(id) ? request : null;
             if (old != null && step.call(id) instanceof Call.Moving move) {
-                checkMove(id, old, now, step.failed() ? move.reversed() : move, checks);
+                Call.Moving rollback = new Call.Moving(move.to(), move.size(), move.from(), move.len(), null, /* back= */ true);
+ checkMove(id, old, now, step.failed() ? rollback : move, checks);
             } else if (own != null || old == null || old.vmas() != now.vmas()) {
                 for (Va va : now.vmas().universe()) {
                     Vma expected =
@@ -112,7 +115,7 @@ final class VmaInvariants {
             boolean isTarget = va.isIn(move.to(), move.size());
             Vma expected = isSource ? null : old.vmas().get(va);
             if (isTarget && !move.back() && source != null) {
-                expected = source.plus(va.index() - move.to().index());
+                expected = continued(source, va.index() - move.to().index());
             }
             if (now.call() == null || !isSource && !isTarget) {
                 checks.expect(Objects.equals(expected, now.vmas().get(va)), id, va);
@@ -128,7 +131,7 @@ final class VmaInvariants {
         }
         if (op instanceof Shmem.Mmap call) {
             Vma first = new Vma(call.prot(), call.mte(), call.off());
-            return new Request(call.mm(), call.va(), call.len(), (old, i) -> old == null ? first.plus(i) : old);
+            return new Request(call.mm(), call.va(), call.len(), (old, i) -> old == null ? continued(first, i) : old);
         }
         if (op instanceof Munmap call) {
             return new Request(call.mm(), call.va(), call.len(), (old, i) -> null);
@@ -139,7 +142,8 @@ final class VmaInvariants {
         if (op instanceof Fork call && m.alive(call.mm())) {
             return new Request(call.child(), Va.of(0), m.bounds().vas(), (old, i) -> {
                 Vma inParent = m.mm(call.mm()).vmas().get(Va.of(i));
-                return inParent == null ? null : inParent.inChild();
+                // fork(2): a child inherits neither memory locks nor MADV_DONTFORK ranges.
+ return inParent == null || inParent.dontCopy() ? null : withLock(inParent, /* locked= */ false);
             });
         }
         if (op instanceof Mremap call && call.to() == null && m.alive(call.mm())) {
@@ -147,7 +151,7 @@ final class VmaInvariants {
             if (first == null || call.size() <= call.len()) {
                 return new Request(call.mm(), call.va(), call.len(), (old, i) -> i < call.size() ? old : null);
             }
-            return new Request(call.mm(), call.va(), call.size(), (old, i) -> old == null ? first.plus(i) : old);
+            return new Request(call.mm(), call.va(), call.size(), (old, i) -> old == null ? continued(first, i) : old);
         }
         return attributeRequest(op);
     }
@@ -155,17 +159,34 @@ final class VmaInvariants {
     private static @Nullable Request attributeRequest(Op op) {
         if (op instanceof Mprotect call) {
             return changing(
-                    call.mm(), call.va(), call.len(), old -> old.protectedAs(call.prot(), call.mte() || old.mte()));
+                    call.mm(), call.va(), call.len(), old -> new Vma(call.prot(), call.mte() || old.mte(), old.offset(), old.locked(), old.dontCopy(), old.wipeOnFork()));
         }
         if (op instanceof Mlock call) {
-            return changing(call.mm(), call.va(), call.len(), old -> old.withLocked(true));
+            return changing(call.mm(), call.va(), call.len(), old -> withLock(old, /* locked= */ true));
         }
         if (op instanceof Munlock call) {
-            return changing(call.mm(), call.va(), call.len(), old -> old.withLocked(false));
+            return changing(call.mm(), call.va(), call.len(), old -> withLock(old, /* locked= */ false));
         }
         return op instanceof MadviseFork call
-                ? changing(call.mm(), call.va(), call.len(), old -> old.advised(call.advice()))
+                ? changing(call.mm(), call.va(), call.len(), old -> withAdvice(old, call.advice()))
                 : null;
+    }
+
+    /** The same VMA, so many pages further on. */
+    private static Vma continued(Vma vma, int pages) {
+        Offset first = vma.offset();
+        Offset offset = first == null ? null : first.plus(pages);
+        return new Vma(vma.prot(), vma.mte(), offset, vma.locked(), vma.dontCopy(), vma.wipeOnFork());
+    }
+
+    private static Vma withLock(Vma vma, boolean locked) {
+        return new Vma(vma.prot(), vma.mte(), vma.offset(), locked, vma.dontCopy(), vma.wipeOnFork());
+    }
+
+    private static Vma withAdvice(Vma vma, ForkAdvice advice) {
+        boolean dontCopy = advice == ForkAdvice.DONTFORK || vma.dontCopy() && advice != ForkAdvice.DOFORK;
+        boolean wipe = advice == ForkAdvice.WIPEONFORK || vma.wipeOnFork() && advice != ForkAdvice.KEEPONFORK;
+        return new Vma(vma.prot(), vma.mte(), vma.offset(), vma.locked(), dontCopy, wipe);
     }
 
     private static Request changing(MmId mm, Va first, int len, UnaryOperator<Vma> change) {

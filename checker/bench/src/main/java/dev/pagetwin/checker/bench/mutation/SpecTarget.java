@@ -4,34 +4,44 @@ import dev.pagetwin.checker.model.random.KnownScenario;
 import dev.pagetwin.checker.model.random.generate.Generator;
 import dev.pagetwin.checker.model.twin.ModelSize;
 import dev.pagetwin.checker.model.twin.Oracle;
+import dev.pagetwin.spec.CallQueries;
+import dev.pagetwin.spec.Derived;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.Outcome;
+import dev.pagetwin.spec.SwapDeviceQueries;
+import dev.pagetwin.spec.TagStorageQueries;
 import dev.pagetwin.spec.invariant.TakenStep;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.catalog.Ops;
 import dev.pagetwin.spec.op.compound.Bulk;
 import dev.pagetwin.spec.preset.Presets;
+import dev.pagetwin.spec.state.Page;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
+import org.junit.jupiter.api.Test;
 
 /**
- * The specification's operations, judged by the invariants alone: no implementation runs, and no recorded result is compared. Each
+ * The specification's operations and states, judged by the invariants alone: no implementation runs, and no recorded result is compared. Each
  * step is drawn from those that the mutant enables, so a weakened guard shows too.
  */
 final class SpecTarget implements MutationTarget {
     private static final int RUNS_PER_PRESET = 12;
     private static final int RUNS_PER_SCENARIO = 4;
+    private static final List<String> STATE_AND_QUERIES = Stream.of(Machine.class, Derived.class, CallQueries.class, SwapDeviceQueries.class, TagStorageQueries.class).map(Class::getName).toList();
 
     @Override
     public String packageName() {
-        return Op.class.getPackageName();
+        return Machine.class.getPackageName();
     }
 
-    /** A bulk call only strings operations together for the tests of the implementation, and no preset has one. */
+    /** The rest of the module judges, or lists what to run. A bulk call only strings operations together, and no preset has one. */
     @Override
     public boolean includes(String className) {
-        return !className.startsWith(Bulk.class.getName());
+        boolean isOperation = className.startsWith(Op.class.getPackageName() + ".") && !className.startsWith(Bulk.class.getName());
+        boolean isState = className.startsWith(Page.class.getPackageName() + ".") || STATE_AND_QUERIES.contains(className);
+        return isOperation || isState;
     }
 
     /** An exception shows the mistake, but says nothing about the invariants. */
