@@ -1,10 +1,37 @@
 package dev.pagetwin.spec.preset;
 
+import static dev.pagetwin.spec.Scenario.A;
+import static dev.pagetwin.spec.Scenario.B;
+import static dev.pagetwin.spec.Scenario.P0;
+import static dev.pagetwin.spec.Scenario.P1;
+import static dev.pagetwin.spec.Scenario.V0;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.pagetwin.spec.Machine;
+import dev.pagetwin.spec.Outcome;
+import dev.pagetwin.spec.Result;
+import dev.pagetwin.spec.id.Advice;
+import dev.pagetwin.spec.id.Prot;
 import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.op.access.Fault;
+import dev.pagetwin.spec.op.access.Ldg;
+import dev.pagetwin.spec.op.access.Stg;
 import dev.pagetwin.spec.op.catalog.OpKind;
 import dev.pagetwin.spec.op.catalog.Ops;
+import dev.pagetwin.spec.op.fork.Fork;
+import dev.pagetwin.spec.op.swap.FreeSwap;
+import dev.pagetwin.spec.op.swap.Readahead;
+import dev.pagetwin.spec.op.swap.Reclaim;
+import dev.pagetwin.spec.op.swap.SwapIn;
+import dev.pagetwin.spec.op.swap.Swapoff;
+import dev.pagetwin.spec.op.swap.Unuse;
+import dev.pagetwin.spec.op.vma.Madvise;
+import dev.pagetwin.spec.op.vma.Mmap;
+import dev.pagetwin.spec.op.vma.Mprotect;
+import dev.pagetwin.spec.op.vma.Mremap;
+import dev.pagetwin.spec.op.vma.Zap;
+import dev.pagetwin.spec.state.SlotId;
+import dev.pagetwin.spec.state.Va;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -19,6 +46,8 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class PresetTest {
     /** Larger presets are skipped, since they have millions of ways to call mremap. */
@@ -178,6 +207,43 @@ class PresetTest {
                         .allMatch(c -> withBoth.stream().anyMatch(p -> p.isOn(c)));
             }
         }
+    }
+
+    /** Each step is in the preset. The child then has both pages at new addresses, and the parent has lost one of them. */
+    @Test
+    void twoUnrelatedPagesInSwapAreForkedMovedZappedAndBroughtBack() {
+        List<Op> steps = new ArrayList<>(List.of(new Mmap(A, V0, 4, Prot.RW, true)));
+        for (int i = 0; i < 2; i++) {
+            steps.addAll(List.of(
+                    new Fault(A, Va.of(i), /* write= */ true, P0),
+                    new Stg(A, Va.of(i), 0, 1),
+                    new Reclaim.AddToSwap(P0, SlotId.of(i)),
+                    new Reclaim.Unmap(A, Va.of(i), Op.Alloc.OK, Op.Alloc.OK),
+                    new Reclaim.Writeback(P0, Op.Alloc.OK),
+                    new Reclaim.Drop(P0, false)));
+        }
+        steps.addAll(List.of(new Fork(A, B), new Fork.CopyPte(A, Op.Alloc.OK), new Fork.CopyPte(A, Op.Alloc.OK)));
+        steps.addAll(List.of(new Swapoff(), new Mremap(B, V0, 2, 2, Va.of(2)), new Mremap.MovePte(B, Op.Alloc.OK)));
+        steps.addAll(List.of(new Madvise(A, V0, 1, Advice.DONTNEED), new Zap(A), new Mremap.MovePte(B, Op.Alloc.OK)));
+        steps.addAll(List.of(new SwapIn.Lookup(B, Va.of(2)), new SwapIn.Read(B, P0, false), new SwapIn.Map(B)));
+        steps.addAll(List.of(new Readahead(SlotId.of(1), P1), new Unuse(A, Va.of(1)), new Unuse(B, Va.of(3))));
+        steps.addAll(List.of(new FreeSwap(P0), new FreeSwap(P1), new Swapoff.Finish()));
+
+        Preset preset = Presets.get("tiny-two-swapped");
+        assertThat(operations(preset.alphabet())).containsAll(steps);
+        Machine machine = Machine.boot(preset.bounds());
+        for (Op step : steps) {
+            Outcome outcome = step.apply(machine);
+            assertThat(outcome.result()).as("%s", step).isEqualTo(Result.OK);
+            machine = outcome.machine();
+        }
+        assertThat(new Ldg(B, Va.of(3), 0).apply(machine).result()).isEqualTo(new Result.Value(1));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"fork+mprotect", "mremap+mprotect", "swap+fork+mprotect", "swap+mremap+mprotect"})
+    void protNoneMeetsForkAndMremap(String name) {
+        assertThat(operations(Presets.get(name).alphabet())).contains(new Mprotect(A, V0, 1, Prot.NONE, true));
     }
 
     // ---- families

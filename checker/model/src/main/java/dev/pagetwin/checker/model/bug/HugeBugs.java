@@ -28,6 +28,13 @@ final class HugeBugs {
                         @Override
                         protected void getMappings(int pfn, int more) {}
                     }),
+            bug("large", "pmd-reuse-ignores-swap-entries", "swap+fork+thp", "OnlySharedPageIsCopied")
+                    .in(Pmd.class, k -> new Pmd(k) {
+                        @Override
+                        protected boolean hasSingleOwner(int pfn) {
+                            return k.frames.refcount(pfn) == 1 + (k.frames.cached(pfn) ? 1 << k.geometry.order() : 0);
+                        }
+                    }),
             bug("large", "pmd-fault-tags-head-only", "mprotect+thp", "ExposedTagsAreValid")
                     .in(Pmd.class, k -> new Pmd(k) {
                         @Override
@@ -45,10 +52,11 @@ final class HugeBugs {
                             k.mms.setPmd(mm, va, pte);
                         }
                     }),
-            bug("large", "pmd-part-unmapped-unsplit", "zap+thp", "PmdMapsOneFolio").in(Pmd.class, k -> new Pmd(k) {
-                @Override
-                public void splitAcross(int mm, int first, int last) {}
-            }),
+            bug("large", "pmd-part-unmapped-unsplit", "zap+thp", "PmdMapsOneFolio")
+                    .in(Pmd.class, k -> new Pmd(k) {
+                        @Override
+                        public void splitAcross(int mm, int first, int last) {}
+                    }),
             bug("large", "pmd-zap-unmaps-migration-entry", "tiny-pmd-migrate", "MapcountMatchesMappings")
                     .in(Pmd.class, k -> new Pmd(k) {
                         @Override
