@@ -7,6 +7,7 @@ open module dev.pagetwin.spec {
     requires transitive org.checkerframework.checker.qual;
 
     exports dev.pagetwin.spec;
+    exports dev.pagetwin.spec.core;
     exports dev.pagetwin.spec.id;
     exports dev.pagetwin.spec.invariant;
     exports dev.pagetwin.spec.monitor;

@@ -74,14 +74,15 @@ public record TakenStep(Machine before, Op op, boolean hasRace, Result result, M
     }
 
     /** The fork, moving mremap or MADV_DONTNEED that the step begins in an address space; or else its call in progress, or null. */
-    @Nullable
-    Call call(MmId id) {
+    public @Nullable Call call(MmId id) {
         if (op instanceof Fork fork && fork.mm().equals(id)) {
             return new Call.Forking(fork.child(), Va.of(0));
         }
         if (op instanceof Mremap remap && remap.mm().equals(id)) {
             Va to = remap.to();
-            return to == null ? null : new Call.Moving(remap.va(), remap.len(), to, remap.size());
+            return to == null
+                    ? null
+                    : new Call.Moving(remap.va(), remap.len(), to, remap.size(), null, /* back= */ false);
         }
         if (op instanceof Madvise advice && advice.mm().equals(id) && advice.advice() == Advice.DONTNEED) {
             return new Call.Zapping(advice.va(), advice.va().plus(advice.len() - 1), ZapReason.DONTNEED);

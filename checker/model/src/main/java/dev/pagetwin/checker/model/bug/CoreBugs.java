@@ -33,10 +33,11 @@ final class CoreBugs {
                             return super.stg(mm, va, 0, tag);
                         }
                     }),
-            bug("swap", "swapoff-keeps-slot-cache", "small-mix", "SlotIsWellFormed").in(Swapoff.class, k -> new Swapoff(k) {
-                @Override
-                protected void drain() {}
-            }),
+            bug("swap", "swapoff-keeps-slot-cache", "small-mix", "SlotIsWellFormed")
+                    .in(Swapoff.class, k -> new Swapoff(k) {
+                        @Override
+                        protected void drain() {}
+                    }),
             bug("fork", "fork-forgets-swap-duplicate", "swap+fork", "SwapCountMatchesEntries")
                     .in(Fork.class, k -> new Fork(k) {
                         @Override
@@ -44,24 +45,26 @@ final class CoreBugs {
                             return true;
                         }
                     }),
-            bug("fork", "fork-skips-swap-entries", "swap+fork", "EmptyEntryReadsZero").in(Fork.class, k -> new Fork(k) {
-                @Override
-                protected void copySwap(int mm, int child, int va, long pte) {
-                    setParent(mm, va, PteCodec.swapShared(pte));
-                }
-            }),
+            bug("fork", "fork-skips-swap-entries", "swap+fork", "EmptyEntryReadsZero")
+                    .in(Fork.class, k -> new Fork(k) {
+                        @Override
+                        protected void copySwap(int mm, int child, int va, long pte) {
+                            setParent(mm, va, PteCodec.swapShared(pte));
+                        }
+                    }),
             bug("fork", "fork-ignores-wipeonfork", "fork+zero-page", AGREEMENT).in(Fork.class, k -> new Fork(k) {
                 @Override
                 protected boolean needsCopy(int mm, int va) {
                     return !VmaFlags.shared(k.mms.vma(mm, Ids.vpn(va)));
                 }
             }),
-            bug("fork", "fork-keeps-write", "swap+fork", "WritablePageHasOneOwner").in(Fork.class, k -> new Fork(k) {
-                @Override
-                protected long wrprotect(long pte) {
-                    return pte;
-                }
-            }),
+            bug("fork", "fork-keeps-write", "swap+fork", "WritablePageHasOneOwner")
+                    .in(Fork.class, k -> new Fork(k) {
+                        @Override
+                        protected long wrprotect(long pte) {
+                            return pte;
+                        }
+                    }),
             bug("fork", "cow-reuses-shared-page", "swap+fork", "WritablePageHasOneOwner")
                     .in(Cow.class, k -> new Cow(k) {
                         @Override
@@ -69,12 +72,13 @@ final class CoreBugs {
                             return true;
                         }
                     }),
-            visible("fork", "cow-forgets-data", "fork+pin", "ProgramReadsItsData").in(Cow.class, k -> new Cow(k) {
-                @Override
-                protected void copyPage(int to, int from, boolean tagged) {
-                    copyTags(to, from, tagged);
-                }
-            }),
+            visible("fork", "cow-forgets-data", "fork+pin", "ProgramReadsItsData")
+                    .in(Cow.class, k -> new Cow(k) {
+                        @Override
+                        protected void copyPage(int to, int from, boolean tagged) {
+                            copyTags(to, from, tagged);
+                        }
+                    }),
             visible("vma", "mprotect-makes-shared-writable", "fork+mprotect", "WritablePageHasOneOwner")
                     .in(Mprotect.class, k -> new Mprotect(k) {
                         @Override
@@ -82,13 +86,14 @@ final class CoreBugs {
                             return true;
                         }
                     }),
-            bug("fork", "cow-map-forgets-put", "swap+fork", "RefcountMatchesReferences").in(Cow.class, k -> new Cow(k) {
-                @Override
-                protected void replace(int mm, int va, long pte, int from, int to) {
-                    super.replace(mm, va, pte, from, to);
-                    k.frames.get(from);
-                }
-            }),
+            bug("fork", "cow-map-forgets-put", "swap+fork", "RefcountMatchesReferences")
+                    .in(Cow.class, k -> new Cow(k) {
+                        @Override
+                        protected void replace(int mm, int va, long pte, int from, int to) {
+                            super.replace(mm, va, pte, from, to);
+                            k.frames.get(from);
+                        }
+                    }),
             bug("fork", "cow-map-forgets-pte-same", "swap+fork", "SwapCountMatchesEntries")
                     .in(Cow.class, k -> new Cow(k) {
                         @Override
@@ -104,23 +109,26 @@ final class CoreBugs {
                             k.release.put(from);
                         }
                     }),
-            bug("vma", "zap-forgets-mapcount", "tiny-swap", "MapcountMatchesMappings").in(Zap.class, k -> new Zap(k) {
-                @Override
-                protected void removeRmap(int pfn) {}
-            }),
-            bug("swap", "zap-forgets-swap-free", "tiny-sync", "SlotInUseIsReferenced").in(Zap.class, k -> new Zap(k) {
-                @Override
-                protected void swapFree(int slot) {}
-            }),
-            bug("swap", "swap-free-forgets-cache", "tiny-sync", "CachedSlotIsInUse").in(Release.class, k -> new Release(k) {
-                @Override
-                public void swapFree(int slot) {
-                    super.swapFree(slot);
-                    if (k.swap.count(slot) == 0 && k.swap.hasCache(slot)) {
-                        freeSwapSlot(slot);
-                    }
-                }
-            }),
+            bug("vma", "zap-forgets-mapcount", "tiny-swap", "MapcountMatchesMappings")
+                    .in(Zap.class, k -> new Zap(k) {
+                        @Override
+                        protected void removeRmap(int pfn) {}
+                    }),
+            bug("swap", "zap-forgets-swap-free", "tiny-sync", "SlotInUseIsReferenced")
+                    .in(Zap.class, k -> new Zap(k) {
+                        @Override
+                        protected void swapFree(int slot) {}
+                    }),
+            bug("swap", "swap-free-forgets-cache", "tiny-sync", "CachedSlotIsInUse")
+                    .in(Release.class, k -> new Release(k) {
+                        @Override
+                        public void swapFree(int slot) {
+                            super.swapFree(slot);
+                            if (k.swap.count(slot) == 0 && k.swap.hasCache(slot)) {
+                                freeSwapSlot(slot);
+                            }
+                        }
+                    }),
             bug("swap", "free-swap-ignores-users", "tiny-sync", "SwapEntrySlotIsInUse")
                     .in(FreeSwap.class, k -> new FreeSwap(k) {
                         @Override
@@ -131,29 +139,32 @@ final class CoreBugs {
                             return false;
                         }
                     }),
-            bug("swap", "readahead-ignores-cache", "tiny-sync", "SlotHasOnePage").in(Readahead.class, k -> new Readahead(k) {
-                @Override
-                protected @Nullable Rejection unreadable(int slot) {
-                    Rejection rejection = super.unreadable(slot);
-                    return rejection == Rejection.CACHED ? null : rejection;
-                }
-            }),
-            bug("swap", "drop-ignores-references", "tiny-sync", "StepGivesUpOnConflict").in(Reclaim.class, k -> new Reclaim(k) {
-                @Override
-                protected boolean hasExtraReference(int pfn, boolean busy) {
-                    return false;
-                }
-            }),
+            bug("swap", "readahead-ignores-cache", "tiny-sync", "SlotHasOnePage")
+                    .in(Readahead.class, k -> new Readahead(k) {
+                        @Override
+                        protected @Nullable Rejection unreadable(int slot) {
+                            Rejection rejection = super.unreadable(slot);
+                            return rejection == Rejection.CACHED ? null : rejection;
+                        }
+                    }),
+            bug("swap", "drop-ignores-references", "tiny-sync", "StepGivesUpOnConflict")
+                    .in(Reclaim.class, k -> new Reclaim(k) {
+                        @Override
+                        protected boolean hasExtraReference(int pfn, boolean busy) {
+                            return false;
+                        }
+                    }),
             bug("swap", "drop-of-dirty-page", "tiny-swap", "NoLostData").in(Reclaim.class, k -> new Reclaim(k) {
                 @Override
                 protected boolean needsWriteback(int pfn) {
                     return false;
                 }
             }),
-            bug("swap", "unmap-loses-dirty", "tiny-swap", "DirtyPageIsWrittenBack").in(Reclaim.class, k -> new Reclaim(k) {
-                @Override
-                protected void keepDirty(long pte, int pfn) {}
-            }),
+            bug("swap", "unmap-loses-dirty", "tiny-swap", "DirtyPageIsWrittenBack")
+                    .in(Reclaim.class, k -> new Reclaim(k) {
+                        @Override
+                        protected void keepDirty(long pte, int pfn) {}
+                    }),
             bug("swap", "end-writeback-clears-dirty", "tiny-swap", AGREEMENT).in(Reclaim.class, k -> new Reclaim(k) {
                 @Override
                 protected void written(int pfn) {

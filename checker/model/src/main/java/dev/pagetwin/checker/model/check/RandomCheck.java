@@ -23,6 +23,7 @@ import dev.pagetwin.checker.model.random.cluster.ClusterWorkers;
 import dev.pagetwin.checker.model.report.CheckJson;
 import dev.pagetwin.checker.model.report.CheckReport;
 import dev.pagetwin.checker.model.report.CheckText;
+import dev.pagetwin.checker.model.report.CoreReport;
 import dev.pagetwin.checker.model.report.Replayed;
 import dev.pagetwin.checker.model.report.html.RunPages;
 import dev.pagetwin.checker.model.report.html.Throughput;
@@ -47,7 +48,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** The stages of {@code check} for a design: replays files, runs the {@link BudgetedSearch}, shrinks its failure, and reports. */
 public final class RandomCheck {
-    private static final int PERCENT_AFTER_FILES = 5, PERCENT_BEFORE_SUITE = 55;
+    private static final int PERCENT_AFTER_FILES = 5, PERCENT_BEFORE_SUITE = 55, PERCENT_BEFORE_CORE = 95;
 
     private final @Nullable Design given;
     private final Design design;
@@ -130,9 +131,10 @@ public final class RandomCheck {
         CheckReport.Failure diverged = found == null ? null : shrink(design, compare, found);
         SuiteCheck suite = null;
         if (hasSuite && found == null) {
-            suite = SuiteCheck.run(budgeted, threads(), part(PERCENT_BEFORE_SUITE, 100));
+            suite = SuiteCheck.run(budgeted, threads(), part(PERCENT_BEFORE_SUITE, PERCENT_BEFORE_CORE));
             diverged = shrink(suite);
         }
+        CoreReport core = hasSuite && diverged == null ? checkCore(budgeted) : CoreReport.NONE;
         if (diverged != null) {
             // A seeded bug is the implementation with one change, so its file fails for the same cause. The last line
             // counts these.
@@ -149,6 +151,7 @@ public final class RandomCheck {
                 schedule.describeWaves(search.runs()),
                 schedule.describeExhausted(search.runs()),
                 suite == null ? null : suite.summary(),
+                core,
                 notes(asked, budgeted.extraSteps(), search.coverage(), diverged != null),
                 search.rows(),
                 search.coverage(),
@@ -157,6 +160,16 @@ public final class RandomCheck {
                 context.stop().requested(),
                 design.untested());
         return result(report, budgeted.throughput());
+    }
+
+    private CoreReport checkCore(BudgetedSearch search) {
+        if (context.stop().requested()) {
+            return CoreReport.NONE;
+        }
+        if (search.shareOfDefault() < 1) {
+            return new CoreReport("not searched, since the budget is below the default", List.of());
+        }
+        return CoreCheck.run(threads(), part(PERCENT_BEFORE_CORE, 100));
     }
 
     /** The context of a stage that takes the whole check from one percentage to another. */

@@ -110,4 +110,22 @@ abstract class MachineExpander implements Expander {
         }
         encoder.put(after);
     }
+
+    /** Emits a successor in a search without an implementation. */
+    final void emitSpecification(int action, Machine after, Sink sink) {
+        encode(after);
+        long[] words = bits.array();
+        int length = bits.words();
+        print.of(words, head, length - head);
+        if (canon == null) {
+            sink.next(action, print.hi(), print.lo(), words, 0, length);
+            return;
+        }
+        if (!judged.has(print)) {
+            Bits code = canon.code(null);
+            key.of(code.array(), 0, code.words());
+            judged.add(print, key.hi(), key.lo());
+        }
+        sink.next(action, judged.hi(), judged.lo(), words, 0, length);
+    }
 }

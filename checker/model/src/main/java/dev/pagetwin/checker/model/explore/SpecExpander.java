@@ -31,7 +31,7 @@ final class SpecExpander extends MachineExpander {
     @Override
     public void initial(Sink sink) {
         depth = -1;
-        next(0, Machine.boot(question.preset().bounds()), sink);
+        emitSpecification(0, Machine.boot(question.preset().bounds()), sink);
     }
 
     @Override
@@ -68,7 +68,7 @@ final class SpecExpander extends MachineExpander {
         TakenStep step = new TakenStep(machine, op, op.step(machine));
         List<String> broken = coverageCounts.judgeStep(step, sink);
         if (broken.isEmpty()) {
-            next(action, step.after(), sink);
+            emitSpecification(action, step.after(), sink);
         } else {
             sink.broken(action, "breaks " + String.join(", ", broken));
         }
@@ -87,22 +87,5 @@ final class SpecExpander extends MachineExpander {
             take(action, sink);
         }
         variant = null;
-    }
-
-    private void next(int action, Machine after, Sink sink) {
-        encode(after);
-        long[] words = bits.array();
-        int length = bits.words();
-        print.of(words, head, length - head);
-        if (canon == null) {
-            sink.next(action, print.hi(), print.lo(), words, 0, length);
-            return;
-        }
-        if (!judged.has(print)) {
-            Bits code = canon.code(null);
-            key.of(code.array(), 0, code.words());
-            judged.add(print, key.hi(), key.lo());
-        }
-        sink.next(action, judged.hi(), judged.lo(), words, 0, length);
     }
 }

@@ -9,6 +9,7 @@ import dev.pagetwin.checker.model.twin.coverage.Coverage;
 import dev.pagetwin.checker.model.verdict.ModelEvidence;
 import dev.pagetwin.checker.model.verdict.ModelVerdicts;
 import dev.pagetwin.checker.model.verdict.RunEvidence.Diverged;
+import dev.pagetwin.checker.model.verdict.SearchEvidence.CoreSearch;
 import dev.pagetwin.checker.model.verdict.SearchEvidence.Gaps;
 import dev.pagetwin.checker.model.verdict.SearchEvidence.RandomRuns;
 import dev.pagetwin.spec.invariant.Invariant;
@@ -34,6 +35,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 /**
  * The results and coverage of a random check. {@code limit} describes the budget,
  * {@code realSizes} the waves, {@code exhausted} the races that were all tried, and {@code suite} the other parts of the implementation's suite, if the reference was checked.
+ * {@code core} has the searches of the core specification.
  * {@code divergence} is the failure that ended the search, and {@code untested} lists gaps in patch coverage.
  */
 public record CheckReport(
@@ -44,6 +46,7 @@ public record CheckReport(
         String realSizes,
         String exhausted,
         @Nullable String suite,
+        CoreReport core,
         List<String> notes,
         List<PresetRow> presets,
         Coverage coverage,
@@ -68,7 +71,11 @@ public record CheckReport(
 
     /** The check as one observation. */
     private ModelEvidence overall() {
-        return hasFailed() ? new Diverged(design, diverges()) : gaps();
+        if (hasFailed()) {
+            return new Diverged(design, diverges());
+        }
+        CoreSearch unpassed = core.unpassed();
+        return unpassed == null ? gaps() : unpassed;
     }
 
     private boolean hasFailed() {
@@ -244,6 +251,7 @@ public record CheckReport(
             }
         }
 
+        core.searches().forEach(search -> tests.add(ModelVerdicts.judge(search)));
         if (divergence == null) {
             tests.add(ModelVerdicts.judge(gaps()));
         }

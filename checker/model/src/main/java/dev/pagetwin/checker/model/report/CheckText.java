@@ -79,6 +79,9 @@ public final class CheckText {
             if (suite != null) {
                 addSection("also tested", suite);
             }
+            if (!report.core().summary().isEmpty()) {
+                addSection("the core", report.core().summary());
+            }
         }
         report.notes().forEach(note -> addSection("note", note));
     }

@@ -22,6 +22,7 @@ import dev.pagetwin.checker.model.verdict.RunEvidence.KnownFailure;
 import dev.pagetwin.checker.model.verdict.RunEvidence.RecordedFailure;
 import dev.pagetwin.checker.model.verdict.RunEvidence.Shrunk;
 import dev.pagetwin.checker.model.verdict.RunEvidence.UnusableFile;
+import dev.pagetwin.checker.model.verdict.SearchEvidence.CoreSearch;
 import dev.pagetwin.checker.model.verdict.SearchEvidence.Explored;
 import dev.pagetwin.checker.model.verdict.SearchEvidence.Gaps;
 import dev.pagetwin.checker.model.verdict.SearchEvidence.Hunted;
@@ -60,6 +61,11 @@ public final class ModelVerdicts {
                     .then(PASS, "Every state has passed, and can make progress."),
             otherwise(Explored.class)
                     .then(INCONCLUSIVE, "The preset was not exhausted, or did not reach what it is for."),
+            when(CoreSearch.class, "it has a trace", search -> !search.trace().isEmpty())
+                    .then(FAIL, "The core breaks its invariant, or an operation leaves the core."),
+            when(CoreSearch.class, "it is exhausted", CoreSearch::exhausted)
+                    .then(PASS, "Every state and transition has passed."),
+            otherwise(CoreSearch.class).then(INCONCLUSIVE, "The search was interrupted, or ran out of memory."),
             when(Gaps.class, "there is none", check -> check.gaps().isEmpty())
                     .then(PASS, "All that the check requires has run."),
             otherwise(Gaps.class).then(INCONCLUSIVE, "What did not run was not tested."),

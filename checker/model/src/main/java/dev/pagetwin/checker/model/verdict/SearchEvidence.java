@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.model.verdict;
 
+import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.common.text.Phrases;
 import java.util.List;
 
@@ -22,6 +23,19 @@ public sealed interface SearchEvidence extends ModelEvidence {
         @Override
         public String message() {
             return gaps.isEmpty() ? Phrases.count(states, "state") : test + ", " + String.join("; ", gaps);
+        }
+    }
+
+    /**
+     * The exhaustive search of the core specification, or of its refinement in one preset. Neither has a design, so a failure has no
+     * counterexample file.
+     *
+     * @param trace the steps of a failure; empty if there is none
+     */
+    record CoreSearch(String test, String message, List<String> trace, boolean exhausted) implements SearchEvidence {
+        @Override
+        public TestResult addDetails(TestResult result) {
+            return trace.isEmpty() ? result : result.withDetail(String.join("\n", trace));
         }
     }
 

@@ -33,6 +33,7 @@ class CheckReportTest {
                 "none",
                 "nothing",
                 null,
+                CoreReport.NONE,
                 List.of(),
                 rows,
                 coverage,

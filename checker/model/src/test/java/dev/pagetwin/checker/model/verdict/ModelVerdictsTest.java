@@ -25,6 +25,7 @@ import dev.pagetwin.checker.model.verdict.RunEvidence.KnownFailure;
 import dev.pagetwin.checker.model.verdict.RunEvidence.RecordedFailure;
 import dev.pagetwin.checker.model.verdict.RunEvidence.Shrunk;
 import dev.pagetwin.checker.model.verdict.RunEvidence.UnusableFile;
+import dev.pagetwin.checker.model.verdict.SearchEvidence.CoreSearch;
 import dev.pagetwin.checker.model.verdict.SearchEvidence.Explored;
 import dev.pagetwin.checker.model.verdict.SearchEvidence.Gaps;
 import dev.pagetwin.checker.model.verdict.SearchEvidence.Hunted;
@@ -59,6 +60,9 @@ class ModelVerdictsTest {
             new Example("SKIP", new RandomRuns("a", 0)),
             new Example("PASS", new Explored("a", 1, List.of())),
             new Example("INCONCLUSIVE", new Explored("a", 1, List.of("b"))),
+            new Example("FAIL", new CoreSearch("a", "b", List.of("c"), false)),
+            new Example("PASS", new CoreSearch("a", "b", List.of(), true)),
+            new Example("INCONCLUSIVE", new CoreSearch("a", "b", List.of(), false)),
             new Example("PASS", new Gaps("a", List.of())),
             new Example("INCONCLUSIVE", new Gaps("a", "b")),
             new Example("REPRODUCED", new Hunted("a", true, "b")),

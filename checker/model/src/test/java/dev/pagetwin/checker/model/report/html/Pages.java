@@ -8,6 +8,7 @@ import dev.pagetwin.checker.model.cex.Counterexamples;
 import dev.pagetwin.checker.model.cex.Minimal;
 import dev.pagetwin.checker.model.explain.Hunt;
 import dev.pagetwin.checker.model.report.CheckReport;
+import dev.pagetwin.checker.model.report.CoreReport;
 import dev.pagetwin.checker.model.report.HuntReport;
 import dev.pagetwin.checker.model.report.RecordedRun;
 import dev.pagetwin.checker.model.report.Replayed;
@@ -102,6 +103,7 @@ public final class Pages {
                 "none",
                 "nothing",
                 null,
+                CoreReport.NONE,
                 List.of("a note"),
                 List.of(),
                 new Coverage(),

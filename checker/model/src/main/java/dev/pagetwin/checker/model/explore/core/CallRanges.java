@@ -1,0 +1,66 @@
+package dev.pagetwin.checker.model.explore.core;
+
+import dev.pagetwin.spec.Machine;
+import dev.pagetwin.spec.core.TaggedSwap;
+import dev.pagetwin.spec.core.TaggedSwap.Address;
+import dev.pagetwin.spec.state.Call;
+import dev.pagetwin.spec.state.MmId;
+import dev.pagetwin.spec.state.Va;
+import dev.pagetwin.spec.state.Vma;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/** The core has steps on single PTEs, and no calls. These rules tie the steps of a call to the range that it was asked for. */
+final class CallRanges {
+    private CallRanges() {}
+
+    /** Whether a core step acts where a call in progress is. */
+    static boolean allows(@Nullable Call call, CoreStep step) {
+        if (!(step.arguments().get(0) instanceof Address address)) {
+            return true;
+        }
+        Va va = address.va();
+        if (call instanceof Call.Zapping zap) {
+            return va.isBetween(zap.first(), zap.last());
+        }
+        if (call instanceof Call.Forking fork) {
+            return !step.name().equals("fork") || step.arguments().contains(fork.child());
+        }
+        if (call instanceof Call.Moving move && step.name().equals("mremap")) {
+            return va.isIn(move.from(), move.size())
+                    && step.arguments()
+                            .contains(new Va(
+                                    move.to().index() + va.index() - move.from().index()));
+        }
+        if (call instanceof Call.Moving move) {
+            return va.isIn(move.to(), move.size())
+                    || va.isIn(move.from(), move.len()) && !va.isIn(move.from(), move.size());
+        }
+        if (call instanceof Call.SwappingIn fault) {
+            return va.equals(fault.va());
+        }
+        return !(call instanceof Call.Copying fault) || va.equals(fault.va());
+    }
+
+    /** Whether a call that has just ended has reached every PTE of its range. */
+    static boolean isComplete(@Nullable Call call, MmId mm, Machine after, TaggedSwap core) {
+        for (Address address : core.ptes().keySet()) {
+            if (address.mm().equals(mm) && isLeftOut(call, address, after, core)) {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    private static boolean isLeftOut(@Nullable Call call, Address address, Machine after, TaggedSwap core) {
+        Va va = address.va();
+        if (call instanceof Call.Forking fork) {
+            Vma vma = after.mm(address.mm()).vmas().at(va);
+            return !vma.dontCopy() && !vma.wipeOnFork() && !core.ptes().containsKey(new Address(fork.child(), va));
+        }
+        if (call instanceof Call.Zapping zap) {
+            return va.isBetween(zap.first(), zap.last());
+        }
+        // munmap and mremap remove the VMAs of the PTEs that they are to clear or move.
+        return !after.mm(address.mm()).vmas().has(va);
+    }
+}

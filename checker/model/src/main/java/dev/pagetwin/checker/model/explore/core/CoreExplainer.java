@@ -1,0 +1,107 @@
+package dev.pagetwin.checker.model.explore.core;
+
+import dev.pagetwin.spec.Bounds;
+import dev.pagetwin.spec.core.TaggedSwap;
+import dev.pagetwin.spec.core.TaggedSwap.Address;
+import dev.pagetwin.spec.invariant.TakenStep;
+import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.op.catalog.OpKind;
+import dev.pagetwin.spec.op.catalog.Ops;
+import dev.pagetwin.spec.state.Call;
+import dev.pagetwin.spec.state.MmId;
+import dev.pagetwin.spec.state.Pfn;
+import dev.pagetwin.spec.state.SlotId;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/** Looks for the core steps that explain a transition, among those that the {@link CoreTable} allows its operation. Thread-safe. */
+public final class CoreExplainer {
+    private final List<List<String>> sequences;
+
+    /** The process that the operation names, or null. */
+    private final @Nullable MmId mm;
+
+    /** Whether the operation names its address. If not, it acts where the call of its process is. */
+    private final boolean hasAddress;
+
+    /** The core steps that fit the operation's arguments, by name. */
+    private final Map<String, List<CoreStep>> steps;
+
+    private CoreExplainer(Op op, List<CoreStep> candidates) {
+        this.sequences = CoreTable.sequencesOf(Ops.kindOf(op).name());
+        Map<String, Object> arguments = new HashMap<>();
+        for (OpKind.Arg arg : Ops.kindOf(op).args()) {
+            Object value = arg.of(op);
+            if (value != null) {
+                arguments.put(arg.name(), value);
+            }
+        }
+        this.mm = arguments.get("mm") instanceof MmId id ? id : null;
+        this.hasAddress = arguments.containsKey("va");
+        this.steps = candidates.stream()
+                .filter(step -> fits(step, arguments))
+                .collect(Collectors.groupingBy(CoreStep::name));
+    }
+
+    /** An explainer for each of these operations, in their order. */
+    public static List<CoreExplainer> of(List<Op> ops, Bounds bounds) {
+        List<CoreStep> candidates = CoreStep.all(bounds);
+        return ops.stream().map(op -> new CoreExplainer(op, candidates)).toList();
+    }
+
+    /** Where the operation names a process, an address, a page, a slot or a tag, its core steps must name the same. */
+    private static boolean fits(CoreStep step, Map<String, Object> ofOperation) {
+        Map<String, Object> ofStep = new HashMap<>();
+        for (Object value : step.arguments()) {
+            if (value instanceof Address address) {
+                ofStep.put("mm", address.mm());
+                ofStep.put("va", address.va());
+            } else if (value instanceof Pfn) {
+                ofStep.put("page", value);
+            } else if (value instanceof SlotId) {
+                ofStep.put("slot", value);
+            } else if (value instanceof Integer) {
+                ofStep.put("tag", value);
+            }
+        }
+        return ofStep.entrySet().stream()
+                .allMatch(named -> named.getValue().equals(ofOperation.getOrDefault(named.getKey(), named.getValue())));
+    }
+
+    /**
+     * The index of the first of the {@link CoreTable#sequencesOf} the operation that explains a successful step, or -1.
+     *
+     * @param before the core's view of the state before the step
+     * @param after its view of the state after the step
+     */
+    public int explain(TakenStep step, TaggedSwap before, TaggedSwap after) {
+        Call call = mm == null ? null : step.call(mm);
+        boolean hasEnded =
+                mm != null && step.after().alive(mm) && step.after().mm(mm).call() == null;
+        if (mm != null && hasEnded && !CallRanges.isComplete(call, mm, step.after(), after)) {
+            return -1;
+        }
+        for (int i = 0; i < sequences.size(); i++) {
+            if (leadsTo(before, sequences.get(i), hasAddress ? null : call, after)) {
+                return i;
+            }
+        }
+        return -1;
+    }
+
+    private boolean leadsTo(TaggedSwap state, List<String> sequence, @Nullable Call call, TaggedSwap goal) {
+        if (sequence.isEmpty()) {
+            return state.equals(goal);
+        }
+        for (CoreStep step : steps.getOrDefault(sequence.get(0), List.of())) {
+            TaggedSwap next = CallRanges.allows(call, step) ? step.after(state) : null;
+            if (next != null && leadsTo(next, sequence.subList(1, sequence.size()), call, goal)) {
+                return true;
+            }
+        }
+        return false;
+    }
+}

@@ -1,0 +1,126 @@
+package dev.pagetwin.checker.model.explore.core;
+
+import dev.pagetwin.spec.Bounds;
+import dev.pagetwin.spec.Machine;
+import dev.pagetwin.spec.core.TaggedSwap;
+import dev.pagetwin.spec.core.TaggedSwap.Address;
+import dev.pagetwin.spec.core.TaggedSwap.PresentPte;
+import dev.pagetwin.spec.core.TaggedSwap.SwapEntry;
+import dev.pagetwin.spec.id.SlotState;
+import dev.pagetwin.spec.id.SwapDeviceState;
+import dev.pagetwin.spec.state.Call;
+import dev.pagetwin.spec.state.MmId;
+import dev.pagetwin.spec.state.Page;
+import dev.pagetwin.spec.state.Pfn;
+import dev.pagetwin.spec.state.Pte;
+import dev.pagetwin.spec.state.SlotId;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/** Makes states of the core specification. */
+public final class CoreStates {
+    private CoreStates() {}
+
+    static TaggedSwap empty() {
+        return new TaggedSwap(
+                new HashMap<>(), new HashMap<>(), new HashMap<>(), new HashSet<>(), new HashMap<>(), new HashMap<>());
+    }
+
+    static TaggedSwap copy(TaggedSwap state) {
+        return new TaggedSwap(
+                new HashMap<>(state.pages()),
+                new HashMap<>(state.ptes()),
+                new HashMap<>(state.swapCache()),
+                new HashSet<>(state.dirty()),
+                new HashMap<>(state.tagStore()),
+                new HashMap<>(state.expected()));
+    }
+
+    static List<Address> addresses(Bounds bounds) {
+        List<Address> addresses = new ArrayList<>();
+        for (MmId mm : bounds.mmIds()) {
+            bounds.vaIds().forEach(va -> addresses.add(new Address(mm, va)));
+        }
+        return addresses;
+    }
+
+    /**
+     * The abstraction function: the core's view of a machine whose pages have one granule. The core does not see VMAs, data, locks, or
+     * a page that only a fault in progress holds.
+     */
+    public static TaggedSwap of(Machine m) {
+        TaggedSwap core = empty();
+        m.mms().forEach((id, mm) -> {
+            mm.ptes().forEach((va, pte) -> {
+                if (pte instanceof Pte.Present present) {
+                    addPresent(core, m, new Address(id, va), present.page());
+                } else if (pte instanceof Pte.Swap entry) {
+                    core.ptes().put(new Address(id, va), new SwapEntry(entry.slot()));
+                }
+            });
+            // Nobody can see this PTE until the fault has set it.
+            if (mm.call() instanceof Call.Installing fault) {
+                addPresent(core, m, new Address(id, fault.va()), fault.page());
+            }
+        });
+        for (Address address : core.ptes().keySet()) {
+            core.expected()
+                    .put(address, m.stored(address.mm(), address.va()).tags().get(0));
+        }
+        m.folios().forEach((page, folio) -> {
+            SlotId slot = folio.slot();
+            if (slot != null || !m.mms().any(mm -> mm.holds(page) > 0)) {
+                core.pages().put(page, tagOf(m.page(page)));
+            }
+            if (slot != null) {
+                core.swapCache().put(page, slot);
+                if (isDirty(m, page, slot)) {
+                    core.dirty().add(page);
+                }
+            }
+        });
+        m.tagStore().saved().forEach((slot, tags) -> core.tagStore().put(slot, tags.get(0)));
+        return core;
+    }
+
+    /** The invariant of the core that a state breaks, in words; or null. */
+    public static @Nullable String violation(TaggedSwap state) {
+        if (!state.noLostTags()) {
+            return "breaks noLostTags";
+        }
+        return state.noLeakedTags() ? null : "breaks noLeakedTags";
+    }
+
+    /** Whether the machine has allocated exactly the slots that are in use in the core, and all on devices that are not off. */
+    public static boolean agreeOnSlots(Machine m, TaggedSwap core) {
+        for (SlotId slot : m.bounds().slotIds()) {
+            boolean inUse = core.ptes().containsValue(new SwapEntry(slot))
+                    || core.swapCache().containsValue(slot);
+            boolean isAllocated =
+                    m.slot(slot).state() == SlotState.IN_USE && m.deviceStateOf(slot) != SwapDeviceState.OFF;
+            if (inUse != isAllocated) {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    private static void addPresent(TaggedSwap core, Machine m, Address address, Pfn page) {
+        core.ptes().put(address, new PresentPte(page));
+        core.pages().put(page, tagOf(m.page(page)));
+    }
+
+    private static int tagOf(Page page) {
+        return page.tagged() ? page.tags().get(0) : TaggedSwap.UNTAGGED;
+    }
+
+    /** A zap discards the dirty bit of its PTE. So that this does not clean a page, one that nobody can reach counts as dirty. */
+    private static boolean isDirty(Machine m, Pfn page, SlotId slot) {
+        return m.folio(page).dirty()
+                || m.entries(Pte.Present.class, pte -> pte.dirty() && pte.page().equals(page)) > 0
+                || m.mappings(page) == 0 && m.users(slot) == 0;
+    }
+}

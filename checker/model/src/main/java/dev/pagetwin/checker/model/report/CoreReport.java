@@ -1,0 +1,25 @@
+package dev.pagetwin.checker.model.report;
+
+import dev.pagetwin.checker.model.verdict.SearchEvidence.CoreSearch;
+import java.util.List;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * The searches of the core specification within a check.
+ *
+ * @param summary says what has passed, or why nothing was searched
+ * @param searches only the last one can have failed or be incomplete
+ */
+public record CoreReport(String summary, List<CoreSearch> searches) {
+    /** A check to which the core does not matter, such as that of a design. */
+    public static final CoreReport NONE = new CoreReport("", List.of());
+
+    /** The search that has not passed, or null. */
+    @Nullable
+    CoreSearch unpassed() {
+        return searches.stream()
+                .filter(search -> !search.exhausted())
+                .findFirst()
+                .orElse(null);
+    }
+}

@@ -1,0 +1,84 @@
+package dev.pagetwin.checker.model.explore;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.pagetwin.checker.model.check.CoreCheck;
+import dev.pagetwin.checker.model.explore.core.CoreTable;
+import dev.pagetwin.checker.model.explore.engine.Options;
+import dev.pagetwin.checker.model.explore.engine.Search;
+import dev.pagetwin.checker.model.explore.engine.SearchResult;
+import dev.pagetwin.checker.model.verdict.SearchEvidence.CoreSearch;
+import dev.pagetwin.spec.preset.Preset;
+import dev.pagetwin.spec.preset.Presets;
+import java.io.IOException;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.Predicate;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Every transition of the full specification is a row of the {@link CoreTable}, in each preset that the core describes. */
+class CoreRefinementTest {
+    private static List<Preset> covered(Predicate<TableRow> selected) throws IOException {
+        return TableRow.read().stream()
+                .filter(selected)
+                .map(row -> Presets.get(row.preset()))
+                .filter(CoreTable::covers)
+                .toList();
+    }
+
+    /** Returns the sequences of core steps that an operation was allowed in some preset, and took in none. */
+    private static List<String> assertRefines(List<Preset> presets) {
+        Map<String, Long> taken = new TreeMap<>();
+        for (Preset preset : presets) {
+            CoreRefinementModel model = new CoreRefinementModel(preset);
+            SearchResult result = new Search(model, Options.defaults()).run();
+            CoreSearch search = CoreCheck.evidence(model, result);
+            assertThat(search.exhausted())
+                    .as("%s%n%s", search.message(), String.join("\n", search.trace()))
+                    .isTrue();
+            for (int i = 0; i < model.counters().size(); i++) {
+                taken.merge(model.counters().get(i), result.counters().get(i), Long::sum);
+            }
+        }
+        return taken.keySet().stream()
+                .filter(sequence -> taken.get(sequence) == 0)
+                .toList();
+    }
+
+    @Test
+    void theCoreDescribesEachPresetThatAddsOnlyItsFeaturesToSwap() {
+        List<String> features = List.of("swap", "swapoff", "fork", "mremap", "mprotect", "zap");
+        assertThat(Presets.exhaustible())
+                .filteredOn(preset ->
+                        preset.swapsOut() && !preset.features().isEmpty() && features.containsAll(preset.features()))
+                .hasSize(19)
+                .allMatch(CoreTable::covers);
+        assertThat(Presets.get("tiny-two-swapped")).matches(CoreTable::covers);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"fork+adi", "swap+migration", "swap+ksm", "tiny-heap", "fork+zap"})
+    void anotherPresetIsRefused(String name) {
+        assertThatThrownBy(() -> new CoreRefinementModel(Presets.get(name))).hasMessageContaining("does not describe");
+    }
+
+    @Test
+    @Tag("slow")
+    void theCoreExplainsTheSmallPresets() throws IOException {
+        List<Preset> presets = covered(TableRow::runsInCi);
+        assertThat(presets).isNotEmpty();
+        assertRefines(presets);
+    }
+
+    /** A sequence that is never taken would only let a mistake through. An interrupted swapoff always fails, and so has none. */
+    @Test
+    @Tag("nightly")
+    void theCoreExplainsAllPresetsAndTheTableAllowsNothingElse() throws IOException {
+        assertThat(assertRefines(covered(row -> true))).containsExactly("swapoff.interrupt []");
+    }
+}

@@ -1,0 +1,125 @@
+package dev.pagetwin.checker.model.explore.core;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.pagetwin.checker.model.check.CoreCheck;
+import dev.pagetwin.checker.model.design.CompiledDesigns;
+import dev.pagetwin.checker.model.explore.CoreRefinementModel;
+import dev.pagetwin.checker.model.explore.engine.Model;
+import dev.pagetwin.checker.model.explore.engine.Options;
+import dev.pagetwin.checker.model.explore.engine.Search;
+import dev.pagetwin.spec.preset.Presets;
+import java.io.File;
+import java.net.URL;
+import java.net.URLClassLoader;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/** The searches of the core can fail. Each test compiles one file of the specification with a mistake. */
+@Tag("slow")
+public class CoreMistakesTest {
+    private static final String CORE = "core";
+
+    @TempDir
+    private Path temp;
+
+    static Path source(String name) {
+        return Path.of(System.getProperty("pagetwin.root"), "spec/src/main/java/dev/pagetwin/spec", name + ".java");
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "save, breaks noLostTags at step 7",
+        "restore, breaks noLostTags at step 9",
+        "invalidate, breaks noLeakedTags at step 6"
+    })
+    void theCoreFailsWithoutALine(String line, String failure) throws Exception {
+        assertThat(searchWith("core/TaggedSwap", ".*// " + line + ": arch_.*", "", CORE))
+                .endsWith(failure);
+    }
+
+    /** Each case has a file, a piece of its text, the replacement, and a preset. */
+    static Stream<Arguments> mistakes() {
+        return Stream.of(
+                // The slot is freed before its tags are restored.
+                Arguments.of(
+                        "op/shared/Mapping",
+                        "= restoreFolio(m,",
+                        "= restoreFolio(Release.swapFree(m.withMm(mm, m.mm(mm).withoutPte(va)), slot),",
+                        "swap+zap"),
+                // A failed save leaves the page clean.
+                Arguments.of(
+                        "op/swap/Reclaim",
+                        "unlocked(undone,",
+                        "unlocked(undone.withFolio(page, undone.folio(page).withDirty(false)),",
+                        "swap+zap"),
+                // fork skips a PTE.
+                Arguments.of("op/fork/Fork", "va.index() >= from", "va.index() > from", "swap+fork+zap"),
+                // A COW fault that retries leaks its copy.
+                Arguments.of("op/fork/Cow", "Release.put(out, call.to())", "out", "swap+fork+zap"),
+                // zap takes a page that others need out of the swap cache.
+                Arguments.of(
+                        "op/vma/Zap",
+                        "out : Release.putAfterUnmap(out, cached)",
+                        "out : Release.deleteFromSwapCache(out, cached)",
+                        "swap+fork+zap"),
+                // zap begins before its range.
+                Arguments.of(
+                        "op/vma/Zap",
+                        "space.firstPopulated(call.first(),",
+                        "space.firstPopulated(Va.of(0),",
+                        "tiny-pair"),
+                // No slot is ever freed.
+                Arguments.of(
+                        "op/shared/Release",
+                        "out.withSlot(slot, direct ? Slot.FREE : Slot.IN_SLOT_CACHE)",
+                        "out",
+                        "swap+zap"),
+                // swapoff ends while a slot is in use.
+                Arguments.of("op/swap/Swapoff", "m.anySlotInUse(device) ? SLOT_IN_USE : null", "null", "swap+swapoff"));
+    }
+
+    @ParameterizedTest
+    @MethodSource("mistakes")
+    void aMistakeInAnOperationFails(String file, String text, String mistake, String preset) throws Exception {
+        assertThat(searchWith(file, Pattern.quote(text), mistake, preset))
+                .containsPattern("(does not follow the core|throws .*) at step");
+    }
+
+    private String searchWith(String file, String regex, String mistake, String preset) throws Exception {
+        String text = Files.readString(source(file));
+        assertThat(text).containsPattern(regex);
+        CompiledDesigns.compile(
+                temp, Map.of(file.replaceFirst(".*/", ""), text.replaceFirst(regex, mistake)), "-parameters");
+        List<URL> classPath = new ArrayList<>(List.of(temp.toUri().toURL()));
+        for (String entry : System.getProperty("java.class.path").split(File.pathSeparator)) {
+            classPath.add(Path.of(entry).toUri().toURL());
+        }
+        try (URLClassLoader loader =
+                new URLClassLoader(classPath.toArray(URL[]::new), ClassLoader.getPlatformClassLoader())) {
+            return (String) loader.loadClass(getClass().getName())
+                    .getMethod("search", String.class)
+                    .invoke(null, preset);
+        }
+    }
+
+    /** Runs among the classes that have the mistake. */
+    public static String search(String preset) {
+        Model model = preset.equals(CORE)
+                ? new CoreModel(CoreCheck.SIZES.get(0))
+                : new CoreRefinementModel(Presets.get(preset));
+        return CoreCheck.evidence(model, new Search(model, Options.defaults()).run())
+                .message();
+    }
+}
