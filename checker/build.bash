@@ -79,9 +79,9 @@ update_with_javac() {
 
   (cd "$work/old" && jdk jar -xf "$jar" "${packages[@]##*/src/main/java/}") || return
   [[ $(signatures "$work/old" 2>&1) == "$(signatures "$work/new")" ]] || return
-  if [[ -d $work/new/dev/pagetwin/spec/op ]]; then
+  if [[ -d $work/new/dev/pagetwin/spec/op || -d $work/new/dev/pagetwin/spec/core ]]; then
     # The browsable specification quotes these sources.
-    mkdir "$work/new/spec-site" && cp -R "$root/spec/src/main/java/dev/pagetwin/spec/op" "$work/new/spec-site" || return
+    mkdir "$work/new/spec-site" && cp -R "$root"/spec/src/main/java/dev/pagetwin/spec/{core,op} "$work/new/spec-site" || return
   fi
   cp "$jar" "$work/jar" && jdk jar -uf "$work/jar" -C "$work/new" . && install_jar "$work/jar"
 }

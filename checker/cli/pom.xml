@@ -130,8 +130,12 @@
       </resource>
       <resource>
         <!-- The browsable specification quotes these. -->
-        <directory>${project.basedir}/../../spec/src/main/java/dev/pagetwin/spec/op</directory>
-        <targetPath>spec-site/op</targetPath>
+        <directory>${project.basedir}/../../spec/src/main/java/dev/pagetwin/spec</directory>
+        <includes>
+          <include>core/**</include>
+          <include>op/**</include>
+        </includes>
+        <targetPath>spec-site</targetPath>
       </resource>
       <resource>
         <directory>${project.basedir}/../docs</directory>

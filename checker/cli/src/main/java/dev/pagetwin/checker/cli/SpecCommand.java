@@ -32,7 +32,7 @@ final class SpecCommand extends Command {
     @Parameters(paramLabel = "DIR", arity = "0..1", description = "The directory for the pages.")
     private @Nullable Path directory;
 
-    @Option(names = "--update", description = "In a checkout, rewrite the generated parts of the READMEs.")
+    @Option(names = "--update", description = "In a checkout, rewrite the diagram of the README.")
     private boolean update;
 
     @Option(
@@ -76,12 +76,9 @@ final class SpecCommand extends Command {
             throw new BadInput("spec: found no sources to update, expected checker/pagetwin of a checkout");
         }
         ArrowTraces traces = search ? searchArrows(arrows) : ArrowTraces.recorded();
-        SpecMarkdown markdown = new SpecMarkdown(traces);
-        for (String name : SpecMarkdown.PAGES) {
-            Path page = checkout.resolve(name);
-            Output.write(page, markdown.updated(read(page)));
-            reportWritten(page);
-        }
+        Path page = checkout.resolve(SpecMarkdown.PAGE);
+        Output.write(page, SpecMarkdown.updated(read(page), traces));
+        reportWritten(page);
     }
 
     private ArrowTraces searchArrows(Path file) {

@@ -20,10 +20,8 @@ import java.util.stream.Stream;
 
 /**
  * An invariant, monitor or progress property, with a committed counterexample that breaks it.
- *
- * @param file the counterexample's path below {@code counterexamples}
  */
-record BrokenProperty(String name, String sentence, String file, Counterexample cex) {
+record BrokenProperty(String name, String sentence, Counterexample cex) {
     /** The clearest counterexample breaks the fewest other properties, and then has the fewest steps. */
     private static final Comparator<Counterexample> CLEAREST = Comparator.<Counterexample>comparingInt(
                     cex -> cex.divergence().broken().size())
@@ -53,11 +51,11 @@ record BrokenProperty(String name, String sentence, String file, Counterexample 
 
     private static BrokenProperty of(String name, String sentence, Map<String, Counterexample> files) {
         List<BrokenProperty> candidates = new ArrayList<>();
-        files.forEach((file, cex) -> {
+        for (Counterexample cex : files.values()) {
             if (cex.divergence().broken().contains(name)) {
-                candidates.add(new BrokenProperty(name, sentence, file, cex));
+                candidates.add(new BrokenProperty(name, sentence, cex));
             }
-        });
+        }
         if (candidates.isEmpty()) {
             throw new IllegalStateException("no counterexample breaks " + name);
         }

@@ -57,7 +57,7 @@ record RuleSource(String file, String comment, String code) {
         return new RuleSource(file, plainText(comment), record.group().stripIndent());
     }
 
-    /** The comment and code of a top-level class of any chapter. */
+    /** The comment and code of a top-level class of the core or a chapter. */
     static String text(String file) {
         String resource = resource(file);
         if (resource == null) {
@@ -68,10 +68,10 @@ record RuleSource(String file, String comment, String code) {
                 .strip();
     }
 
-    /** The resource with the source of a class, or null if neither a chapter nor the shared rules have it. */
+    /** The resource with the source of a class, or null unless it belongs to the core, a chapter or the shared rules. */
     private static @Nullable String resource(String file) {
-        return Stream.concat(Ops.CHAPTERS.stream(), Stream.of("shared"))
-                .map(directory -> "/spec-site/op/" + directory + "/" + file + ".java")
+        return Stream.concat(Ops.CHAPTERS.stream().map(chapter -> "op/" + chapter), Stream.of("op/shared", "core"))
+                .map(directory -> "/spec-site/" + directory + "/" + file + ".java")
                 .filter(name -> RuleSource.class.getResource(name) != null)
                 .findFirst()
                 .orElse(null);

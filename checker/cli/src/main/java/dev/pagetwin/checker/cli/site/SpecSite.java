@@ -19,6 +19,7 @@ import dev.pagetwin.checker.model.report.diagram.Sighting;
 import dev.pagetwin.checker.model.report.html.CexPage;
 import dev.pagetwin.checker.model.report.html.CexReportData;
 import dev.pagetwin.checker.model.report.html.PassingRun;
+import dev.pagetwin.spec.core.TaggedSwap;
 import dev.pagetwin.spec.op.catalog.OpKind;
 import dev.pagetwin.spec.op.catalog.Ops;
 import java.util.ArrayList;
@@ -59,6 +60,8 @@ public final class SpecSite {
 
     private record RuleView(String name, String function, String comment, String file, List<RuleSource.Span> spans) {}
 
+    private record ChapterView(String name, List<RuleView> rules) {}
+
     private SpecSite(Progress progress) {
         this.progress = progress;
     }
@@ -83,12 +86,9 @@ public final class SpecSite {
     private void addIndex() {
         Map<String, Object> model = new HashMap<>();
         model.put("diagrams", Stream.of(Diagram.values()).map(this::addDiagram).toList());
-        model.put(
-                "rules",
-                Ops.KINDS.stream()
-                        .sorted(Comparator.comparing(OpKind::name))
-                        .map(this::rule)
-                        .toList());
+        model.put("chapters", Ops.CHAPTERS.stream().map(this::chapter).toList());
+        addSource(TaggedSwap.class.getSimpleName());
+        model.put("seen", seenOnLinux());
         model.put("kernels", charts.kernels());
         model.put("searched", Phrases.count(ArrowTraces.STATES, "state"));
         model.put("example", SwapExample.table());
@@ -98,6 +98,35 @@ public final class SpecSite {
         model.put("presets", sizes.byPreset());
         addProperties(model);
         addPage(INDEX, "index", TITLE, model);
+    }
+
+    private ChapterView chapter(String name) {
+        return new ChapterView(
+                name,
+                Ops.KINDS.stream()
+                        .filter(kind -> kind.chapter().equals(name))
+                        .sorted(Comparator.comparing(OpKind::name))
+                        .map(this::rule)
+                        .toList());
+    }
+
+    /** For each diagram, how many of its arrows each release has taken. */
+    private SpecTable seenOnLinux() {
+        List<String> headings = new ArrayList<>(List.of("diagram", "arrows"));
+        charts.kernels().forEach(kernel -> headings.add("seen on " + kernel.release()));
+        List<List<String>> rows = new ArrayList<>();
+        for (Diagram diagram : Diagram.values()) {
+            List<Arrow> arrows = charts.traces().arrows(diagram);
+            List<String> row = new ArrayList<>(List.of(diagram.title(), String.valueOf(arrows.size())));
+            for (SeenOnLinux kernel : charts.kernels()) {
+                long seen = arrows.stream()
+                        .filter(arrow -> charts.seenOn(arrow, Sighting.ANY).contains(kernel))
+                        .count();
+                row.add(diagram.whyNotCompared().isEmpty() ? String.valueOf(seen) : "not compared");
+            }
+            rows.add(row);
+        }
+        return new SpecTable(headings, rows);
     }
 
     private void addProperties(Map<String, Object> index) {

@@ -23,21 +23,18 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The generated parts of the READMEs, and the site as far as it needs no browser. */
+/** The README's diagram, and the site as far as it needs no browser. */
 class SpecPagesTest {
     private static final Path ROOT = Path.of(System.getProperty("pagetwin.root"));
 
     @Test
-    void theReadmesAreCurrent() throws IOException {
-        SpecMarkdown markdown = new SpecMarkdown(ArrowTraces.recorded());
-        for (String name : SpecMarkdown.PAGES) {
-            String page = Files.readString(ROOT.resolve(name));
-            String damaged = page.replace("flowchart", "stale");
-            assertThat(page)
-                    .as("%s is stale; run checker/pagetwin spec --update", name)
-                    .isNotEqualTo(damaged)
-                    .isEqualTo(markdown.updated(damaged));
-        }
+    void theReadmesDiagramIsCurrent() throws IOException {
+        String page = Files.readString(ROOT.resolve(SpecMarkdown.PAGE));
+        String damaged = page.replace("flowchart", "stale");
+        assertThat(page)
+                .as("README.md is stale; run checker/pagetwin spec --update")
+                .isNotEqualTo(damaged)
+                .isEqualTo(SpecMarkdown.updated(damaged, ArrowTraces.recorded()));
     }
 
     @Test
@@ -93,9 +90,8 @@ class SpecPagesTest {
 
     @Test
     void aPartWithoutAnEndDoesNotSwallowTheTextAfterIt() {
-        String page = "<!-- generated: pte -->\nprose\n<!-- generated: page -->\n<!-- end -->";
-        assertThatThrownBy(() -> new SpecMarkdown(ArrowTraces.recorded()).updated(page))
-                .hasMessageContaining("'generated: pte' without an end");
+        assertThatThrownBy(() -> SpecMarkdown.updated("<!-- generated: overview -->\nprose\n", ArrowTraces.recorded()))
+                .hasMessageContaining("no place for the diagram");
     }
 
     @Test
