@@ -506,7 +506,8 @@
             <configLocation>${maven.multiModuleProjectDirectory}/.mvn/checkstyle.xml</configLocation>
             <sourceDirectories>${project.basedir}</sourceDirectories>
             <includes>**/src/*/java/**/*.java</includes>
-            <excludes>**/target/release/**</excludes>
+            <!-- Checkstyle cannot parse a module declaration. -->
+            <excludes>**/target/release/**,**/module-info.java</excludes>
           </configuration>
           <dependencies>
             <dependency>

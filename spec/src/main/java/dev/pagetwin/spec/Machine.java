@@ -56,7 +56,7 @@ public record Machine(
                 IdMap.empty(b.pfns()),
                 IdMap.filled(b.pfns(), Page.blank(b.granules())),
                 IdMap.filled(b.slotIds(), Slot.FREE),
- TagStore.empty(b.slotIds()),
+                TagStore.empty(b.slotIds()),
                 IdMap.filled(b.deviceIds(), SwapDeviceState.ON));
     }
 

@@ -120,7 +120,7 @@ public record Renaming(List<Integer> mms, List<Integer> pages, List<Integer> slo
                 moved(m.folios(), this::page, this::folio),
                 moved(m.pages(), this::page, this::content),
                 moved(m.slots(), this::slot, slot -> slot),
- new TagStore(moved(m.tagStore().saved(), this::slot, this::tags)),
+                new TagStore(moved(m.tagStore().saved(), this::slot, this::tags)),
                 m.devices());
     }
 

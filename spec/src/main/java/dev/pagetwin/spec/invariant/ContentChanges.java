@@ -91,7 +91,8 @@ final class ContentChanges {
                 Va va = Va.of(index);
                 Vma vma = now.vmas().get(va);
                 if (vma != null && !vma.shared()) {
-                    Content expected = !vma.dontCopy() && !vma.wipeOnFork() ? after.stored(id, va) : after.zeroContent();
+                    Content expected =
+                            !vma.dontCopy() && !vma.wipeOnFork() ? after.stored(id, va) : after.zeroContent();
                     checks.expect(
                             after.alive(fork.child()) && readsAlike(expected, after.stored(fork.child(), va)),
                             fork.child(),
@@ -149,8 +150,9 @@ final class ContentChanges {
             return parent != null && readsAlike(before.stored(parent, va), after.stored(id, va));
         }
         int distance = MoveRanges.distance(move);
- Va from = va.isIn(move.to(), move.size()) ? va.plus(-distance) : va;
- return MoveRanges.isMoved(move, from) && readsAlike(privateContent(before.mm(id), from), privateContent(after.mm(id), from.plus(distance)));
+        Va from = va.isIn(move.to(), move.size()) ? va.plus(-distance) : va;
+        return MoveRanges.isMoved(move, from)
+                && readsAlike(privateContent(before.mm(id), from), privateContent(after.mm(id), from.plus(distance)));
     }
 
     private boolean isGivenUp(MmId id, Va va) {

@@ -98,11 +98,14 @@ final class ContentInvariants {
                     .with(Trait.SHOWS_AS_LEAK)
                     .onKernels(KernelCheck.SAVED_TAGS)
                     .checkedBy((m, accounting, checks) -> {
- m.tagStore().saved().forEach((slot, tags) -> checks.expect(m.slot(slot).state() == SlotState.IN_USE, slot));
- // A design reports the tags that it keeps for no slot at all.
- List<String> leaked = accounting.leakedTags();
- checks.expect(leaked.isEmpty(), leaked.isEmpty() ? "" : leaked.get(0));
- }),
+                        m.tagStore()
+                                .saved()
+                                .forEach((slot, tags) ->
+                                        checks.expect(m.slot(slot).state() == SlotState.IN_USE, slot));
+                        // A design reports the tags that it keeps for no slot at all.
+                        List<String> leaked = accounting.leakedTags();
+                        checks.expect(leaked.isEmpty(), leaked.isEmpty() ? "" : leaked.get(0));
+                    }),
 
             // An empty PTE or shmem hole reads as zero, so clearing one by mistake loses data.
             Invariant.named("EmptyEntryReadsZero")

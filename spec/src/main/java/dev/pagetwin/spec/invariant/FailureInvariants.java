@@ -150,7 +150,7 @@ final class FailureInvariants {
             int tries = call.tries() + 1;
             boolean retries = fail.why() == Storage.Why.BUSY && tries < Storage.TRIES;
             Call again = new Call.Reserving(call.va(), call.page(), call.next(), tries, call.allocating());
- checks.expect(isReported && Objects.equals(next, retries ? again : null), fail.mm());
+            checks.expect(isReported && Objects.equals(next, retries ? again : null), fail.mm());
         }
     }
 

@@ -16,7 +16,7 @@ public final class Invariants {
                     SwapInvariants.ALL,
                     CountInvariants.ALL,
                     TagInvariants.ALL,
- TagStorageInvariants.ALL,
+                    TagStorageInvariants.ALL,
                     StructureInvariants.ALL,
                     VmaInvariants.ALL,
                     AccessInvariants.ALL,

@@ -61,15 +61,19 @@ record MemoryAccess(
             return dataStore(store.mm(), store.va(), store.data());
         }
         if (op instanceof Stg store) {
-            return tagStore(store.mm(), store.va(), old -> retagged(old, store.granule(), store.granule() + 1, store.tag()));
+            return tagStore(
+                    store.mm(), store.va(), old -> retagged(old, store.granule(), store.granule() + 1, store.tag()));
         }
         if (op instanceof Ptrace.Poke store) {
-            return tagStore(store.mm(), store.va(), old -> retagged(old, store.granule(), store.granule() + 1, store.tag()));
+            return tagStore(
+                    store.mm(), store.va(), old -> retagged(old, store.granule(), store.granule() + 1, store.tag()));
         }
         if (op instanceof TagRange store) {
             TagSpan span = store.granules();
             return tagStore(
-                    store.mm(), store.va(), old -> retagged(old, span.first(granules), span.end(granules), store.tag()));
+                    store.mm(),
+                    store.va(),
+                    old -> retagged(old, span.first(granules), span.end(granules), store.tag()));
         }
         if (op instanceof TagHeap store) {
             return tagStore(
@@ -78,22 +82,31 @@ record MemoryAccess(
         return null;
     }
 
-    private static MemoryAccess dataLoad(MmId mm, Va va) { return new MemoryAccess(mm, va, /* isTagAccess= */ false, null); }
+    private static MemoryAccess dataLoad(MmId mm, Va va) {
+        return new MemoryAccess(mm, va, /* isTagAccess= */ false, null);
+    }
 
- /** Like a tag store, this cancels {@code MADV_FREE}. */
- private static MemoryAccess dataStore(MmId mm, Va va, int data) { return new MemoryAccess(mm, va, /* isTagAccess= */ false, old -> new Content(data, old.tags(), /* discardable= */ false)); }
+    /** Like a tag store, this cancels {@code MADV_FREE}. */
+    private static MemoryAccess dataStore(MmId mm, Va va, int data) {
+        return new MemoryAccess(
+                mm, va, /* isTagAccess= */ false, old -> new Content(data, old.tags(), /* discardable= */ false));
+    }
 
     private static MemoryAccess tagStore(MmId mm, Va va, UnaryOperator<Tags> change) {
-        return new MemoryAccess(mm, va, /* isTagAccess= */ true, old -> new Content(old.data(), change.apply(old.tags()), /* discardable= */ false));
- }
+        return new MemoryAccess(
+                mm,
+                va,
+                /* isTagAccess= */ true,
+                old -> new Content(old.data(), change.apply(old.tags()), /* discardable= */ false));
+    }
 
- private static Tags retagged(Tags old, int first, int end, int tag) {
- byte[] tags = new byte[old.granules()];
- for (int granule = 0; granule < tags.length; granule++) {
- tags[granule] = (byte) (granule >= first && granule < end ? tag : old.get(granule));
- }
- return Tags.of(tags);
- }
+    private static Tags retagged(Tags old, int first, int end, int tag) {
+        byte[] tags = new byte[old.granules()];
+        for (int granule = 0; granule < tags.length; granule++) {
+            tags[granule] = (byte) (granule >= first && granule < end ? tag : old.get(granule));
+        }
+        return Tags.of(tags);
+    }
 
     boolean isStore() {
         return store != null;

@@ -89,6 +89,8 @@ final class PteWalker {
         }
         int data = cached == null ? m.slot(slot).data() : m.page(cached).data();
         Tags saved = m.tagStore().saved().get(slot);
-        return saved == null ? new Page(data, m.blank().tags(), TagState.UNTAGGED) : new Page(data, saved, TagState.TAGGED);
+        TagState state = saved == null ? TagState.UNTAGGED : TagState.TAGGED;
+        return new Page(
+                data, saved == null ? m.blank().tags() : saved, state, /* exclusive= */ false, /* reserved= */ false);
     }
 }

@@ -4,6 +4,7 @@ import dev.pagetwin.spec.Checks;
 import dev.pagetwin.spec.KernelCheck;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.id.ForkAdvice;
+import dev.pagetwin.spec.id.Prot;
 import dev.pagetwin.spec.id.ZapReason;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.fork.Fork;
@@ -89,8 +90,9 @@ final class VmaInvariants {
             Mm old = step.before().mms().get(id);
             Request own = request != null && request.mm().equals(id) ? request : null;
             if (old != null && step.call(id) instanceof Call.Moving move) {
-                Call.Moving rollback = new Call.Moving(move.to(), move.size(), move.from(), move.len(), null, /* back= */ true);
- checkMove(id, old, now, step.failed() ? rollback : move, checks);
+                Call.Moving rollback =
+                        new Call.Moving(move.to(), move.size(), move.from(), move.len(), null, /* back= */ true);
+                checkMove(id, old, now, step.failed() ? rollback : move, checks);
             } else if (own != null || old == null || old.vmas() != now.vmas()) {
                 for (Va va : now.vmas().universe()) {
                     Vma expected =
@@ -127,10 +129,13 @@ final class VmaInvariants {
     private static @Nullable Request request(Op op, Machine m) {
         if (op instanceof Mmap call) {
             return new Request(
-                    call.mm(), call.va(), call.len(), (old, i) -> old == null ? new Vma(call.prot(), call.mte()) : old);
+                    call.mm(),
+                    call.va(),
+                    call.len(),
+                    (old, i) -> old == null ? newVma(call.prot(), call.mte(), null) : old);
         }
         if (op instanceof Shmem.Mmap call) {
-            Vma first = new Vma(call.prot(), call.mte(), call.off());
+            Vma first = newVma(call.prot(), call.mte(), call.off());
             return new Request(call.mm(), call.va(), call.len(), (old, i) -> old == null ? continued(first, i) : old);
         }
         if (op instanceof Munmap call) {
@@ -143,7 +148,7 @@ final class VmaInvariants {
             return new Request(call.child(), Va.of(0), m.bounds().vas(), (old, i) -> {
                 Vma inParent = m.mm(call.mm()).vmas().get(Va.of(i));
                 // fork(2): a child inherits neither memory locks nor MADV_DONTFORK ranges.
- return inParent == null || inParent.dontCopy() ? null : withLock(inParent, /* locked= */ false);
+                return inParent == null || inParent.dontCopy() ? null : withLock(inParent, /* locked= */ false);
             });
         }
         if (op instanceof Mremap call && call.to() == null && m.alive(call.mm())) {
@@ -159,7 +164,16 @@ final class VmaInvariants {
     private static @Nullable Request attributeRequest(Op op) {
         if (op instanceof Mprotect call) {
             return changing(
-                    call.mm(), call.va(), call.len(), old -> new Vma(call.prot(), call.mte() || old.mte(), old.offset(), old.locked(), old.dontCopy(), old.wipeOnFork()));
+                    call.mm(),
+                    call.va(),
+                    call.len(),
+                    old -> new Vma(
+                            call.prot(),
+                            call.mte() || old.mte(),
+                            old.offset(),
+                            old.locked(),
+                            old.dontCopy(),
+                            old.wipeOnFork()));
         }
         if (op instanceof Mlock call) {
             return changing(call.mm(), call.va(), call.len(), old -> withLock(old, /* locked= */ true));
@@ -170,6 +184,10 @@ final class VmaInvariants {
         return op instanceof MadviseFork call
                 ? changing(call.mm(), call.va(), call.len(), old -> withAdvice(old, call.advice()))
                 : null;
+    }
+
+    private static Vma newVma(Prot prot, boolean mte, @Nullable Offset offset) {
+        return new Vma(prot, mte, offset, /* locked= */ false, /* dontCopy= */ false, /* wipeOnFork= */ false);
     }
 
     /** The same VMA, so many pages further on. */

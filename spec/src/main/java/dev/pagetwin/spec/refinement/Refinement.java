@@ -112,7 +112,7 @@ public final class Refinement {
                 specified.folios(),
                 pages,
                 specified.slots(),
- design.tagStore(),
+                design.tagStore(),
                 specified.devices());
         for (MmId mm : specified.mms().keys()) {
             for (Va va : specified.mm(mm).ptes().keys()) {

@@ -19,7 +19,6 @@ import dev.pagetwin.spec.Scenario;
 import dev.pagetwin.spec.id.FolioLock;
 import dev.pagetwin.spec.id.ForkAdvice;
 import dev.pagetwin.spec.id.Prot;
-import dev.pagetwin.spec.id.SlotState;
 import dev.pagetwin.spec.id.TagState;
 import dev.pagetwin.spec.monitor.Agent;
 import dev.pagetwin.spec.monitor.HardwareEvent;
@@ -311,11 +310,7 @@ class WitnessTest {
                         "the record is lost while the page is read ahead",
                         AHEAD,
                         m -> m.withTagStore(m.tagStore().invalidate(S0))),
-                state(
-                        "NoLostTags",
-                        "the record is somebody else's",
-                        SWAPPED,
-                        m -> withSavedTags(m, SEVEN)),
+                state("NoLostTags", "the record is somebody else's", SWAPPED, m -> withSavedTags(m, SEVEN)),
                 state(
                         "NoLostTags",
                         "the page read ahead has foreign tags, which overrule the record",
@@ -721,7 +716,7 @@ class WitnessTest {
                 m.folios(),
                 m.pages().with(page, m.page(page).withReserved(false)),
                 m.slots(),
- m.tagStore(),
+                m.tagStore(),
                 m.devices());
     }
 

@@ -35,8 +35,14 @@ class GuardTableTest {
         Path directory =
                 Path.of(PathTest.class.getResource("PathTest.class").toURI()).getParent();
         try (Stream<Path> files = Files.walk(directory)) {
-            for (Path file : files.filter(path -> path.toString().endsWith("Test.class")).sorted().toList()) {
-                String name = directory.relativize(file).toString().replace(".class", "").replace(File.separatorChar, '.');
+            for (Path file : files.filter(path -> path.toString().endsWith("Test.class"))
+                    .sorted()
+                    .toList()) {
+                String name = directory
+                        .relativize(file)
+                        .toString()
+                        .replace(".class", "")
+                        .replace(File.separatorChar, '.');
                 Class<?> type = Class.forName(PathTest.class.getPackageName() + "." + name);
                 if (type.getSuperclass() == PathTest.class) {
                     Constructor<?> constructor = type.getDeclaredConstructor();

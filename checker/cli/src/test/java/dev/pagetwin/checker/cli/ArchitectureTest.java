@@ -131,7 +131,8 @@ class ArchitectureTest {
         List<String> packages = new ArrayList<>(List.of("shared"));
         packages.addAll(Ops.CHAPTERS);
         packages.addAll(List.of("compound", "catalog"));
-        assertOrdered(packages.stream().map(name -> "dev.pagetwin.spec.op." + name).toList());
+        assertOrdered(
+                packages.stream().map(name -> "dev.pagetwin.spec.op." + name).toList());
         assertThat(Ops.KINDS).extracting(OpKind::chapter).hasSameElementsAs(Ops.CHAPTERS);
     }
 

@@ -198,8 +198,7 @@ class CommandsTest {
     void acceptsABugNameInPlaceOfItsFile() {
         CliRun result = CliRun.of("show", FAST.get(0));
         assertThat(result)
-                .isEqualTo(CliRun.of(
-                        "show", SeededBugs.named(FAST.get(0)).file()));
+                .isEqualTo(CliRun.of("show", SeededBugs.named(FAST.get(0)).file()));
         assertThat(result.out()).contains("A a process; v0 a virtual page; p0 a page frame; s0 a swap slot");
     }
 

@@ -7,8 +7,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.tngtech.archunit.base.DescribedPredicate;
 import com.tngtech.archunit.core.domain.JavaAccess;
 import com.tngtech.archunit.core.domain.JavaClass;
-import com.tngtech.archunit.core.domain.JavaMethod;
+import com.tngtech.archunit.core.domain.JavaCodeUnit;
 import dev.pagetwin.spec.op.fork.Fork;
+import dev.pagetwin.spec.op.vma.Mmap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -23,12 +24,18 @@ import org.junit.jupiter.api.Test;
 class InvariantIndependenceTest {
     private static final String INVARIANTS = "dev.pagetwin.spec.invariant";
 
-    /** The types whose methods only answer questions about a state, or collect the answers. */
-    private static final Set<String> QUERY_TYPES = Set.of("Derived", "CallQueries", "SwapDeviceQueries", "TagStorageQueries", "Checks", "KernelCheck");
-
-    /** The other queries, by type. */
+    /** The methods that only answer a question about a state, or collect the answers, by type. */
     private static final Map<String, String> QUERIES = Map.ofEntries(
             Map.entry("Machine", "alive blank mm page slot zeroContent"),
+            Map.entry(
+                    "Derived",
+                    "cachedAt claimed entries folio free head mappedContent mappings mappingsOfFolio"
+                            + " migrationTarget offset pagesOf pins pinsOfFolio references slotOf stored users"),
+            Map.entry("CallQueries", "installs pteLocked writeLocked"),
+            Map.entry("SwapDeviceQueries", "deviceStateOf swapoffRunning"),
+            Map.entry("TagStorageQueries", "block blockAround blocks empty hasStorage managed taggable users"),
+            Map.entry("Checks", "expect"),
+            Map.entry("KernelCheck", "none"),
             Map.entry("Bounds", "aligned pfns slotIds swapDeviceOf vaIds"),
             Map.entry("Mm", "exiting holds mapped page pmdMapped present swap"),
             Map.entry("Call", "ptesLocked"),
@@ -59,28 +66,46 @@ class InvariantIndependenceTest {
 
     @Test
     void invariantsCallOnlyAccessorsAndQueries() {
-        noClasses().that().resideInAPackage(INVARIANTS).should().accessTargetWhere(usesHelper()).check(ArchitectureTest.CLASSES);
+        noClasses()
+                .that()
+                .resideInAPackage(INVARIANTS + "..")
+                .should()
+                .accessTargetWhere(usesHelper())
+                .check(ArchitectureTest.CLASSES);
     }
 
     @Test
-    void theRuleForbidsTheHelpersOfFork() {
-        assertThatThrownBy(() -> noClasses().should().accessTargetWhere(usesHelper()).check(ArchitectureTest.CLASSES.that(belongToAnyOf(Fork.class))))
-                .hasMessageContainingAll("Vma.inChild(", "Vma.copied(", "Machine.withPte(", "Zap.begin(");
+    void theRuleForbidsTheHelpersOfForkAndMmap() {
+        assertThatThrownBy(() -> noClasses()
+                        .should()
+                        .accessTargetWhere(usesHelper())
+                        .check(ArchitectureTest.CLASSES.that(belongToAnyOf(Fork.class, Mmap.class))))
+                .hasMessageContainingAll(
+                        "Vma.inChild(", "Vma.copied(", "Machine.withPte(", "Zap.begin(", "Vma.<init>(");
     }
 
     private static DescribedPredicate<JavaAccess<?>> usesHelper() {
         return DescribedPredicate.describe(
                 "the target is a method of the specification that is no accessor or listed query",
-                access -> access.getTarget().resolveMember().orElse(null) instanceof JavaMethod method && isHelper(method));
+                access -> access.getTarget().resolveMember().orElse(null) instanceof JavaCodeUnit method
+                        && isHelper(method));
     }
 
-    private static boolean isHelper(JavaMethod method) {
+    private static boolean isHelper(JavaCodeUnit method) {
         JavaClass type = method.getOwner();
-        if (!type.getPackageName().startsWith("dev.pagetwin.") || type.getPackageName().equals(INVARIANTS)) {
+        if (!type.getPackageName().startsWith("dev.pagetwin.")
+                || type.getPackageName().startsWith(INVARIANTS)) {
             return false;
         }
-        boolean isAccessor = method.getParameters().isEmpty() && type.tryGetField(method.getName()).isPresent();
-        boolean isListed = List.of(QUERIES.getOrDefault(type.getSimpleName(), "").split(" ")).contains(method.getName());
-        return !isAccessor && !isListed && !QUERY_TYPES.contains(type.getSimpleName()) && !Set.of("equals", "values").contains(method.getName());
+        if (method.isConstructor()) {
+            // A shorter constructor fills in defaults, which are an effect too.
+            return method.getParameters().size() < type.reflect().getRecordComponents().length;
+        }
+        boolean isAccessor = method.getParameters().isEmpty()
+                && type.tryGetField(method.getName()).isPresent();
+        boolean isListed = List.of(
+                        QUERIES.getOrDefault(type.getSimpleName(), "").split(" "))
+                .contains(method.getName());
+        return !isAccessor && !isListed && !Set.of("equals", "values").contains(method.getName());
     }
 }

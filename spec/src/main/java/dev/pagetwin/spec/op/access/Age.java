@@ -48,7 +48,8 @@ public final class Age {
             if (rejection != null) {
                 return rejection;
             }
-            for (Va other : AccessFlags.ptesOfFolio(m, mm, m.mm(mm).presentAt(va).page())) {
+            for (Va other :
+                    AccessFlags.ptesOfFolio(m, mm, m.mm(mm).presentAt(va).page())) {
                 if (rejection == null) {
                     rejection = Guards.canUnmapPte(m, mm, other);
                 }
@@ -61,7 +62,8 @@ public final class Age {
 
         @Override
         public Outcome step(Machine m) {
-            return Outcome.ok(AccessFlags.markFolioOld(m, mm, m.mm(mm).presentAt(va).page()));
+            return Outcome.ok(
+                    AccessFlags.markFolioOld(m, mm, m.mm(mm).presentAt(va).page()));
         }
     }
 

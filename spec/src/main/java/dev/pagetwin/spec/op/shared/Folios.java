@@ -48,7 +48,11 @@ public final class Folios {
         return sum;
     }
 
-    /** The slot of a page that is known to be in the swap cache. */
+    /**
+     * The slot of a page that is known to be in the swap cache.
+     *
+     * @throws IllegalStateException if the page has none
+     */
     public static SlotId slot(Machine m, Pfn page) {
         SlotId slot = m.slotOf(page);
         if (slot == null) {

@@ -187,7 +187,11 @@ public final class Guards {
         return Va.of(b.vas() - 1);
     }
 
-    /** A value that the step's guard has shown to exist. */
+    /**
+     * A value that the step's guard has shown to exist.
+     *
+     * @throws IllegalStateException if the value is null
+     */
     public static <T extends Object> T guaranteed(@Nullable T value) {
         if (value == null) {
             throw new IllegalStateException("a step was taken that its guard rejects");

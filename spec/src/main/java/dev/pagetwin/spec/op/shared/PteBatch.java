@@ -25,7 +25,8 @@ public final class PteBatch {
      * The batch that starts at {@code from}. Young and dirty bits are ignored. The write bit must match if
      * {@code write} is set ({@code FPB_RESPECT_WRITE}), so that no surviving PTE gains it.
      */
-    public static List<Va> matching(Machine m, MmId mm, @Nullable Va from, Va last, boolean write, Predicate<Pfn> wanted) {
+    public static List<Va> matching(
+            Machine m, MmId mm, @Nullable Va from, Va last, boolean write, Predicate<Pfn> wanted) {
         List<Va> batch = new ArrayList<>();
         Mm space = m.mm(mm);
         Pte.Present first = from == null ? null : space.present(from);

@@ -210,8 +210,7 @@ public final class SwapIn {
             Slot slot = m.slot(first.plus(i));
             out = out.withPage(page.plus(i), m.blank().withData(slot.data()));
             if (!bypass) {
-                out = out.withSlot(
-                        first.plus(i), slot.withData(0));
+                out = out.withSlot(first.plus(i), slot.withData(0));
             }
         }
         return out;

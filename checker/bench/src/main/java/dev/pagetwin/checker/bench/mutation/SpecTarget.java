@@ -20,7 +20,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
-import org.junit.jupiter.api.Test;
 
 /**
  * The specification's operations and states, judged by the invariants alone: no implementation runs, and no recorded result is compared. Each
@@ -29,7 +28,10 @@ import org.junit.jupiter.api.Test;
 final class SpecTarget implements MutationTarget {
     private static final int RUNS_PER_PRESET = 12;
     private static final int RUNS_PER_SCENARIO = 4;
-    private static final List<String> STATE_AND_QUERIES = Stream.of(Machine.class, Derived.class, CallQueries.class, SwapDeviceQueries.class, TagStorageQueries.class).map(Class::getName).toList();
+    private static final List<String> STATE_AND_QUERIES = Stream.of(
+                    Machine.class, Derived.class, CallQueries.class, SwapDeviceQueries.class, TagStorageQueries.class)
+            .map(Class::getName)
+            .toList();
 
     @Override
     public String packageName() {
@@ -39,8 +41,10 @@ final class SpecTarget implements MutationTarget {
     /** The rest of the module judges, or lists what to run. A bulk call only strings operations together, and no preset has one. */
     @Override
     public boolean includes(String className) {
-        boolean isOperation = className.startsWith(Op.class.getPackageName() + ".") && !className.startsWith(Bulk.class.getName());
-        boolean isState = className.startsWith(Page.class.getPackageName() + ".") || STATE_AND_QUERIES.contains(className);
+        boolean isOperation =
+                className.startsWith(Op.class.getPackageName() + ".") && !className.startsWith(Bulk.class.getName());
+        boolean isState =
+                className.startsWith(Page.class.getPackageName() + ".") || STATE_AND_QUERIES.contains(className);
         return isOperation || isState;
     }
 

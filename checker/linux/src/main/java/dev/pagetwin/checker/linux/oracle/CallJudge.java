@@ -46,7 +46,10 @@ final class CallJudge {
      * @param tables the page tables after the last of the steps; null if they or the VMAs are not known
      */
     record Prefix(
-            int steps, int calls, SyscallOracle oracle, @Nullable PageTables tables) {}
+            int steps,
+            int calls,
+            SyscallOracle oracle,
+            @Nullable PageTables tables) {}
 
     /** @param prefixes the judgements of paused traces, to which this judge adds */
     CallJudge(Program program, Trace trace, int pageSize, Map<Trace, Prefix> prefixes, boolean checksPageTables) {

@@ -73,7 +73,8 @@ final class AdvicePlans {
         return sequence(
                 splitPartlyCovered(at),
                 at.eachPage(va -> prefer(freeWholeFolio(at, va), attempt(new LazyFree.Mark(at.mm(), va)))),
-                at.eachFolio(folio -> when(m -> isMarkedOnlyByLinux(m, at, folio), meets(PlanLimit.FREE_OF_SHARED_PAGE))));
+                at.eachFolio(
+                        folio -> when(m -> isMarkedOnlyByLinux(m, at, folio), meets(PlanLimit.FREE_OF_SHARED_PAGE))));
     }
 
     private static Plan freeWholeFolio(Span at, Va va) {

@@ -181,7 +181,8 @@ public record CallPlans(FolioSizes sizes, List<Integer> shownGranules) {
             case KSM -> at.advise(vma -> false, AdvicePlans::merge);
             case UNMERGEABLE -> at.advise(vma -> false, part -> AdvicePlans.unmerge(part, sizes));
             case HUGEPAGE, NOHUGEPAGE -> at.advise(vma -> false, AdvicePlans::adviseHugePages);
-            case OBSERVE -> when(m -> hasUnevenlySharedPmd(m, at), byRelease(DONE, meets(PlanLimit.EXCLUSIVE_BIT_OF_PMD)));
+            case OBSERVE ->
+                when(m -> hasUnevenlySharedPmd(m, at), byRelease(DONE, meets(PlanLimit.EXCLUSIVE_BIT_OF_PMD)));
             // Each call completes its own I/O, and thp only changes the sizes for later calls.
             case SLEEP, THP -> DONE;
             default -> lacks(call.type().text());

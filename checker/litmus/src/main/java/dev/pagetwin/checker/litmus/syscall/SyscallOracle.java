@@ -55,7 +55,8 @@ public record SyscallOracle(List<Memory> states) {
         boolean oneOrder = step.first().type().access()
                 || step.calls().size() == 2 && step.calls().get(1).type().access();
         boolean join = step.race() && !oneOrder || next.size() > MAX_STATES;
-        return new SyscallOracle(join ? List.of(next.stream().reduce(Memory::join).orElseThrow()) : next);
+        return new SyscallOracle(
+                join ? List.of(next.stream().reduce(Memory::join).orElseThrow()) : next);
     }
 
     private static Memory inOrder(Memory before, Step step, List<Integer> order, List<Observation> seen)

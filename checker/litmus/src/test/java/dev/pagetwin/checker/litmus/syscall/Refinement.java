@@ -185,7 +185,12 @@ record Refinement(Machine machine, SyscallOracle oracle, List<Call> pending) {
         if (slot != null) {
             frame = machine.cachedAt(slot);
         }
-        var saved = slot == null ? machine.blank() : machine.tagStore().restore(slot, machine.blank().withData(machine.slot(slot).data()));
+        var saved = slot == null
+                ? machine.blank()
+                : machine.tagStore()
+                        .restore(
+                                slot,
+                                machine.blank().withData(machine.slot(slot).data()));
         var page = frame == null ? saved : machine.page(frame);
         Tags tags = (page.tagged() ? page : saved).tags();
         return Content.ZERO

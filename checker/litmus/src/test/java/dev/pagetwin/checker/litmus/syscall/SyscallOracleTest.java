@@ -247,7 +247,9 @@ class SyscallOracleTest {
     void theTableHasEveryCallAndEveryKind() {
         assertThat(Stream.concat(
                         rules().flatMap(row -> types((String) row[0])),
-                        onlyUnchecked().flatMap(SyscallOracleTest::types).filter(type -> type.rule() == Rule.UNDEFINED)))
+                        onlyUnchecked()
+                                .flatMap(SyscallOracleTest::types)
+                                .filter(type -> type.rule() == Rule.UNDEFINED)))
                 .containsAll(EnumSet.complementOf(EnumSet.of(CallType.SETUP)));
         assertThat(rules().map(row -> Violation.Kind.valueOf((String) row[3]))).contains(Violation.Kind.values());
     }

@@ -23,16 +23,17 @@ final class LargeBugs {
     private LargeBugs() {}
 
     static final List<SeededBug> ALL = List.of(
-            bug("large", "save-stops-at-untagged", "tiny-large-protect", "NoLostTags").inHooks(() -> new MteSwapTags() {
-                @Override
-                public boolean prepareToSwapFolio(int head, int slot, int pages) {
-                    int tagged = 0;
-                    while (tagged < pages && env().tagged(head + tagged)) {
-                        tagged++;
-                    }
-                    return super.prepareToSwapFolio(head, slot, tagged);
-                }
-            }),
+            bug("large", "save-stops-at-untagged", "tiny-large-protect", "NoLostTags")
+                    .inHooks(() -> new MteSwapTags() {
+                        @Override
+                        public boolean prepareToSwapFolio(int head, int slot, int pages) {
+                            int tagged = 0;
+                            while (tagged < pages && env().tagged(head + tagged)) {
+                                tagged++;
+                            }
+                            return super.prepareToSwapFolio(head, slot, tagged);
+                        }
+                    }),
             bug("swap", "rollback-off-by-one", "tiny-large", "NoLostTags")
                     .from("RFC v2 of " + Subjects.LARGE_FOLIO_SWAP)
                     .inHooks(() -> new MteSwapTags() {
@@ -44,12 +45,13 @@ final class LargeBugs {
                             }
                         }
                     }),
-            bug("large", "restore-key-not-rounded", "tiny-large-protect", "NoLostTags").in(Mapping.class, k -> new Mapping(k) {
-                @Override
-                protected int firstSlot(int slot, int distance) {
-                    return slot;
-                }
-            }),
+            bug("large", "restore-key-not-rounded", "tiny-large-protect", "NoLostTags")
+                    .in(Mapping.class, k -> new Mapping(k) {
+                        @Override
+                        protected int firstSlot(int slot, int distance) {
+                            return slot;
+                        }
+                    }),
             bug("large", "zap-frees-large-folio-early", "tiny-large", "MappedPageIsAllocated")
                     .in(Zap.class, k -> new Zap(k) {
                         @Override
@@ -60,13 +62,14 @@ final class LargeBugs {
                             }
                         }
                     }),
-            bug("large", "free-swap-checks-first-slot", "tiny-large", "NoLostTags").in(FreeSwap.class, k -> new FreeSwap(k) {
-                @Override
-                protected boolean hasUsers(int slot) {
-                    int head = k.frames.head(k.swap.cachedAt(slot));
-                    return k.frames.slot(head) == slot && super.hasUsers(slot);
-                }
-            }),
+            bug("large", "free-swap-checks-first-slot", "tiny-large", "NoLostTags")
+                    .in(FreeSwap.class, k -> new FreeSwap(k) {
+                        @Override
+                        protected boolean hasUsers(int slot) {
+                            int head = k.frames.head(k.swap.cachedAt(slot));
+                            return k.frames.slot(head) == slot && super.hasUsers(slot);
+                        }
+                    }),
             bug("large", "split-forgets-tail-flag", "swap+split", "NoLostTags")
                     .from("prevented by \"Preserve the PG_arch_2 flag in __split_huge_page_tail\"")
                     .in(Split.class, k -> new Split(k) {
@@ -120,13 +123,14 @@ final class LargeBugs {
                         @Override
                         protected void copyTags(int to, int from) {}
                     }),
-            bug("large", "collapse-flags-a-hole", "swap+collapse", "FlagAfterTags").in(Collapse.class, k -> new Collapse(k) {
-                @Override
-                protected void clearPage(int to) {
-                    super.clearPage(to);
-                    k.frames.setTagged(to);
-                }
-            }),
+            bug("large", "collapse-flags-a-hole", "swap+collapse", "FlagAfterTags")
+                    .in(Collapse.class, k -> new Collapse(k) {
+                        @Override
+                        protected void clearPage(int to) {
+                            super.clearPage(to);
+                            k.frames.setTagged(to);
+                        }
+                    }),
             bug("large", "collapse-abort-forgets-unlock", "swap+collapse", "FolioIsWellFormed")
                     .in(Collapse.class, k -> new Collapse(k) {
                         @Override

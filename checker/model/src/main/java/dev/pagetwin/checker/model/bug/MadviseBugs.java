@@ -33,18 +33,21 @@ final class MadviseBugs {
                         @Override
                         protected void markDirty(int pfn) {}
                     }),
-            bug("access", "dirty-pte-makes-writable", "swap+madv-free", AGREEMENT).in(DirtyPte.class, k -> new DirtyPte(k) {
-                @Override
-                protected long dirtied(long pte) {
-                    return PteCodec.present(PteCodec.pfn(pte), Prot.RW, PteCodec.isTagged(pte), /* dirty= */ true);
-                }
-            }),
-            bug("large", "batch-fork-takes-first-dirty-bit", "contpte+fork", AGREEMENT).in(Batch.class, k -> new Batch(k) {
-                @Override
-                protected boolean isAsDirty(long pte, long first) {
-                    return true;
-                }
-            }),
+            bug("access", "dirty-pte-makes-writable", "swap+madv-free", AGREEMENT)
+                    .in(DirtyPte.class, k -> new DirtyPte(k) {
+                        @Override
+                        protected long dirtied(long pte) {
+                            return PteCodec.present(
+                                    PteCodec.pfn(pte), Prot.RW, PteCodec.isTagged(pte), /* dirty= */ true);
+                        }
+                    }),
+            bug("large", "batch-fork-takes-first-dirty-bit", "contpte+fork", AGREEMENT)
+                    .in(Batch.class, k -> new Batch(k) {
+                        @Override
+                        protected boolean isAsDirty(long pte, long first) {
+                            return true;
+                        }
+                    }),
             bug("swap", "discard-ignores-dirty", "swap+fork+madv-free", "EmptyEntryReadsZero")
                     .in(LazyFree.class, k -> new LazyFree(k) {
                         @Override
@@ -80,17 +83,19 @@ final class MadviseBugs {
                             return !k.frames.cached(pfn) && super.mappedOnce(pfn);
                         }
                     }),
-            bug("swap", "willneed-frees-saved-tags", "swap+fork", "NoLostTags").in(Willneed.class, k -> new Willneed(k) {
-                @Override
-                protected void read(int slot, int pfn) {
-                    super.read(slot, pfn);
-                    k.arch.swapInvalidatePage(slot);
-                }
-            }),
-            bug("migrate", "offline-frees-page", "swap+migration", AGREEMENT).in(SoftOffline.class, k -> new SoftOffline(k) {
-                @Override
-                protected void takeOffBuddy(int pfn) {}
-            }),
+            bug("swap", "willneed-frees-saved-tags", "swap+fork", "NoLostTags")
+                    .in(Willneed.class, k -> new Willneed(k) {
+                        @Override
+                        protected void read(int slot, int pfn) {
+                            super.read(slot, pfn);
+                            k.arch.swapInvalidatePage(slot);
+                        }
+                    }),
+            bug("migrate", "offline-frees-page", "swap+migration", AGREEMENT)
+                    .in(SoftOffline.class, k -> new SoftOffline(k) {
+                        @Override
+                        protected void takeOffBuddy(int pfn) {}
+                    }),
             bug("migrate", "offline-forgets-migration-entries", "swap+migration", "MigrationEntryPageIsLocked")
                     .in(SoftOffline.class, k -> new SoftOffline(k) {
                         @Override
@@ -98,10 +103,11 @@ final class MadviseBugs {
                             return false;
                         }
                     }),
-            bug("swap", "unmap-ignores-mlock", "swap+fork+mlock", "MlockedPageStays").in(Reclaim.class, k -> new Reclaim(k) {
-                @Override
-                protected @Nullable Rejection notMlocked(int mm, int va) {
-                    return null;
-                }
-            }));
+            bug("swap", "unmap-ignores-mlock", "swap+fork+mlock", "MlockedPageStays")
+                    .in(Reclaim.class, k -> new Reclaim(k) {
+                        @Override
+                        protected @Nullable Rejection notMlocked(int mm, int va) {
+                            return null;
+                        }
+                    }));
 }

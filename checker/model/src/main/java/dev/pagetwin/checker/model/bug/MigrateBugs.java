@@ -46,12 +46,13 @@ final class MigrateBugs {
                             super.copyTags(to, from);
                         }
                     }),
-            bug("migrate", "remap-ignores-prot-mte", "swap+mprotect+migration", AGREEMENT).in(Migrate.class, k -> new Migrate(k) {
-                @Override
-                protected boolean needsTaggableDestination(int pfn, byte vma) {
-                    return k.frames.tagged(pfn);
-                }
-            }),
+            bug("migrate", "remap-ignores-prot-mte", "swap+mprotect+migration", AGREEMENT)
+                    .in(Migrate.class, k -> new Migrate(k) {
+                        @Override
+                        protected boolean needsTaggableDestination(int pfn, byte vma) {
+                            return k.frames.tagged(pfn);
+                        }
+                    }),
             bug("migrate", "remap-forgets-write-protect", "swap+fork+migration", "WritablePageHasOneOwner")
                     .in(Migrate.class, k -> new Migrate(k) {
                         @Override
@@ -92,16 +93,18 @@ final class MigrateBugs {
                         @Override
                         protected void moveSlot(int to, int from, int slot) {}
                     }),
-            bug("migrate", "move-ignores-references", "swap+mprotect+migration", AGREEMENT).in(Migrate.class, k -> new Migrate(k) {
-                @Override
-                protected boolean hasExtraReference(int pfn, boolean busy) {
-                    return busy;
-                }
-            }),
-            bug("migrate", "move-loses-dirty", "swap+mprotect+migration", AGREEMENT).in(Migrate.class, k -> new Migrate(k) {
-                @Override
-                protected void moveDirty(int to, int from) {}
-            }),
+            bug("migrate", "move-ignores-references", "swap+mprotect+migration", AGREEMENT)
+                    .in(Migrate.class, k -> new Migrate(k) {
+                        @Override
+                        protected boolean hasExtraReference(int pfn, boolean busy) {
+                            return busy;
+                        }
+                    }),
+            bug("migrate", "move-loses-dirty", "swap+mprotect+migration", AGREEMENT)
+                    .in(Migrate.class, k -> new Migrate(k) {
+                        @Override
+                        protected void moveDirty(int to, int from) {}
+                    }),
             bug("migrate", "migrate-unmap-loses-dirty", "swap+mprotect+migration", AGREEMENT)
                     .in(Migrate.class, k -> new Migrate(k) {
                         @Override
@@ -112,10 +115,11 @@ final class MigrateBugs {
                         @Override
                         protected void putMapping(int pfn) {}
                     }),
-            bug("migrate", "zap-puts-migrating-page", "zap+migration", AGREEMENT).in(Zap.class, k -> new Zap(k) {
-                @Override
-                protected void zapMigration(int pfn) {
-                    k.release.put(pfn);
-                }
-            }));
+            bug("migrate", "zap-puts-migrating-page", "zap+migration", AGREEMENT)
+                    .in(Zap.class, k -> new Zap(k) {
+                        @Override
+                        protected void zapMigration(int pfn) {
+                            k.release.put(pfn);
+                        }
+                    }));
 }

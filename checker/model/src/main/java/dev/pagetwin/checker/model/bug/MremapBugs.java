@@ -26,15 +26,16 @@ final class MremapBugs {
                             k.mms.setPte(mm, to, k.mms.pte(mm, from));
                         }
                     }),
-            bug("vma", "mremap-overwrites-destination", "tiny-mremap", AGREEMENT).in(Mremap.class, k -> new Mremap(k) {
-                @Override
-                protected int firstPopulatedToClear(int mm) {
-                    int first = super.firstPopulatedToClear(mm);
-                    int to = k.calls.to(mm);
-                    boolean destination = first >= to && first < to + k.calls.size(mm);
-                    return destination ? Ids.NO_VPN : first;
-                }
-            }),
+            bug("vma", "mremap-overwrites-destination", "tiny-mremap", AGREEMENT)
+                    .in(Mremap.class, k -> new Mremap(k) {
+                        @Override
+                        protected int firstPopulatedToClear(int mm) {
+                            int first = super.firstPopulatedToClear(mm);
+                            int to = k.calls.to(mm);
+                            boolean destination = first >= to && first < to + k.calls.size(mm);
+                            return destination ? Ids.NO_VPN : first;
+                        }
+                    }),
             bug("vma", "mremap-forgets-tail", "tiny-mremap", AGREEMENT).in(Mremap.class, k -> new Mremap(k) {
                 @Override
                 protected int firstPopulatedToClear(int mm) {
@@ -65,18 +66,20 @@ final class MremapBugs {
                     }
                 }
             }),
-            bug("vma", "mremap-loses-tagged-attribute", "tiny-mremap", "PteFollowsVma").in(Mremap.class, k -> new Mremap(k) {
-                @Override
-                protected void moveOnePte(int mm, int from, int to) {
-                    super.moveOnePte(mm, from, to);
-                    long pte = k.mms.pte(mm, to);
-                    if (PteCodec.isPresent(pte)) {
-                        boolean dirty = PteCodec.isDirty(pte);
-                        k.mms.setPte(
-                                mm,
-                                to,
-                                PteCodec.present(PteCodec.pfn(pte), PteCodec.prot(pte), /* tagged= */ false, dirty));
-                    }
-                }
-            }));
+            bug("vma", "mremap-loses-tagged-attribute", "tiny-mremap", "PteFollowsVma")
+                    .in(Mremap.class, k -> new Mremap(k) {
+                        @Override
+                        protected void moveOnePte(int mm, int from, int to) {
+                            super.moveOnePte(mm, from, to);
+                            long pte = k.mms.pte(mm, to);
+                            if (PteCodec.isPresent(pte)) {
+                                boolean dirty = PteCodec.isDirty(pte);
+                                k.mms.setPte(
+                                        mm,
+                                        to,
+                                        PteCodec.present(
+                                                PteCodec.pfn(pte), PteCodec.prot(pte), /* tagged= */ false, dirty));
+                            }
+                        }
+                    }));
 }

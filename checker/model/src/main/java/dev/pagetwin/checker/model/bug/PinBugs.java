@@ -24,10 +24,11 @@ final class PinBugs {
                             return false;
                         }
                     }),
-            bug("fork", "fork-keeps-exclusive", "swap+fork", "ExclusivePageHasOneOwner").in(Fork.class, k -> new Fork(k) {
-                @Override
-                protected void clearExclusive(int pfn) {}
-            }),
+            bug("fork", "fork-keeps-exclusive", "swap+fork", "ExclusivePageHasOneOwner")
+                    .in(Fork.class, k -> new Fork(k) {
+                        @Override
+                        protected void clearExclusive(int pfn) {}
+                    }),
             bug("fork", "fork-keeps-exclusive-swap-entry", "swap+fork", "ExclusivePageHasOneOwner")
                     .in(Fork.class, k -> new Fork(k) {
                         @Override
@@ -38,13 +39,14 @@ final class PinBugs {
                         @Override
                         protected void copyTags(int to, int from, boolean tagged) {}
                     }),
-            bug("swap", "unmap-ignores-pins", "swap+fork+pin", "PinnedPageStays").in(Reclaim.class, k -> new Reclaim(k) {
-                @Override
-                protected boolean tryShare(int pfn) {
-                    k.frames.setAnonExclusive(pfn, false);
-                    return true;
-                }
-            }),
+            bug("swap", "unmap-ignores-pins", "swap+fork+pin", "PinnedPageStays")
+                    .in(Reclaim.class, k -> new Reclaim(k) {
+                        @Override
+                        protected boolean tryShare(int pfn) {
+                            k.frames.setAnonExclusive(pfn, false);
+                            return true;
+                        }
+                    }),
             bug("swap", "failed-unmap-leaks-swap-count", "swap+fork+pin", "SwapCountMatchesEntries")
                     .in(Reclaim.class, k -> new Reclaim(k) {
                         @Override
@@ -78,13 +80,14 @@ final class PinBugs {
                             return true;
                         }
                     }),
-            bug("migrate", "migrate-ignores-pins", "swap+migration+pin", "PinnedPageStays").in(Migrate.class, k -> new Migrate(k) {
-                @Override
-                protected boolean tryShare(int pfn) {
-                    k.frames.setAnonExclusive(pfn, false);
-                    return true;
-                }
-            }),
+            bug("migrate", "migrate-ignores-pins", "swap+migration+pin", "PinnedPageStays")
+                    .in(Migrate.class, k -> new Migrate(k) {
+                        @Override
+                        protected boolean tryShare(int pfn) {
+                            k.frames.setAnonExclusive(pfn, false);
+                            return true;
+                        }
+                    }),
             bug("fork", "write-fault-counts-pins-as-owners", "zap+pin", AGREEMENT)
                     .from("synthetic, based on the refcount-only reuse check before Linux 5.19")
                     .in(Cow.class, k -> new Cow(k) {

@@ -52,14 +52,15 @@ final class RestoreBugs {
             bug("swap", "restore-deferred-to-set-pte", "tiny-swap-in-free", "ProgramReadsItsTags")
                     .from("introduced by commit c145e0b47c77, fixed by " + Subjects.RESTORE_FIX)
                     .inHooks(WithEntry::new),
-            bug("swap", "bypass-forgets-restore", "tiny-sync", "ProgramReadsItsTags").in(SwapIn.class, k -> new SwapIn(k) {
-                @Override
-                protected void restore(int slot, int pfn, boolean bypass) {
-                    if (!bypass) {
-                        super.restore(slot, pfn, /* bypass= */ false);
-                    }
-                }
-            }),
+            bug("swap", "bypass-forgets-restore", "tiny-sync", "ProgramReadsItsTags")
+                    .in(SwapIn.class, k -> new SwapIn(k) {
+                        @Override
+                        protected void restore(int slot, int pfn, boolean bypass) {
+                            if (!bypass) {
+                                super.restore(slot, pfn, /* bypass= */ false);
+                            }
+                        }
+                    }),
             bug("swap", "restore-erases-saved-tags", "tiny-sync", "NoLostTags").inHooks(() -> new MteSwapTags() {
                 @Override
                 protected void restore(int slot, int pfn, byte[] tags) {

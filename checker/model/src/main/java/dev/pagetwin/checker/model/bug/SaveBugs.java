@@ -72,14 +72,15 @@ final class SaveBugs {
                     return k.frames.data(pfn) == 0 || super.prepareToSwap(pfn, slot);
                 }
             }),
-            bug("swap", "failed-store-keeps-older-content", "tiny-sync", "NoLostData").in(Reclaim.class, k -> new Reclaim(k) {
-                @Override
-                protected void store(int slot, int data) {
-                    if (k.swap.data(slot) == 0) {
-                        super.store(slot, data);
-                    }
-                }
-            }),
+            bug("swap", "failed-store-keeps-older-content", "tiny-sync", "NoLostData")
+                    .in(Reclaim.class, k -> new Reclaim(k) {
+                        @Override
+                        protected void store(int slot, int data) {
+                            if (k.swap.data(slot) == 0) {
+                                super.store(slot, data);
+                            }
+                        }
+                    }),
             bug("swap", "flush-slot-forgets-invalidate", "tiny-swap", "NoLeakedTagStorage")
                     .in(FlushSlot.class, k -> new FlushSlot(k) {
                         @Override
@@ -92,17 +93,18 @@ final class SaveBugs {
                         @Override
                         protected void invalidate(int slot) {}
                     }),
-            bug("swap", "swapoff-forgets-invalidate", "small-mix", "NoLeakedTagStorage").in(Swapoff.class, k -> new Swapoff(k) {
-                @Override
-                protected void drain() {
-                    for (int slot = 0; slot < k.geometry.slots(); slot++) {
-                        if (k.swap.inSlotCache(slot)) {
-                            k.swap.setFree(slot);
+            bug("swap", "swapoff-forgets-invalidate", "small-mix", "NoLeakedTagStorage")
+                    .in(Swapoff.class, k -> new Swapoff(k) {
+                        @Override
+                        protected void drain() {
+                            for (int slot = 0; slot < k.geometry.slots(); slot++) {
+                                if (k.swap.inSlotCache(slot)) {
+                                    k.swap.setFree(slot);
+                                }
+                            }
                         }
-                    }
-                }
 
-                @Override
-                protected void invalidateArea(int device) {}
-            }));
+                        @Override
+                        protected void invalidateArea(int device) {}
+                    }));
 }

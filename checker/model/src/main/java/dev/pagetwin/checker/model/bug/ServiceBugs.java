@@ -19,12 +19,13 @@ final class ServiceBugs {
     private ServiceBugs() {}
 
     static final List<SeededBug> ALL = List.of(
-            bug("swap", "save-leaks-its-buffer", "swap+madv-free", "NoLeakedTagStorage").inHooks(() -> new BufferedSave() {
-                @Override
-                protected boolean storeAndFree(int slot, byte[] buffer) {
-                    return store(slot, buffer);
-                }
-            }),
+            bug("swap", "save-leaks-its-buffer", "swap+madv-free", "NoLeakedTagStorage")
+                    .inHooks(() -> new BufferedSave() {
+                        @Override
+                        protected boolean storeAndFree(int slot, byte[] buffer) {
+                            return store(slot, buffer);
+                        }
+                    }),
             bug("swap", "save-reads-freed-buffer", "tiny-sync", "NoLostTags").inHooks(() -> new BufferedSave() {
                 @Override
                 protected boolean storeAndFree(int slot, byte[] buffer) {

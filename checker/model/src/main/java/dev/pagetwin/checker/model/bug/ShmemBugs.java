@@ -42,24 +42,27 @@ final class ShmemBugs {
                             restore(off, slot, pfn);
                         }
                     }),
-            bug("shmem", "shmem-unuse-forgets-restore", "swapoff+shmem", "NoLostTags").in(Shmem.class, k -> new Shmem(k) {
-                @Override
-                protected void unuseEntry(int off, int slot, int pfn) {
-                    addToPageCache(off, pfn);
-                    k.release.swapFree(slot);
-                    k.release.freeSwap(pfn);
-                }
-            }),
-            bug("shmem", "shmem-swap-in-ignores-punch", "swapoff+shmem", AGREEMENT).in(Shmem.class, k -> new Shmem(k) {
-                @Override
-                protected boolean unchanged(int off, int slot, int pfn) {
-                    return k.frames.slot(pfn) == slot;
-                }
-            }),
-            bug("shmem", "punch-forgets-slot", "swapoff+shmem", "SlotInUseIsReferenced").in(Punch.class, k -> new Punch(k) {
-                @Override
-                protected void freeSwap(int off, int slot) {}
-            }),
+            bug("shmem", "shmem-unuse-forgets-restore", "swapoff+shmem", "NoLostTags")
+                    .in(Shmem.class, k -> new Shmem(k) {
+                        @Override
+                        protected void unuseEntry(int off, int slot, int pfn) {
+                            addToPageCache(off, pfn);
+                            k.release.swapFree(slot);
+                            k.release.freeSwap(pfn);
+                        }
+                    }),
+            bug("shmem", "shmem-swap-in-ignores-punch", "swapoff+shmem", AGREEMENT)
+                    .in(Shmem.class, k -> new Shmem(k) {
+                        @Override
+                        protected boolean unchanged(int off, int slot, int pfn) {
+                            return k.frames.slot(pfn) == slot;
+                        }
+                    }),
+            bug("shmem", "punch-forgets-slot", "swapoff+shmem", "SlotInUseIsReferenced")
+                    .in(Punch.class, k -> new Punch(k) {
+                        @Override
+                        protected void freeSwap(int off, int slot) {}
+                    }),
             bug("shmem", "punch-forgets-mappings", "swapoff+shmem", "SharedPteMapsFilePage")
                     .in(Punch.class, k -> new Punch(k) {
                         @Override

@@ -17,14 +17,15 @@ final class SwapDeviceBugs {
     private SwapDeviceBugs() {}
 
     static final List<SeededBug> ALL = List.of(
-            bug("swap", "swapoff-invalidates-all-devices", "tiny-devices", "NoLostTags").inHooks(() -> new MteSwapTags() {
-                @Override
-                public void swapInvalidateArea(int type) {
-                    for (int device = 0; device < env().geometry().devices(); device++) {
-                        super.swapInvalidateArea(device);
-                    }
-                }
-            }),
+            bug("swap", "swapoff-invalidates-all-devices", "tiny-devices", "NoLostTags")
+                    .inHooks(() -> new MteSwapTags() {
+                        @Override
+                        public void swapInvalidateArea(int type) {
+                            for (int device = 0; device < env().geometry().devices(); device++) {
+                                super.swapInvalidateArea(device);
+                            }
+                        }
+                    }),
             bug("swap", "store-forgets-type", "tiny-devices", "NoLostTags").inHooks(() -> new MteSwapTags() {
                 @Override
                 protected long key(int slot) {
@@ -48,11 +49,12 @@ final class SwapDeviceBugs {
                             return inSwapoff ? k.guards.slotsAreFree(slot, order) : super.canAllocSlots(slot, order);
                         }
                     }),
-            bug("swap", "allocation-ignores-priority", "tiny-devices", AGREEMENT).in(Reclaim.class, k -> new Reclaim(k) {
-                @Override
-                protected @Nullable Rejection canAllocSlots(int slot, int order) {
-                    Rejection rejection = super.canAllocSlots(slot, order);
-                    return rejection == Rejection.HIGHER_PRIORITY_DEVICE_HAS_ROOM ? null : rejection;
-                }
-            }));
+            bug("swap", "allocation-ignores-priority", "tiny-devices", AGREEMENT)
+                    .in(Reclaim.class, k -> new Reclaim(k) {
+                        @Override
+                        protected @Nullable Rejection canAllocSlots(int slot, int order) {
+                            Rejection rejection = super.canAllocSlots(slot, order);
+                            return rejection == Rejection.HIGHER_PRIORITY_DEVICE_HAS_ROOM ? null : rejection;
+                        }
+                    }));
 }

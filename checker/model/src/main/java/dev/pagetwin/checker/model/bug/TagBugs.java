@@ -25,13 +25,14 @@ final class TagBugs {
                             env().setTagged(pfn);
                         }
                     }),
-            bug("access", "allocator-flags-every-page", "swap+mremap", "NoStaleTags").inHooks(() -> new MteSwapTags() {
-                @Override
-                public void prepNewPage(int pfn, boolean zero, boolean zeroTags) {
-                    super.prepNewPage(pfn, zero, zeroTags);
-                    env().setTagged(pfn);
-                }
-            }),
+            bug("access", "allocator-flags-every-page", "swap+mremap", "NoStaleTags")
+                    .inHooks(() -> new MteSwapTags() {
+                        @Override
+                        public void prepNewPage(int pfn, boolean zero, boolean zeroTags) {
+                            super.prepNewPage(pfn, zero, zeroTags);
+                            env().setTagged(pfn);
+                        }
+                    }),
             bug("vma", "tag-init-does-not-zero", "swap+mremap", "FlagAfterTags")
                     .from("synthetic, based on commit c4c597f1b367")
                     .inHooks(() -> new MteSwapTags() {
@@ -65,11 +66,13 @@ final class TagBugs {
                             }
                         }
                     }),
-            bug("vma", "tag-init-loser-clears", "tiny-tag-init", "ProgramReadsItsTags").inHooks(Wipe::new),
-            visible("fork", "cow-forgets-tags", "swap+fork", "ProgramReadsItsTags").in(Cow.class, k -> new Cow(k) {
-                @Override
-                protected void copyTags(int to, int from, boolean tagged) {}
-            }),
+            bug("vma", "tag-init-loser-clears", "tiny-tag-init", "ProgramReadsItsTags")
+                    .inHooks(Wipe::new),
+            visible("fork", "cow-forgets-tags", "swap+fork", "ProgramReadsItsTags")
+                    .in(Cow.class, k -> new Cow(k) {
+                        @Override
+                        protected void copyTags(int to, int from, boolean tagged) {}
+                    }),
             bug("fork", "copy-sets-flag-early", "swap+fork", "FlagAfterTags")
                     .from("the ordering bug described in commit e059853d14ca")
                     .inHooks(() -> new MteSwapTags() {
@@ -96,16 +99,18 @@ final class TagBugs {
                     }
                 }
             }),
-            bug("access", "free-keeps-flag", "swap+mremap", "FreePageHasNoState").inHooks(() -> new MteSwapTags() {
-                @Override
-                public void freePagesPrepare(int pfn) {}
-            }),
-            bug("vma", "mprotect-drops-mte", "small-mix", "VmasChangeAsRequested").in(Mprotect.class, k -> new Mprotect(k) {
-                @Override
-                protected byte changed(byte vma, Prot prot, boolean mte) {
-                    return VmaFlags.of(prot, mte);
-                }
-            }),
+            bug("access", "free-keeps-flag", "swap+mremap", "FreePageHasNoState")
+                    .inHooks(() -> new MteSwapTags() {
+                        @Override
+                        public void freePagesPrepare(int pfn) {}
+                    }),
+            bug("vma", "mprotect-drops-mte", "small-mix", "VmasChangeAsRequested")
+                    .in(Mprotect.class, k -> new Mprotect(k) {
+                        @Override
+                        protected byte changed(byte vma, Prot prot, boolean mte) {
+                            return VmaFlags.of(prot, mte);
+                        }
+                    }),
             bug("access", "poke-forgets-dirty", "swap+madv-free+ptrace", "OnlyLazyFreeIsDiscardable")
                     .in(Ptrace.class, k -> new Ptrace(k) {
                         @Override

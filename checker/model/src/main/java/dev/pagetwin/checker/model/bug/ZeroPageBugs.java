@@ -35,12 +35,13 @@ final class ZeroPageBugs {
                             }
                         }
                     }),
-            bug("vma", "mprotect-skips-zero-page", "mprotect+zero-page", AGREEMENT).in(Mprotect.class, k -> new Mprotect(k) {
-                @Override
-                protected long changedZero(long pte, byte vma) {
-                    return pte;
-                }
-            }),
+            bug("vma", "mprotect-skips-zero-page", "mprotect+zero-page", AGREEMENT)
+                    .in(Mprotect.class, k -> new Mprotect(k) {
+                        @Override
+                        protected long changedZero(long pte, byte vma) {
+                            return pte;
+                        }
+                    }),
             bug("large", "remap-maps-zero-page", "tiny-split-zero", "ZeroPageReadsZero")
                     .from("fixed by commit 1ce6473d17e7")
                     .in(ZeroPage.class, k -> new ZeroPage(k) {

@@ -75,7 +75,7 @@ final class MachineDecoder {
                 folios,
                 pages,
                 slots,
- new TagStore(saved),
+                new TagStore(saved),
                 IdMap.of(bounds.deviceIds(), id -> SwapDeviceState.values()[nibble()]));
     }
 

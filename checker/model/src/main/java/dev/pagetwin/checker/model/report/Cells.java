@@ -51,8 +51,11 @@ final class Cells {
         }
         m.pages().forEach((pfn, page) -> out.page(pfn.symbol(), page, m.folios().get(pfn)));
         m.slots()
-                .forEach((id, slot) ->
-                        out.put(LaneKind.SLOT, id.symbol(), ValueText.text(slot.state()), content(ReportedMachine.content(m, id))));
+                .forEach((id, slot) -> out.put(
+                        LaneKind.SLOT,
+                        id.symbol(),
+                        ValueText.text(slot.state()),
+                        content(ReportedMachine.content(m, id))));
         for (var offset : m.bounds().offsetIds()) {
             out.put(
                     LaneKind.OFFSET,

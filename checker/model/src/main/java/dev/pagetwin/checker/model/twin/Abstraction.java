@@ -13,8 +13,6 @@ import dev.pagetwin.spec.id.Rejection;
 import dev.pagetwin.spec.id.SlotState;
 import dev.pagetwin.spec.id.TagState;
 import dev.pagetwin.spec.monitor.HardwareEvent;
-import dev.pagetwin.spec.monitor.HardwareEvent.BlockAfterStep;
-import dev.pagetwin.spec.monitor.HardwareEvent.Translation;
 import dev.pagetwin.spec.refinement.Refinement;
 import dev.pagetwin.spec.state.AccessFlag;
 import dev.pagetwin.spec.state.Call;
@@ -236,7 +234,7 @@ final class Abstraction {
                 IdMap.of(spec.bounds().pfns(), id -> isHead(id.index()) ? folio(id.index()) : null),
                 IdMap.of(spec.bounds().pfns(), pages::apply),
                 slots(spec, differing),
- tagStore(spec, differing),
+                tagStore(spec, differing),
                 IdMap.of(spec.bounds().deviceIds(), id -> view.deviceState(id.index())));
     }
 
@@ -582,7 +580,9 @@ final class Abstraction {
         }
         return IdMap.of(bounds.slotIds(), id -> {
             ReportedMachine.Slot slot = differing.get(id);
-            return slot == null ? spec.slot(id) : new Slot(slot.state(), slot.content().data());
+            return slot == null
+                    ? spec.slot(id)
+                    : new Slot(slot.state(), slot.content().data());
         });
     }
 
@@ -621,7 +621,8 @@ final class Abstraction {
             SlotState state = view.slotState(id.index());
             Slot twin = spec.slot(id);
             boolean inUse = state == SlotState.IN_USE;
-            if (state != twin.state() || !inUse && (twin.data() != 0 || spec.tagStore().saved().has(id))) {
+            if (state != twin.state()
+                    || !inUse && (twin.data() != 0 || spec.tagStore().saved().has(id))) {
                 Page content = inUse ? ReportedMachine.content(spec, id) : spec.blank();
                 differing.putIfAbsent(id, new ReportedMachine.Slot(state, content));
             }
@@ -634,7 +635,8 @@ final class Abstraction {
     }
 
     /** Each user of a slot may get other tags from a swap-in. The first mismatch stands for the slot. */
-    private void compareSavedContent(boolean hasTags, SlotId id, Machine spec, Map<SlotId, ReportedMachine.Slot> differing) {
+    private void compareSavedContent(
+            boolean hasTags, SlotId id, Machine spec, Map<SlotId, ReportedMachine.Slot> differing) {
         Page specified = ReportedMachine.content(spec, id);
         Page answer = savedContent(hasTags, id, specified);
         if (!Objects.equals(answer, specified)) {

@@ -192,7 +192,8 @@ public final class Implementation {
         if (observed.machine().equals(spec) && observed.accounting().equals(expected)) {
             return List.of();
         }
-        List<Difference> differences = new ArrayList<>(TreeDiff.between(ReportedMachine.of(spec), ReportedMachine.of(observed.machine())));
+        List<Difference> differences =
+                new ArrayList<>(TreeDiff.between(ReportedMachine.of(spec), ReportedMachine.of(observed.machine())));
         differences.addAll(TreeDiff.between(expected, observed.accounting()));
         return differences;
     }

@@ -31,7 +31,8 @@ public record ReportedMachine(
     public record Slot(SlotState state, Page content) {}
 
     public static ReportedMachine of(Machine m) {
-        IdMap<SlotId, Slot> slots = IdMap.of(m.bounds().slotIds(), id -> new Slot(m.slot(id).state(), content(m, id)));
+        IdMap<SlotId, Slot> slots =
+                IdMap.of(m.bounds().slotIds(), id -> new Slot(m.slot(id).state(), content(m, id)));
         return new ReportedMachine(m.bounds(), m.mms(), m.file(), m.folios(), m.pages(), slots, m.devices());
     }
 

@@ -44,7 +44,8 @@ class ConformancePropertyTest {
     /** The facts that a program sees without {@code observe}. */
     private static final Set<String> VISIBLE = Set.of(Answer.RESULT, Answer.SIGNAL, "data", "tag");
 
-    private static final Set<PlanLimit> BUGS_OF_LINUX = Set.of(PlanLimit.SPLIT_OF_PARTLY_TAGGED, PlanLimit.FREE_OF_SHARED_PAGE);
+    private static final Set<PlanLimit> BUGS_OF_LINUX =
+            Set.of(PlanLimit.SPLIT_OF_PARTLY_TAGGED, PlanLimit.FREE_OF_SHARED_PAGE);
 
     private static final Map<String, StockColumn> KERNELS = new HashMap<>();
 

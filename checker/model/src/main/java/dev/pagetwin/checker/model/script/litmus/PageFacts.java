@@ -80,8 +80,7 @@ final class PageFacts {
         } else {
             addFrame(facts, page, offset == null);
         }
-        facts.put(
-                Answer.SAVED_TAGS, flag(slot != null && m.tagStore().saved().has(slot)));
+        facts.put(Answer.SAVED_TAGS, flag(slot != null && m.tagStore().saved().has(slot)));
         facts.put(Answer.SWAP_COUNT, Integer.toString(slot == null ? 0 : m.users(slot)));
         return facts;
     }
