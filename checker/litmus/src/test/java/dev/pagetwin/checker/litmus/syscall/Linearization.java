@@ -11,6 +11,7 @@ import dev.pagetwin.spec.op.fork.Dma;
 import dev.pagetwin.spec.op.fork.Fork;
 import dev.pagetwin.spec.op.fork.ForkCopy;
 import dev.pagetwin.spec.op.large.Batch;
+import dev.pagetwin.spec.op.large.ReplaceFolio;
 import dev.pagetwin.spec.op.shmem.Punch;
 import dev.pagetwin.spec.op.vma.Mremap;
 import dev.pagetwin.spec.state.Call.Forking;
@@ -64,6 +65,8 @@ final class Linearization {
         } else if (op instanceof dev.pagetwin.spec.op.vma.Madvise o) {
             return pages(
                     call(CallType.valueOf(o.advice().name()), o.mm(), o.va()).with(Arg.LEN, o.len()));
+        } else if (op instanceof ReplaceFolio o) {
+            return List.of(call(CallType.DONTNEED, o.mm(), o.va()).with(Arg.LEN, 1 << o.order()));
         } else if (op instanceof Batch.Free o) {
             return List.of(call(CallType.FREE, o.mm(), o.va())
                     .with(Arg.LEN, m.folio(m.mm(o.mm()).page(o.va())).pages()));
