@@ -209,7 +209,8 @@ class WitnessTest {
                         "TagStateIsWellFormed",
                         "a clean swap cache page with other tags than those saved",
                         AHEAD,
-                        m -> m.withPage(m.cachedAt(S0), m.page(m.cachedAt(S0)).withTags(SEVEN))),
+                        m -> withSavedTags(
+                                m.withPage(m.cachedAt(S0), m.tagStore().restore(S0, m.page(m.cachedAt(S0)))), SEVEN)),
                 state("NoLeakedTagStorage", "tags in a free slot", BOOT, m -> withSavedTags(m, SEVEN)),
                 state(
                         "PteFollowsVma",
@@ -447,7 +448,7 @@ class WitnessTest {
                         "SwapEntrySlotIsInUse",
                         "the slot is free, and the file names it",
                         FILE_SWAPPED,
-                        m -> m.withSlot(S0, Slot.FREE)),
+                        m -> m.withSlot(S0, Slot.FREE).withTagStore(m.tagStore().invalidate(S0))),
                 state(
                         "MappedPageIsAllocated",
                         "the frame was freed that the file has",

@@ -135,7 +135,10 @@ class PresetTest {
     }
 
     private static boolean isFrozen(Preset preset, OpKind kind, String op) {
-        String text = op.toLowerCase(Locale.ROOT).replace("=true", "=yes").replace("=false", "=no");
+        String text = op.toLowerCase(Locale.ROOT)
+                .replace("=true", "=yes")
+                .replace("=false", "=no")
+                .replace("=null", "=none");
         String[] args = text.substring(text.indexOf('[') + 1, text.length() - 1).split(", ");
         return Stream.of(args).anyMatch(arg -> preset.frozen().contains(kind.name() + " " + arg));
     }

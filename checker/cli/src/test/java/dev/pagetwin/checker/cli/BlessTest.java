@@ -30,7 +30,7 @@ class BlessTest {
         System.setProperty(ROOT, root.toString());
         assertThat(bless(1)).isEqualTo("written");
         file = CexFiles.below(root).get(0);
-        assertThat(root.relativize(file)).isEqualTo(Path.of("counterexamples", "mte", BUG + ".cex"));
+        assertThat(root.relativize(file)).isEqualTo(Path.of("counterexamples", "mte", "access", BUG + ".cex"));
     }
 
     @AfterEach

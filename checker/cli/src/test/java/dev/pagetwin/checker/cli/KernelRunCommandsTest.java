@@ -11,7 +11,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** The error messages of the commands that run kernels. */
 final class KernelRunCommandsTest {
     private static final Path FILE =
-            Path.of(System.getProperty("pagetwin.root"), "counterexamples", "mte", "unuse-forgets-restore.cex");
+            Path.of(System.getProperty("pagetwin.root"), "counterexamples/mte/swap/unuse-forgets-restore.cex");
 
     @TempDir
     private Path cache;

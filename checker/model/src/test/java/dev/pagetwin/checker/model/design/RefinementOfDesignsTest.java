@@ -96,7 +96,7 @@ class RefinementOfDesignsTest {
         "LeaksInList, tiny-sync, NoLeakedTagStorage",
         "Throws, tiny-sync, HooksReturn",
         "WithProperties, tiny-swap, AtMostOneRecord",
-        "AddsAField, tiny-sync, NoLostTags",
+        "AddsAField, tiny-sync, ProgramReadsItsTags",
         "mte-2020-fixed, tiny-swap-in-free, ProgramReadsItsTags"
     })
     @Tag("slow")

@@ -49,8 +49,8 @@ class TranslatorTest {
     void committedCounterexamplesStayTranslatable(int pageSize, int minimum) throws Exception {
         int translated = 0;
         for (String directory : List.of("adi", "contpte", "mte", "tagstorage")) {
-            try (Stream<Path> files = Files.list(FILES.resolve(directory))) {
-                for (Path file : files.toList()) {
+            try (Stream<Path> files = Files.walk(FILES.resolve(directory))) {
+                for (Path file : files.filter(Files::isRegularFile).toList()) {
                     try {
                         Program program = Translator.translate(Counterexamples.load(file), kernel(pageSize));
                         assertThat(Program.parse(program.toString()).defined()).isEqualTo(program);

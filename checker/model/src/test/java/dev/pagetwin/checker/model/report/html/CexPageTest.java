@@ -71,13 +71,13 @@ class CexPageTest {
 
     @Test
     void reportIsDeterministic() throws Exception {
-        Counterexample cex = Pages.of("mte", "unuse-forgets-restore");
+        Counterexample cex = Pages.of("unuse-forgets-restore");
         assertThat(Pages.page(cex)).isEqualTo(Pages.page(cex));
     }
 
     @Test
     void theReportMatchesTheCounterexample() throws Exception {
-        String page = Pages.page(Pages.of("mte", "unuse-forgets-restore"));
+        String page = Pages.page(Pages.of("unuse-forgets-restore"));
         assertThat(page)
                 .contains("<h1 dir=\"auto\">swapoff maps a page again with tag 0 instead of the saved one</h1>")
                 .contains("The implementation is wrong: it diverges at step 10 and breaks ProgramReadsItsTags")
@@ -104,7 +104,7 @@ class CexPageTest {
 
     @Test
     void brokenPropertyIsMarkedAtTheLastStepAndNowhereElse() throws Exception {
-        CexReportData report = Pages.report(Pages.of("mte", "unuse-forgets-restore"));
+        CexReportData report = Pages.report(Pages.of("unuse-forgets-restore"));
         for (Marks row : report.marks()) {
             boolean broken =
                     Set.of("ProgramReadsItsTags", "TagStateIsWellFormed").contains(row.name());
@@ -116,7 +116,7 @@ class CexPageTest {
 
     @Test
     void everyOperationIsListedAsEnabledOrRejected() throws Exception {
-        CexReportData report = Pages.report(Pages.of("mte", "unuse-forgets-restore"));
+        CexReportData report = Pages.report(Pages.of("unuse-forgets-restore"));
         assertThat(report.possible()).hasSize(10);
         for (List<EnabledOps> kinds : report.possible()) {
             assertThat(kinds).isNotEmpty().allSatisfy(kind -> {
@@ -137,7 +137,7 @@ class CexPageTest {
 
     @Test
     void escapesTextFromTheCounterexample() throws Exception {
-        Counterexample plain = Pages.of("mte", "unuse-forgets-restore");
+        Counterexample plain = Pages.of("unuse-forgets-restore");
         List<String> description = new ArrayList<>();
         for (int i = 0; i < 140; i++) {
             description.add((i + " <b>\"'&" + "x".repeat(90)).substring(0, 76));
@@ -186,7 +186,7 @@ class CexPageTest {
     @Test
     @Tag("slow")
     void largestMachineIsStillASmallPage() throws Exception {
-        Counterexample small = Pages.of("mte", "unuse-forgets-restore");
+        Counterexample small = Pages.of("unuse-forgets-restore");
         String text = Counterexamples.print(small)
                 .replaceFirst(
                         "(?m)^bounds .*$",
@@ -209,7 +209,7 @@ class CexPageTest {
 
     @Test
     void anInvariantOfStepsIsMarkedToo() throws Exception {
-        assertThat(Pages.report(Pages.of("mte", "unmap-ignores-mlock")).marks())
+        assertThat(Pages.report(Pages.of("unmap-ignores-mlock")).marks())
                 .filteredOn(Marks::broken)
                 .extracting(Marks::name)
                 .containsExactly("MlockedPageStays");

@@ -55,8 +55,8 @@ public final class Pages {
     }
 
     /** A committed counterexample. */
-    public static Counterexample of(String category, String bug) throws Exception {
-        return Counterexamples.load(COMMITTED.resolve(category).resolve(bug + Counterexamples.ENDING));
+    public static Counterexample of(String bug) throws Exception {
+        return Counterexamples.load(bug(bug).file());
     }
 
     static Design design(Counterexample cex) {
@@ -81,7 +81,7 @@ public final class Pages {
         List<HuntReport.Row> rows = new ArrayList<>();
         List<RunPage.Found> found = new ArrayList<>();
         for (String id : List.of("unuse-forgets-restore", "free-keeps-flag", "swap-free-before-restore")) {
-            Counterexample cex = of("mte", id);
+            Counterexample cex = of(id);
             rows.add(new HuntReport.Row(new Hunt.Detected(bug(id), 1234, cex, cex.ops()), "", 1_500_000_000));
             found.add(CexPage.link(cex));
         }

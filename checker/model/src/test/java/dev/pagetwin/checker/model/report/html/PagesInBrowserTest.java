@@ -16,6 +16,7 @@ import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests HTML reports in a real browser. Runs only in the {@code browser} Maven profile. */
 @Tag("browser")
@@ -49,9 +50,9 @@ class PagesInBrowserTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"mte, unuse-forgets-restore", "adi, adi-save-does-nothing", "mte, cow-map-forgets-pte-same"})
-    void readerStepsFollowsALinkFindsAndReadsBothValues(String category, String bug) throws Exception {
-        Counterexample cex = Pages.of(category, bug);
+    @ValueSource(strings = {"unuse-forgets-restore", "adi-save-does-nothing", "cow-map-forgets-pte-same"})
+    void readerStepsFollowsALinkFindsAndReadsBothValues(String bug) throws Exception {
+        Counterexample cex = Pages.of(bug);
         int last = cex.steps().size();
         browser.size(1280, 900);
         String address = open(bug, Pages.page(cex), "");
@@ -102,7 +103,7 @@ class PagesInBrowserTest {
 
     @Test
     void laneCellShowsBothValues() throws Exception {
-        open("split", Pages.page(Pages.of("mte", "unuse-forgets-restore")), "");
+        open("split", Pages.page(Pages.of("unuse-forgets-restore")), "");
         assertThat(browser.text("#lanes td .split .spec")).isEqualToIgnoringCase("spec tags 1");
         assertThat(browser.text("#lanes td .split .impl")).isEqualToIgnoringCase("impl tags 0");
     }
@@ -113,7 +114,7 @@ class PagesInBrowserTest {
         browser.size(width, 900);
         for (String scheme : SCHEMES) {
             browser.scheme(scheme);
-            open("accessible", Pages.page(Pages.of("mte", "unuse-forgets-restore")), "#step-6");
+            open("accessible", Pages.page(Pages.of("unuse-forgets-restore")), "#step-6");
             browser.eval("document.querySelectorAll('details').forEach(d => { d.open = true; })");
             assertThat(browser.accessibilityViolations())
                     .as("%s, %d", scheme, width)
@@ -128,10 +129,10 @@ class PagesInBrowserTest {
 
     /** The timelines grow with the run and scroll to the selected step. */
     @ParameterizedTest
-    @CsvSource({"mte, unuse-forgets-restore", "adi, adi-save-does-nothing", "contpte, convert-forgets-dirty"})
-    void differencesFitAPhoneScreen(String category, String bug) throws Exception {
+    @ValueSource(strings = {"unuse-forgets-restore", "adi-save-does-nothing", "convert-forgets-dirty"})
+    void differencesFitAPhoneScreen(String bug) throws Exception {
         browser.size(400, 900);
-        open("small-" + bug, Pages.page(Pages.of(category, bug)), "");
+        open("small-" + bug, Pages.page(Pages.of(bug)), "");
         String seen = "(e => { const r = e.getBoundingClientRect(); return r.left >= 0 && r.right <= 400 "
                 + "&& e.scrollWidth <= e.clientWidth + 1; })";
         assertThat(browser.eval("document.querySelectorAll('.split, tr.differs td').length")
@@ -187,7 +188,7 @@ class PagesInBrowserTest {
     @Test
     void theScriptRendersTheSameAsTheTemplate() throws Exception {
         browser.size(1280, 900);
-        String page = Pages.page(Pages.of("mte", "unuse-forgets-restore"));
+        String page = Pages.page(Pages.of("unuse-forgets-restore"));
         browser.scripts(false);
         open("still", page, "");
         List<String> parts = List.of("#changed", "#unchanged", "#possible");
@@ -211,10 +212,7 @@ class PagesInBrowserTest {
         String hostile = "<img src=x onerror=\"document.title='run'\"> </script><script>document.title='run'</script>"
                 + " '\"`& \u05e9\u05dc\u05d5\u05dd";
         Counterexample cex = Pages.described(
-                Pages.of("mte", "unuse-forgets-restore"),
-                hostile,
-                Collections.nCopies(120, "<b>" + "y".repeat(90)),
-                hostile);
+                Pages.of("unuse-forgets-restore"), hostile, Collections.nCopies(120, "<b>" + "y".repeat(90)), hostile);
         String address = open("hostile", Pages.page(cex), "");
         browser.press("ArrowLeft");
         assertThat(browser.text("h1")).isEqualTo(hostile);
