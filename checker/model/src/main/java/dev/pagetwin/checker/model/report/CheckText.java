@@ -100,7 +100,6 @@ public final class CheckText {
         addSection("your kernel", "pagetwin setup, then pagetwin check --kernel 6.12");
         addSection("your file", "pagetwin replay FILE.cex [--kernel 6.12]");
         addSection("your class", "pagetwin check --design org.example.MyTags --classpath mytags.jar");
-        addSection("your C", "pagetwin check --source mteswap.c");
         addSection("details", "pagetwin check --verbose, or --html DIR");
     }
 

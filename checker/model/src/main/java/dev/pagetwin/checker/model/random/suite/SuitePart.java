@@ -26,6 +26,7 @@ import dev.pagetwin.spec.Profile.Claim;
 import dev.pagetwin.spec.preset.Preset;
 import dev.pagetwin.spec.preset.Presets;
 import dev.pagetwin.spec.tagstorage.Region;
+import java.util.Collections;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
@@ -89,9 +90,23 @@ public enum SuitePart {
     }
 
     private static void coreMm(SuiteRuns runs) {
-        runs.search(
-                new RunSchedule(Reference.MTE, Compare.STATE, Presets.forRandomTests(), KnownScenario.committed()),
-                4_000);
+        RunSchedule schedule =
+                new RunSchedule(Reference.MTE, Compare.STATE, Presets.forRandomTests(), KnownScenario.committed());
+        runs.search(schedule, 4_000);
+        List<Preset> soleSources = soleSources();
+        runs.search(schedule.onlyFromBootIn(soleSources), 50 * soleSources.size());
+    }
+
+    /** The small presets with an operation that no other has. Among all presets, only luck would reach that operation. */
+    private static List<Preset> soleSources() {
+        List<Preset> small =
+                Presets.forRandomTests().stream().filter(Preset::isTiny).toList();
+        List<String> operations =
+                small.stream().flatMap(preset -> preset.operations().stream()).toList();
+        return small.stream()
+                .filter(preset ->
+                        preset.operations().stream().anyMatch(name -> Collections.frequency(operations, name) == 1))
+                .toList();
     }
 
     private static void tagStores(SuiteRuns runs) {
