@@ -24,7 +24,7 @@ import java.util.Set;
  * @param swapCache the slot of each page that is in memory and also has a place in swap
  * @param dirty the pages in the swap cache that are newer than their slot
  * @param tagStore the saved tags, by slot
- * @param expected ghost state, which only the invariants judge: the tag that each address must read
+ * @param expected the tag that each address must read. This is ghost state for the invariants, not kernel state
  */
 public record TaggedSwap(
         Map<Pfn, Integer> pages,
@@ -67,7 +67,7 @@ public record TaggedSwap(
         expected.put(address, 0);
     }
 
-    /** {@code mte_sync_tags}: before a PTE allows tag accesses, its page gets tag 0 and {@code PG_mte_tagged}. */
+    /** {@code mte_sync_tags}: as its PTE gets {@code PROT_MTE}, a page gets tag 0 and {@code PG_mte_tagged}. */
     public void initTags(Pfn page) {
         require(mapcount(page) > 0 && tagOf(page) == UNTAGGED);
         pages.put(page, 0);
@@ -82,7 +82,7 @@ public record TaggedSwap(
         markDirty(page);
     }
 
-    /** {@code pte_mkdirty}, {@code folio_mark_dirty}: a store of data also makes the copy in swap out of date. */
+    /** {@code pte_mkdirty}, {@code folio_mark_dirty}: a write through a PTE or by GUP outdates the copy in swap. */
     public void markDirty(Pfn page) {
         if (swapCache.containsKey(page)) {
             dirty.add(page);
@@ -106,14 +106,14 @@ public record TaggedSwap(
     /** {@code swap_writepage}: an unmapped page is written to its slot. Only this step saves tags. */
     public void writeback(Pfn page) {
         require(dirty.contains(page) && mapcount(page) == 0);
-        // A page that was read back but not yet restored is untagged, and its slot must keep the tags that it has.
+        // markDirty may hit a page between read and restore. That page is untagged, so its slot keeps the saved tags.
         if (tagOf(page) != UNTAGGED) {
             tagStore.put(slotOf(page), tagOf(page)); // save: arch_prepare_to_swap
         }
         dirty.remove(page);
     }
 
-    /** {@code __remove_mapping}: a clean, unmapped page is freed. The tag store now has the only copy of its tags. */
+    /** {@code __remove_mapping}: a clean, unmapped page leaves the swap cache, and is freed. Swap entries stay. */
     public void drop(Pfn page) {
         require(!dirty.contains(page) && mapcount(page) == 0);
         leaveSwapCache(page);
@@ -131,7 +131,7 @@ public record TaggedSwap(
     /**
      * {@code do_swap_page}: a fault restores the tags, and only then replaces the swap entry. The saved tags stay, so
      * that the clean page can be dropped again. A second restore is safe, because it leaves a tagged page alone. The
-     * page's own tags may be newer, as after swap-in, STG and unmap without a writeback.
+     * page's own tags may be newer: swap in, STG, unmap, then fault again before any writeback.
      */
     public void swapIn(Address address, Pfn page) {
         require(required(ptes.get(address)).equals(new SwapEntry(slotOf(page))));
@@ -212,7 +212,7 @@ public record TaggedSwap(
     }
 
     /** A slot is in use while a swap entry names it, or its page is in the swap cache. */
-    private boolean isInUse(SlotId slot) {
+    public boolean isInUse(SlotId slot) {
         return ptes.containsValue(new SwapEntry(slot)) || swapCache.containsValue(slot);
     }
 
@@ -236,15 +236,15 @@ public record TaggedSwap(
         return required(pages.get(page));
     }
 
-    /** The tag of the address's page if that is in memory and tagged, else the saved tag, else 0. */
+    /** The tag of the address's page, mapped or in the swap cache, if it is tagged. Else the saved tag, else 0. */
     private int tagAt(Address address) {
-        SlotId slot = ptes.get(address) instanceof SwapEntry entry ? entry.slot() : null;
-        for (Pfn page : pages.keySet()) {
-            boolean isItsPage = slot == null ? page.equals(pageAt(address)) : slot.equals(swapCache.get(page));
-            if (isItsPage && tagOf(page) != UNTAGGED) {
-                return tagOf(page);
-            }
+        if (!(ptes.get(address) instanceof SwapEntry entry)) {
+            return tagOf(pageAt(address)) == UNTAGGED ? 0 : tagOf(pageAt(address));
         }
-        return slot == null ? 0 : tagStore.getOrDefault(slot, 0);
+        return pages.keySet().stream()
+                .filter(page -> entry.slot().equals(swapCache.get(page)) && tagOf(page) != UNTAGGED)
+                .map(this::tagOf)
+                .findAny()
+                .orElse(tagStore.getOrDefault(entry.slot(), 0));
     }
 }

@@ -4,21 +4,21 @@ import dev.pagetwin.spec.state.Call;
 import dev.pagetwin.spec.state.Va;
 
 /** The ranges of a moving mremap, as mremap(2) describes them. The operations work them out on their own. */
-final class MoveRanges {
+public final class MoveRanges {
     private MoveRanges() {}
 
     /** Whether the page is in the old range, and within the new length. */
-    static boolean isMoved(Call.Moving move, Va va) {
+    public static boolean isMoved(Call.Moving move, Va va) {
         return va.isIn(move.from(), move.len()) && va.isIn(move.from(), move.size());
     }
 
     /** Whether the page is cut off the old range, or is replaced by the new one. */
-    static boolean isUnmapped(Call.Moving move, Va va) {
+    public static boolean isUnmapped(Call.Moving move, Va va) {
         return va.isIn(move.from(), move.len()) && !isMoved(move, va) || va.isIn(move.to(), move.size());
     }
 
     /** The distance from the old address to the new one, in pages. */
-    static int distance(Call.Moving move) {
+    public static int distance(Call.Moving move) {
         return move.to().index() - move.from().index();
     }
 }

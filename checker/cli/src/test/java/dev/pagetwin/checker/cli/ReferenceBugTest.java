@@ -213,6 +213,16 @@ class ReferenceBugTest {
         assertFailsWithAFile(withBrokenReference("check", "--design=mte", "--threads=1"), "Look for a static field");
     }
 
+    /** No invariant and no implementation depends on the core, so only its own stage can fail. */
+    @Test
+    @Tag("nightly")
+    void checkPrintsTheStepsThatBreakTheCore() throws Exception {
+        breakFile("spec/src/main/java/dev/pagetwin/spec/core/", "TaggedSwap", ".*// invalidate: arch_.*", "");
+        CliRun run = withBrokenReference("check", "--progress=none");
+        assertThat(run.words()).contains("breaks noLeakedTags at step 6", "1 fault(", "writeback(", "FAIL: ");
+        assertThat(run.code()).as("%s", run).isEqualTo(ExitCode.FAIL);
+    }
+
     private static void assertSameReport(CliRun first, CliRun second) {
         String seconds = ", \\d+ s ";
         assertThat(first.words().replaceFirst(seconds, " "))
@@ -246,8 +256,11 @@ class ReferenceBugTest {
     }
 
     private void breakClass(String directory, String name, String regex, String replacement) throws IOException {
-        String source =
-                Files.readString(ROOT.resolve("impl/src/main/java/dev/pagetwin/impl/" + directory + name + ".java"));
+        breakFile("impl/src/main/java/dev/pagetwin/impl/" + directory, name, regex, replacement);
+    }
+
+    private void breakFile(String directory, String name, String regex, String replacement) throws IOException {
+        String source = Files.readString(ROOT.resolve(directory + name + ".java"));
         assertThat(source).containsPattern(regex);
         CompiledDesigns.compile(temp, Map.of(name, source.replaceAll(regex, replacement)), "-parameters");
     }

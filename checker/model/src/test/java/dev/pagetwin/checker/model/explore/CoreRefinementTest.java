@@ -9,13 +9,17 @@ import dev.pagetwin.checker.model.explore.engine.Options;
 import dev.pagetwin.checker.model.explore.engine.Search;
 import dev.pagetwin.checker.model.explore.engine.SearchResult;
 import dev.pagetwin.checker.model.verdict.SearchEvidence.CoreSearch;
+import dev.pagetwin.spec.core.TaggedSwap;
 import dev.pagetwin.spec.preset.Preset;
 import dev.pagetwin.spec.preset.Presets;
 import java.io.IOException;
+import java.lang.reflect.Method;
+import java.lang.reflect.Modifier;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -31,8 +35,8 @@ class CoreRefinementTest {
                 .toList();
     }
 
-    /** Returns the sequences of core steps that an operation was allowed in some preset, and took in none. */
-    private static List<String> assertRefines(List<Preset> presets) {
+    /** Returns how often each operation has taken each of its sequences of core steps. */
+    private static Map<String, Long> assertRefines(List<Preset> presets) {
         Map<String, Long> taken = new TreeMap<>();
         for (Preset preset : presets) {
             CoreRefinementModel model = new CoreRefinementModel(preset);
@@ -45,9 +49,7 @@ class CoreRefinementTest {
                 taken.merge(model.counters().get(i), result.counters().get(i), Long::sum);
             }
         }
-        return taken.keySet().stream()
-                .filter(sequence -> taken.get(sequence) == 0)
-                .toList();
+        return taken;
     }
 
     @Test
@@ -75,10 +77,28 @@ class CoreRefinementTest {
         assertRefines(presets);
     }
 
+    @Test
+    @Tag("slow")
+    void thePresetsOfCheckTakeEveryStepOfTheCore() {
+        Map<String, Long> taken =
+                assertRefines(CoreCheck.PRESETS.stream().map(Presets::get).toList());
+        List<String> steps = Stream.of(TaggedSwap.class.getDeclaredMethods())
+                .filter(method -> Modifier.isPublic(method.getModifiers()) && method.getReturnType() == void.class)
+                .map(Method::getName)
+                .toList();
+        assertThat(taken.keySet())
+                .filteredOn(sequence -> taken.get(sequence) > 0)
+                .flatMap(sequence -> List.of(sequence.replaceAll(".*\\[|]", "").split(", ")))
+                .containsAll(steps);
+    }
+
     /** A sequence that is never taken would only let a mistake through. An interrupted swapoff always fails, and so has none. */
     @Test
     @Tag("nightly")
     void theCoreExplainsAllPresetsAndTheTableAllowsNothingElse() throws IOException {
-        assertThat(assertRefines(covered(row -> true))).containsExactly("swapoff.interrupt []");
+        Map<String, Long> taken = assertRefines(covered(row -> true));
+        assertThat(taken.keySet())
+                .filteredOn(sequence -> taken.get(sequence) == 0)
+                .containsExactly("swapoff.interrupt []");
     }
 }

@@ -3,6 +3,7 @@ package dev.pagetwin.checker.model.explore.core;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.core.TaggedSwap;
 import dev.pagetwin.spec.core.TaggedSwap.Address;
+import dev.pagetwin.spec.invariant.MoveRanges;
 import dev.pagetwin.spec.state.Call;
 import dev.pagetwin.spec.state.MmId;
 import dev.pagetwin.spec.state.Va;
@@ -26,14 +27,11 @@ final class CallRanges {
             return !step.name().equals("fork") || step.arguments().contains(fork.child());
         }
         if (call instanceof Call.Moving move && step.name().equals("mremap")) {
-            return va.isIn(move.from(), move.size())
-                    && step.arguments()
-                            .contains(new Va(
-                                    move.to().index() + va.index() - move.from().index()));
+            return MoveRanges.isMoved(move, va)
+                    && step.arguments().contains(new Va(va.index() + MoveRanges.distance(move)));
         }
         if (call instanceof Call.Moving move) {
-            return va.isIn(move.to(), move.size())
-                    || va.isIn(move.from(), move.len()) && !va.isIn(move.from(), move.size());
+            return MoveRanges.isUnmapped(move, va);
         }
         if (call instanceof Call.SwappingIn fault) {
             return va.equals(fault.va());

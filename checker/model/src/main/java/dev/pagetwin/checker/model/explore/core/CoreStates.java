@@ -97,11 +97,9 @@ public final class CoreStates {
     /** Whether the machine has allocated exactly the slots that are in use in the core, and all on devices that are not off. */
     public static boolean agreeOnSlots(Machine m, TaggedSwap core) {
         for (SlotId slot : m.bounds().slotIds()) {
-            boolean inUse = core.ptes().containsValue(new SwapEntry(slot))
-                    || core.swapCache().containsValue(slot);
             boolean isAllocated =
                     m.slot(slot).state() == SlotState.IN_USE && m.deviceStateOf(slot) != SwapDeviceState.OFF;
-            if (inUse != isAllocated) {
+            if (core.isInUse(slot) != isAllocated) {
                 return false;
             }
         }
