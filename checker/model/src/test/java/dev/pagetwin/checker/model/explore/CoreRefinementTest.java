@@ -77,6 +77,13 @@ class CoreRefinementTest {
         assertRefines(presets);
     }
 
+    /** Only here can a late fault claim a slot that another process has reused, and then outlast that process's swap entry. */
+    @Test
+    @Tag("slow")
+    void theCoreDoesNotSeeASlotThatOnlyAFaultHolds() {
+        assertRefines(List.of(Presets.get("swap+fork+swapoff")));
+    }
+
     @Test
     @Tag("slow")
     void thePresetsOfCheckTakeEveryStepOfTheCore() {

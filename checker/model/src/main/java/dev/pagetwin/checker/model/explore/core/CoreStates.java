@@ -49,7 +49,7 @@ public final class CoreStates {
 
     /**
      * The abstraction function: the core's view of a machine whose pages have one granule. The core does not see VMAs, data, locks, or
-     * a page that only a fault in progress holds.
+     * a page or slot that only a fault in progress holds.
      */
     public static TaggedSwap of(Machine m) {
         TaggedSwap core = empty();
@@ -82,8 +82,17 @@ public final class CoreStates {
                 }
             }
         });
-        m.tagStore().saved().forEach((slot, tags) -> core.tagStore().put(slot, tags.get(0)));
+        m.tagStore().saved().forEach((slot, tags) -> {
+            if (!isHeldOnlyByFault(m, slot)) {
+                core.tagStore().put(slot, tags.get(0));
+            }
+        });
         return core;
+    }
+
+    /** A swap cache bypass keeps its slot until it ends, even if the last swap entry is zapped meanwhile. */
+    private static boolean isHeldOnlyByFault(Machine m, SlotId slot) {
+        return m.claimed(slot) && m.users(slot) == 0;
     }
 
     /** The invariant of the core that a state breaks, in words; or null. */
@@ -99,7 +108,7 @@ public final class CoreStates {
         for (SlotId slot : m.bounds().slotIds()) {
             boolean isAllocated =
                     m.slot(slot).state() == SlotState.IN_USE && m.deviceStateOf(slot) != SwapDeviceState.OFF;
-            if (core.isInUse(slot) != isAllocated) {
+            if ((core.isInUse(slot) || isHeldOnlyByFault(m, slot)) != isAllocated) {
                 return false;
             }
         }
