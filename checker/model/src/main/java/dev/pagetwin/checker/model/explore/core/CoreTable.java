@@ -13,12 +13,12 @@ import java.util.List;
 public final class CoreTable {
     /** A row has operations and a sequence of core steps. A step with a question mark may be left out. */
     private static final List<Row> ROWS = List.of(
-            row("mmap munmap mprotect madvise madvise-fork mremap fork exit load ldg", ""),
+            row("mmap munmap mprotect madvise madvise-fork mremap fork exit load ldg gup-write", ""),
             row("swapon swapoff swapoff.finish swapoff.interrupt flush-slot swap-in.lookup swap-in.retry", ""),
             row("reclaim.isolate reclaim.putback reclaim.end-writeback cow.copy tag-init mprotect.clear-tags", ""),
             row("fault", "fault initTags?"),
             row("stg", "stg"),
-            row("store gup-write cow.reuse", "markDirty?"),
+            row("store cow.reuse", "markDirty?"),
             row("mprotect.change-pte swap-in-free.set-pte writable-swap-in", "initTags?"),
             row("reclaim.add-to-swap", "addToSwap"),
             row("reclaim.unmap", "unmap"),
