@@ -90,6 +90,9 @@ public class LargeSwapIn extends KernelPath {
         Rejection rejection = null;
         for (int i = 0; rejection == null && i < 1 << order; i++) {
             boolean exists = first + i < k.geometry.slots();
+            if (exists && !bypass && k.cache.holdsSlot(Ids.slot(first + i))) {
+                return Rejection.FILE_BACKED;
+            }
             rejection = exists ? k.guards.canReadSlot(Ids.slot(first + i)) : Rejection.SLOT_UNUSED;
         }
         boolean mustUseSwapCache = rejection == null && bypass && !swapIn.bypassesSwapCache(k.calls.slot(mm));

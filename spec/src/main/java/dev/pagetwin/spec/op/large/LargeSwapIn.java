@@ -49,7 +49,9 @@ public final class LargeSwapIn {
             rejection = alignedPrivateRange(m, call);
             SlotId first = call.slot().plus(-indexInFolio(call));
             for (int i = 0; rejection == null && i < 1 << order; i++) {
-                rejection = SwapIn.canReadSlot(m, first.plus(i));
+                // The model has no large shmem folios, so a slot of shmem must not enter the swap cache in one.
+                boolean isShmem = !bypass && m.file().users(first.plus(i)) > 0;
+                rejection = isShmem ? FILE_BACKED : SwapIn.canReadSlot(m, first.plus(i));
             }
             if (rejection == null && bypass && !SwapIn.bypassesSwapCache(m, call.slot())) {
                 return NO_BYPASS;
