@@ -32,9 +32,54 @@
     </dependency>
   </dependencies>
 
+  <build>
+    <plugins>
+      <plugin>
+        <artifactId>maven-compiler-plugin</artifactId>
+        <executions>
+          <execution>
+            <!--
+              The Checker Framework proves that page frame, virtual page and swap slot numbers are never mixed up. It compiles the
+              sources once more, so that builds before verify need not wait for it. The goal compile would replace the module's jar.
+            -->
+            <id>check-numbers</id>
+            <phase>verify</phase>
+            <goals>
+              <goal>testCompile</goal>
+            </goals>
+            <configuration>
+              <compileSourceRoots>${project.build.sourceDirectory}</compileSourceRoots>
+              <outputDirectory>${project.build.directory}/checked-classes</outputDirectory>
+              <annotationProcessorPaths>
+                <path>
+                  <groupId>org.checkerframework</groupId>
+                  <artifactId>checker</artifactId>
+                  <version>${checkerframework.version}</version>
+                </path>
+                <path>
+                  <groupId>dev.pagetwin</groupId>
+                  <artifactId>pagetwin-spec</artifactId>
+                  <version>${project.version}</version>
+                </path>
+              </annotationProcessorPaths>
+              <annotationProcessors>
+                <annotationProcessor>org.checkerframework.common.subtyping.SubtypingChecker</annotationProcessor>
+              </annotationProcessors>
+              <compilerArgs combine.children="append">
+                <arg>-Aquals=dev.pagetwin.spec.id.IdUnknown,dev.pagetwin.spec.id.PfnNo,dev.pagetwin.spec.id.SlotNo,dev.pagetwin.spec.id.VpnNo,dev.pagetwin.spec.id.IdBottom</arg>
+                <!-- A busy machine must not cause a warning. -->
+                <arg>-AslowTypecheckingSeconds=3600</arg>
+              </compilerArgs>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+    </plugins>
+  </build>
+
   <profiles>
     <profile>
-      <!-- Also proves that page frame, virtual page and swap slot numbers are never mixed up. -->
+      <!-- Tells the check of nullness which methods of Eclipse Collections return null. -->
       <id>full</id>
       <activation>
         <property>
@@ -50,19 +95,8 @@
               <execution>
                 <id>default-compile</id>
                 <configuration>
-                  <annotationProcessorPaths combine.children="append">
-                    <path>
-                      <groupId>dev.pagetwin</groupId>
-                      <artifactId>pagetwin-spec</artifactId>
-                      <version>${project.version}</version>
-                    </path>
-                  </annotationProcessorPaths>
-                  <annotationProcessors combine.children="append">
-                    <annotationProcessor>org.checkerframework.common.subtyping.SubtypingChecker</annotationProcessor>
-                  </annotationProcessors>
                   <compilerArgs combine.children="append">
                     <arg>-Astubs=${project.basedir}/src/main/checker</arg>
-                    <arg>-Aquals=dev.pagetwin.spec.id.IdUnknown,dev.pagetwin.spec.id.PfnNo,dev.pagetwin.spec.id.SlotNo,dev.pagetwin.spec.id.VpnNo,dev.pagetwin.spec.id.IdBottom</arg>
                   </compilerArgs>
                 </configuration>
               </execution>

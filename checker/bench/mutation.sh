@@ -1,6 +1,7 @@
 #!/bin/bash
 # mutation.sh TARGET [OPTION...]: mutation analysis, with the line and branch coverage of the same tests.
-#   TARGET           impl, judged by lockstep runs; or spec, its operations and states, judged by the invariants alone
+#   TARGET           impl, judged by lockstep runs; chains, impl judged by jqwik's chains alone;
+#                    or spec, its operations and states, judged by the invariants alone
 #   --sample COUNT   draws so many mutants; default all. With 0, only the unmutated code is tested
 #   --seed SEED      of the draw; default 11
 #   --only NAME,...  mutates only these packages or classes, such as bulk,page.Frames

@@ -36,7 +36,20 @@
     </dependency>
     <dependency>
       <groupId>dev.pagetwin</groupId>
+      <artifactId>pagetwin-jqwik</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>dev.pagetwin</groupId>
       <artifactId>pagetwin-linux</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>net.jqwik</groupId>
+      <artifactId>jqwik</artifactId>
+      <scope>compile</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.junit.platform</groupId>
+      <artifactId>junit-platform-launcher</artifactId>
     </dependency>
     <dependency>
       <groupId>info.picocli</groupId>

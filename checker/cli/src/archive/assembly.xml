@@ -73,7 +73,7 @@
         <include>checker/example/.mvn/*</include>
         <include>checker/example/pom.xml</include>
         <include>checker/example/*.gradle</include>
-        <include>checker/model/src/test/**/StatefulLockstepTest.java</include>
+        <include>checker/jqwik/src/test/**/ImplementationTest.java</include>
         <include>checker/example/src/**</include>
         <include>checker/*/src/main/**</include>
         <include>counterexamples/**</include>

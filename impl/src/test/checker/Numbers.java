@@ -2,7 +2,7 @@ package dev.pagetwin.impl.planted;
 
 import dev.pagetwin.spec.id.*;
 
-/** The full build must reject each marked line: see .ci/planted. */
+/** The default build must reject each marked line: see .ci/planted. */
 class Numbers {
     @PfnNo int[] frames = new @PfnNo int[4];
 

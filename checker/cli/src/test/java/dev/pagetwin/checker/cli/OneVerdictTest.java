@@ -29,6 +29,7 @@ import dev.pagetwin.checker.model.check.FileCheck;
 import dev.pagetwin.checker.model.check.LitmusDesigns;
 import dev.pagetwin.checker.model.design.CompiledDesigns;
 import dev.pagetwin.checker.model.design.DesignException;
+import dev.pagetwin.checker.model.design.DesignPresets;
 import dev.pagetwin.checker.model.design.Designs;
 import dev.pagetwin.checker.model.design.UserDesign;
 import dev.pagetwin.checker.model.random.BatchWorkers;
@@ -249,7 +250,7 @@ class OneVerdictTest {
                 "random search",
                 failsIf(new RandomSearch(schedule, BatchWorkers.threads(1)).run(1, Limit.ofSteps(0), Progress.NONE)
                         != null));
-        verdicts.put("jqwik chain", failsIf(Jqwik.chainFails(schedule.run(0, 2))));
+        verdicts.put("jqwik chain", failsIf(Jqwik.chainFails(design, DesignPresets.fitting(preset, design), ops)));
         return verdicts;
     }
 

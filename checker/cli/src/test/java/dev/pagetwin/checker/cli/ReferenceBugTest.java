@@ -64,6 +64,29 @@ class ReferenceBugTest {
         assertThat(run.code()).as(run.toString()).isEqualTo(0);
     }
 
+    /** shmem would then find its page in a large folio, which neither side models. */
+    @Test
+    void aLargeSwapInLeavesASlotOfShmemAlone() throws IOException {
+        Path steps = Files.writeString(temp.resolve("shmem-slot.steps"), """
+                bounds vas=2 pages=2 slots=2 offsets=1 order=1
+                mmap len=2 mte=yes
+                fault
+                reclaim.add-to-swap
+                reclaim.unmap
+                reclaim.writeback
+                reclaim.drop
+                swap-in.lookup
+                shmem.add off=o0 page=p0
+                pageout.isolate page=p0
+                pageout.writepage page=p0 slot=s1
+                reclaim.writeback
+                reclaim.drop
+                large-swap-in.read page=p0 order=1 bypass=no = rejected file-backed
+                """);
+        CliRun run = CliRun.of("run", steps, "--out", temp);
+        assertThat(run.code()).as(run.toString()).isEqualTo(0);
+    }
+
     @Test
     void theReferenceScrubsWhereItSavesAtWritebackToo() {
         Profile scrubsAndSavesBySlot =
@@ -240,15 +263,16 @@ class ReferenceBugTest {
     }
 
     /** Runs the first property of the implementation, and prints its failure. */
-    static final class CoreMmProperty {
+    static final class FirstProperty {
         public static void main(String[] arguments) throws ClassNotFoundException {
             Class<?> test = Class.forName("dev.pagetwin.checker.jqwik.ImplementationTest");
-            System.out.println(Jqwik.run(test, "coreMm", Path.of("")).failure());
+            System.out.println(
+                    Jqwik.run(test, "followsTheSpecification", Path.of("")).failure());
         }
     }
 
     private CliRun propertyWithBrokenReference() throws Exception {
-        return withBrokenReference(CoreMmProperty.class);
+        return withBrokenReference(FirstProperty.class);
     }
 
     private void breakPath(String name, String regex, String replacement) throws IOException {

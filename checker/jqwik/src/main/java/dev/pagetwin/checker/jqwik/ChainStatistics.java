@@ -2,51 +2,46 @@ package dev.pagetwin.checker.jqwik;
 
 import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.model.design.UserDesign;
-import dev.pagetwin.checker.model.random.RunSchedule;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.Observer;
 import dev.pagetwin.checker.model.twin.coverage.Coverage;
+import dev.pagetwin.checker.model.twin.ending.RunEnding;
 import dev.pagetwin.spec.Machine;
-import dev.pagetwin.spec.Result;
-import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.catalog.OpKind;
-import dev.pagetwin.spec.op.catalog.Ops;
 import dev.pagetwin.spec.preset.Preset;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import net.jqwik.api.lifecycle.Lifespan;
 import net.jqwik.api.lifecycle.Store;
 import net.jqwik.api.statistics.Statistics;
-import net.jqwik.api.statistics.StatisticsCollector;
-import net.jqwik.api.statistics.StatisticsCoverage;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/**
- * Tells jqwik's statistics what the chains of one property have tested, and its coverage check what they should have.
- *
- * <p>A label is created only with its first value. If one stays empty, jqwik throws while it prints the statistics, and
- * that replaces the property's own failure.
- */
-final class ChainStatistics implements Observer {
-    /**
-     * The statistics of the property that this thread runs. A chain from {@code sample()} may run outside a property.
-     */
+/** What the chains of one property have tested, or the runs of pagetwin's engine in one test, and what they should have. */
+final class ChainStatistics {
+    /** The statistics of the property that this thread runs. */
     static final ThreadLocal<@Nullable ChainStatistics> CURRENT = new ThreadLocal<>();
 
     private static final String REJECTED = "(rejected)";
 
-    private final Set<String> presets = new LinkedHashSet<>();
-    private final Set<String> operations = new LinkedHashSet<>();
+    private final Coverage coverage = new Coverage();
+    private final List<String> presetOfEachRun = new ArrayList<>();
+    private final Set<String> requiredPresets = new LinkedHashSet<>();
+    private final Set<String> requiredOperations = new LinkedHashSet<>();
     private final Set<String> notes = new LinkedHashSet<>();
-    private final Coverage design = new Coverage();
-    private final Map<List<Object>, Tries> tries = new LinkedHashMap<>();
-    private final List<String> stepsOfChain = new ArrayList<>();
-    private boolean started;
-    private @Nullable StatisticsCollector steps;
+
+    /** The designs whose coverage is judged, by name. A provider may load one anew for each try. */
+    private final Map<String, Set<Design>> designs = new LinkedHashMap<>();
+
+    private String unit = "chain";
+    private boolean expectsRuns;
+    private Path reports = FailureReport.DEFAULT_DIRECTORY;
 
     /** The statistics of the running property, which its hooks share. */
     static ChainStatistics ofProperty() {
@@ -54,130 +49,133 @@ final class ChainStatistics implements Observer {
                 .get();
     }
 
-    /** Requires a chain in each preset, and an effect of each kind of operation. */
-    void require(List<Preset> requiredPresets, List<OpKind> kinds) {
-        requiredPresets.forEach(preset -> presets.add(preset.name()));
-        kinds.forEach(kind -> operations.add(kind.name()));
+    /** A chain from {@code sample()} may run outside a property. Nobody reads its statistics. */
+    static ChainStatistics current() {
+        ChainStatistics statistics = CURRENT.get();
+        return statistics == null ? new ChainStatistics() : statistics;
     }
 
-    /** The property's tries of a design in these presets. A provider may load the design anew for each try, so its name identifies it. */
-    Tries triesOf(Design tested, List<Preset> asked, RunSchedule schedule) {
-        String name = tested instanceof UserDesign own ? own.fullName() : tested.name();
-        Tries ofDesign = tries.computeIfAbsent(
-                List.of(name, asked.stream().map(Preset::name).toList()), key -> new Tries(tested, asked, schedule));
-        ofDesign.addLoaded(tested);
-        return ofDesign;
+    /** Notes that the property has asked for chains or runs, and where their failure goes. */
+    void expectRuns(Path directory) {
+        expectsRuns = true;
+        reports = directory;
     }
 
-    /** Notes that a chain runs, drawn or shrunk. */
-    void chainRuns() {
-        tries.values().forEach(Tries::rewind);
+    Path reports() {
+        return reports;
+    }
+
+    /** A PASS then needs each {@code @Sometimes} of the design, and says which of its lines have run. */
+    void judge(Design design) {
+        String name = design instanceof UserDesign own ? own.fullName() : design.name();
+        designs.computeIfAbsent(name, key -> new LinkedHashSet<>()).add(design);
+    }
+
+    /** Requires a run in each preset, and an effect of each kind of operation. */
+    void require(List<Preset> presets, List<OpKind> kinds) {
+        presets.forEach(preset -> requiredPresets.add(preset.name()));
+        kinds.forEach(kind -> requiredOperations.add(kind.name()));
     }
 
     void addNote(String line) {
         notes.add(line);
     }
 
-    @Override
-    public void differed(Op op) {
-        design.differed(op);
+    /** Counts a "chain" or a "run", and returns the observer that counts its steps. */
+    Observer start(String runUnit, Preset preset) {
+        unit = runUnit;
+        presetOfEachRun.add(preset.name());
+        return coverage;
     }
 
-    @Override
-    public void needsReview(String monitor) {
-        design.needsReview(monitor);
-    }
-
-    @Override
-    public void sometimes(String condition, boolean holds) {
-        design.sometimes(condition, holds);
-    }
-
-    /** Why the designs cannot pass, though no chain has failed. */
-    List<String> gaps() {
-        List<String> gaps = new ArrayList<>();
-        tries.values().forEach(ofDesign -> gaps.addAll(ofDesign.design().untested()));
-        if (!design.conditionsNeverMet().isEmpty()) {
-            gaps.add("no chain met @Sometimes " + String.join(", ", design.conditionsNeverMet()));
+    /** Takes note of the last state of a run that has passed. */
+    void ended(Machine last) {
+        if (!RunEnding.leftOver(last).isEmpty()) {
+            addNote("the restrictions kept some " + unit + "s from reading back and freeing all their pages");
         }
+    }
+
+    boolean hasStarted() {
+        return !presetOfEachRun.isEmpty();
+    }
+
+    /** Gives the counts to jqwik's statistics. A label without any would make jqwik throw, and hide the property's failure. */
+    void publish() {
+        presetOfEachRun.forEach(
+                preset -> Statistics.label(LockstepChains.PRESETS).collect(preset));
+        coverage.operations().forEach((operation, counts) -> {
+            collect(operation, counts.taken() + counts.failed());
+            collect(REJECTED, counts.rejections());
+        });
+    }
+
+    private static void collect(String operation, long times) {
+        for (long i = 0; i < times; i++) {
+            Statistics.label(LockstepChains.OPERATIONS).collect(operation);
+        }
+    }
+
+    /** Why the property cannot pass, though nothing has failed. */
+    List<String> gaps() {
+        if (!hasStarted()) {
+            return expectsRuns ? List.of("no step ran; call run() on the chain") : List.of();
+        }
+        if (coverage.operations().keySet().stream().noneMatch(this::tookEffect)) {
+            return List.of("no step took effect; allow more operations");
+        }
+        List<String> gaps = new ArrayList<>();
+        addGap(
+                gaps,
+                "presets in which no " + unit + " ran: ",
+                requiredPresets.stream().filter(preset -> !presetOfEachRun.contains(preset)));
+        addGap(
+                gaps,
+                "operations that never took effect: ",
+                requiredOperations.stream().filter(operation -> !tookEffect(operation)));
+        if (!designs.isEmpty()) {
+            addGap(gaps, "no " + unit + " met @Sometimes ", coverage.conditionsNeverMet().stream());
+        }
+        designs.values().forEach(loads -> gaps.addAll(loads.iterator().next().untested()));
         return gaps;
     }
 
-    /** The notes on the design that a passing property prints. */
+    private boolean tookEffect(String operation) {
+        Coverage.Counts counts = coverage.operations().get(operation);
+        return counts != null && counts.taken() + counts.failed() > 0;
+    }
+
+    private static void addGap(List<String> gaps, String problem, Stream<String> missing) {
+        String names = missing.collect(Collectors.joining(", "));
+        if (!names.isEmpty()) {
+            gaps.add(problem + names);
+        }
+    }
+
+    /** How much has run. */
+    String summary() {
+        return Phrases.count(presetOfEachRun.size(), unit) + " with " + Phrases.count(coverage.steps(), "step") + " in "
+                + Phrases.count(Set.copyOf(presetOfEachRun).size(), "preset");
+    }
+
+    /** The further lines of a PASS. */
     List<String> notes() {
-        List<String> lines = new ArrayList<>();
-        tries.values().forEach(ofDesign -> lines.addAll(ofDesign.notes()));
-        lines.addAll(notes);
-        lines.addAll(design.reviewNotes());
-        if (!design.differing().isEmpty()) {
-            lines.add("chooses otherwise than the reference in " + Phrases.first(3, design.differing())
+        List<String> lines = new ArrayList<>(notes);
+        for (Set<Design> loads : designs.values()) {
+            Design first = loads.iterator().next();
+            lines.addAll(first.notes());
+            if (first instanceof UserDesign own) {
+                loads.stream()
+                        .skip(1)
+                        .forEach(other -> own.lineCoverage()
+                                .merge(((UserDesign) other).lineCoverage().hits()));
+                lines.addAll(own.lineCoverage().notes());
+            }
+        }
+        lines.addAll(coverage.reviewNotes());
+        if (!designs.isEmpty() && !coverage.differing().isEmpty()) {
+            lines.add("chooses otherwise than the reference in " + Phrases.first(3, coverage.differing())
                     + "; see strict()");
         }
-
         return lines;
-    }
-
-    /** Whether the property has run a chain. */
-    boolean hasStarted() {
-        return started;
-    }
-
-    /** Whether the property got chains and ran none. */
-    boolean ranNoChain() {
-        return !started && tries.values().stream().anyMatch(ofDesign -> ofDesign.drawn() > 0);
-    }
-
-    /** Counts a chain, and returns the observer that counts its steps. */
-    Observer start(Preset preset) {
-        StatisticsCollector chains = Statistics.label(LockstepChains.PRESETS).collect(preset.name());
-        if (!started) {
-            started = true;
-            chains.coverage(coverage -> check(coverage, presets, "presets in which no chain ran"));
-        }
-        return this;
-    }
-
-    @Override
-    public void stepped(Machine before, Op op, Result result) {
-        stepsOfChain.add(
-                result instanceof Result.Rejected ? REJECTED : Ops.kindOf(op).name());
-    }
-
-    /** Gives jqwik the steps of the chain that has run. Only the property's thread may do that, and a watched chain runs on another. */
-    void chainEnds() {
-        if (stepsOfChain.isEmpty()) {
-            return;
-        }
-        StatisticsCollector collector = steps;
-        if (collector == null) {
-            collector = Statistics.label(LockstepChains.OPERATIONS);
-            collector.coverage(this::checkOperations);
-            steps = collector;
-        }
-        for (String step : stepsOfChain) {
-            collector.collect(step);
-        }
-        stepsOfChain.clear();
-    }
-
-    private void checkOperations(StatisticsCoverage coverage) {
-        coverage.check(REJECTED).count((rejected, total) -> {
-            if (rejected.equals(total)) {
-                throw new AssertionError("the specification rejected every step; allow more operations");
-            }
-        });
-        check(coverage, operations, "operations that never took effect");
-    }
-
-    private static void check(StatisticsCoverage coverage, Set<String> names, String problem) {
-        List<String> missing = new ArrayList<>();
-        names.forEach(name -> coverage.check(name).count(count -> {
-            if (count == 0) {
-                missing.add(name);
-            }
-        }));
-        if (!missing.isEmpty()) {
-            throw new AssertionError(problem + ": " + String.join(", ", missing));
-        }
     }
 }

@@ -1,6 +1,7 @@
 package dev.pagetwin.checker.jqwik;
 
 import dev.pagetwin.checker.common.result.TestResult;
+import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.cex.shrink.FailureIdentity;
 import dev.pagetwin.checker.model.design.DesignException;
@@ -12,6 +13,7 @@ import dev.pagetwin.checker.model.random.RandomSearch;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.Run;
+import dev.pagetwin.checker.model.twin.UnshrunkFailure;
 import dev.pagetwin.checker.model.verdict.ModelVerdicts;
 import dev.pagetwin.checker.model.verdict.SearchEvidence.Gaps;
 import dev.pagetwin.spec.op.Op;
@@ -28,8 +30,8 @@ import org.apiguardian.api.API;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Finishes a divergence that jqwik has shrunk: minimises it, writes the counterexample, and names the file in the
- * property's failure. Also fails a property that runs none of its chains.
+ * Finishes a divergence: minimises the steps of the chain that jqwik has shrunk, writes the counterexample, and names the file in the
+ * property's failure. Also fails a property that has tested too little.
  * jqwik loads this class as a service, so a test need not name it.
  */
 @API(status = API.Status.INTERNAL, since = "1.0")
@@ -39,16 +41,15 @@ public final class CounterexampleHook implements AroundPropertyHook {
         ChainStatistics statistics = ChainStatistics.ofProperty();
         ChainStatistics.CURRENT.set(statistics);
         PropertyExecutionResult result = property.executeAndFinally(ChainStatistics.CURRENT::remove);
-        if (result.status() == PropertyExecutionResult.Status.SUCCESSFUL && statistics.ranNoChain()) {
-            return result.mapToFailed("no step ran; call run() on the chain, in the property's thread");
-        }
+        statistics.publish();
         if (result.status() == PropertyExecutionResult.Status.SUCCESSFUL) {
             TestResult coverage = ModelVerdicts.judge(new Gaps("coverage", statistics.gaps()));
-            if (coverage.isInconclusive()) {
-                return result.mapToFailed(coverage.text());
-            }
+            return coverage.isInconclusive() ? result.mapToFailed(coverage.text()) : result;
         }
         Throwable thrown = result.throwable().orElse(null);
+        if (thrown instanceof UnshrunkFailure failure) {
+            return result.mapToFailed(new JunitCheck(context.label(), statistics.reports()).errorOf(failure));
+        }
         DivergenceError error = divergenceIn(thrown);
         if (thrown == null || error == null) {
             return result;
@@ -84,7 +85,7 @@ public final class CounterexampleHook implements AroundPropertyHook {
             RandomSearch.Found found = new RandomSearch.Found(s.preset(), error.ops, error.divergence);
             Counterexample cex = new Hunt(seed, progress).chain(s.design(), s.compare(), found, s.allowed());
             return repeats(s.in(s.preset().withBounds(cex.bounds())), cex.ops(), FailureIdentity.of(cex.divergence()))
-                    ? report(cex, s, seed)
+                    ? report(cex, error, seed)
                     : notRepeated(error);
         } catch (ReferenceBug e) {
             return ofReference(error, e, name, seed);
@@ -94,14 +95,27 @@ public final class CounterexampleHook implements AroundPropertyHook {
         }
     }
 
-    private static AssertionError report(Counterexample cex, Scenario s, long seed) {
+    private static AssertionError report(Counterexample cex, DivergenceError error, long seed) {
+        Scenario s = error.scenario;
         FailureReport.Text text = FailureReport.write(cex, s.design(), s.reports());
         List<String> message = new ArrayList<>(
                 List.of(s.design().name() + " " + cex.divergence().summary()));
         message.addAll(text.advice());
-        List<String> details = new ArrayList<>(text.steps());
+        List<String> details = new ArrayList<>(actions(error));
+        details.addAll(text.steps());
         details.addAll(List.of("", "Found with @Property(seed = \"" + seed + "\")."));
         return DetailedFailure.error(message, details);
+    }
+
+    private static List<String> actions(DivergenceError error) {
+        if (error.actions.isEmpty()) {
+            return List.of();
+        }
+        List<String> lines = new ArrayList<>();
+        lines.add("jqwik's chain, in " + error.scenario.preset().name() + ":");
+        error.actions.forEach(action -> lines.add("  " + action));
+        lines.addAll(List.of("", "Its " + Phrases.count(error.ops.size(), "step") + ", minimised:"));
+        return lines;
     }
 
     /** Loads the user's classes again, as replay will, so that earlier chains have left nothing in them. */
@@ -118,14 +132,14 @@ public final class CounterexampleHook implements AroundPropertyHook {
         Scenario reference = new Scenario(
                 Designs.reference(), s.preset().withBounds(bug.bounds()), Compare.STATE, s.allowed(), s.reports());
         AssertionError report =
-                finish(new DivergenceError(reference, bug.run().ops(), bug.run().failure()), name, seed);
+                finish(new DivergenceError(reference, bug.run().ops(), bug.run().failure(), error.actions), name, seed);
         return new AssertionError(bug.getMessage() + System.lineSeparator() + report.getMessage(), report.getCause());
     }
 
     private static AssertionError notRepeated(DivergenceError error) {
         return new AssertionError(
                 error.getMessage() + "; no counterexample was written, since the same steps do not fail so again."
-                        + " Does the design have static state, or does the property step the twin itself?",
+                        + " Does the design have static state?",
                 error);
     }
 

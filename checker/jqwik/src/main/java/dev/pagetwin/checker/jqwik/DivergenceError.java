@@ -4,7 +4,7 @@ import dev.pagetwin.checker.model.twin.Divergence;
 import dev.pagetwin.spec.op.Op;
 import java.util.List;
 
-/** A chain on which the design and the specification disagree. {@link CounterexampleHook} makes a file of it. */
+/** Steps on which the design and the specification disagree. {@link CounterexampleHook} makes a file of them. */
 final class DivergenceError extends AssertionError {
     private static final long serialVersionUID = 1;
 
@@ -12,10 +12,14 @@ final class DivergenceError extends AssertionError {
     final transient List<Op> ops;
     final transient Divergence divergence;
 
-    DivergenceError(Scenario scenario, List<Op> ops, Divergence divergence) {
+    /** The actions that took these steps. A run of pagetwin's engine has none. */
+    final transient List<String> actions;
+
+    DivergenceError(Scenario scenario, List<Op> ops, Divergence divergence, List<String> actions) {
         super(scenario.design().name() + " " + divergence.summary());
         this.scenario = scenario;
-        this.ops = ops;
+        this.ops = List.copyOf(ops);
+        this.actions = actions;
         this.divergence = divergence;
     }
 }

@@ -2,15 +2,17 @@ package dev.pagetwin.checker.jqwik;
 
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.text.Phrases;
+import dev.pagetwin.checker.model.bug.SeededBug;
 import dev.pagetwin.checker.model.design.DesignException;
+import dev.pagetwin.checker.model.design.DesignPresets;
 import dev.pagetwin.checker.model.design.Designs;
 import dev.pagetwin.checker.model.design.PresetSelection;
 import dev.pagetwin.checker.model.design.UserDesign;
 import dev.pagetwin.checker.model.random.KnownScenario;
-import dev.pagetwin.checker.model.random.PlannedRun;
 import dev.pagetwin.checker.model.random.RunSchedule;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
+import dev.pagetwin.checker.model.twin.Observer;
 import dev.pagetwin.checker.model.twin.Twin;
 import dev.pagetwin.impl.arch.DesignHooks;
 import dev.pagetwin.spec.op.Op;
@@ -20,19 +22,28 @@ import dev.pagetwin.spec.op.compound.Raced;
 import dev.pagetwin.spec.preset.Preset;
 import dev.pagetwin.spec.preset.Presets;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 import net.jqwik.api.Arbitrary;
 import net.jqwik.api.EdgeCases;
 import net.jqwik.api.RandomGenerator;
+import net.jqwik.api.Tuple;
+import net.jqwik.api.Tuple.Tuple2;
+import net.jqwik.api.state.Action;
 import net.jqwik.api.state.ActionChain;
+import net.jqwik.api.state.ActionChainArbitrary;
 import org.apiguardian.api.API;
-import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * jqwik chains of mm operations. Running a chain applies each operation to the specification and to a design, and compares
+ * jqwik's {@link ActionChain}s of mm operations. Running a chain applies each operation to the specification and to a design, and compares
  * the two. "What is checked when" in the manual's design.md has the details.
  *
  * <pre>
@@ -43,11 +54,13 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * Arbitrary&lt;ActionChain&lt;Twin&gt;&gt; chains() { return LockstepChains.of(MyTags.class); }
  * </pre>
  *
- * <p>The tries are the runs of {@code pagetwin check}, in its order. jqwik gives each its seed, and says how many there are.
+ * <p>jqwik draws a small machine, up to 80 actions, and their arguments. An action is a whole call, such as "swap out", or a single step
+ * that leaves its call open for a race. {@link ActionChain#run} ends by reading back and freeing all pages. Machines of real size, known
+ * counterexamples and exhaustive searches are left to {@link LockstepContract}.
  *
- * <p>jqwik shrinks a divergence and pagetwin minimises the result. The property's failure names a counterexample file
- * and the command that replays it. That includes the failure of an {@code @Always} method of the design. {@link ActionChain#withInvariant} works
- * too, but writes no file, since {@code pagetwin replay} cannot run your test.
+ * <p>jqwik shrinks a failing chain, and pagetwin minimises its steps. The property's failure shows both, and names a counterexample file
+ * and the command that replays it. That includes the failure of an {@code @Always} method of the design. {@link #withAction} and {@link
+ * ActionChain#withInvariant} add your own code. Its failure gets no file, since {@code pagetwin replay} cannot run your test.
  *
  * <p>Instances are immutable: each option returns a copy.
  */
@@ -60,6 +73,7 @@ public final class LockstepChains implements Arbitrary<ActionChain<Twin>> {
     public static final String PRESETS = "presets";
 
     private final Design design;
+    private final List<Preset> asked;
     private final List<Preset> presets;
 
     private Predicate<Op> allowed = op -> true;
@@ -67,12 +81,14 @@ public final class LockstepChains implements Arbitrary<ActionChain<Twin>> {
     private Path reports = FailureReport.DEFAULT_DIRECTORY;
     private int maxSteps = Integer.MAX_VALUE;
     private boolean fullCoverage;
-    private @Nullable RunSchedule schedule;
+    private List<Tuple2<Integer, Action<Twin>>> ownActions = List.of();
+    private boolean isBesideSearch;
 
-    private LockstepChains(Design design, List<Preset> presets) {
+    private LockstepChains(Design design, List<Preset> asked) {
         this.compare = Designs.compare(design);
         this.design = design;
-        this.presets = presets;
+        this.asked = asked;
+        this.presets = DesignPresets.applying(asked, design);
     }
 
     /**
@@ -80,7 +96,7 @@ public final class LockstepChains implements Arbitrary<ActionChain<Twin>> {
      *
      * @param design a public class with a public constructor without arguments
      * @param presets combinations of features such as {@code swapoff+mremap}, or names from {@code pagetwin list presets};
-     *     none for the whole search of {@code pagetwin check}, with its scenarios and real sizes
+     *     none for all that {@code pagetwin check} uses
      * @throws BadInput if the design cannot be created, or a preset is unknown, or none applies
      */
     public static LockstepChains of(Class<? extends DesignHooks> design, String... presets) {
@@ -115,22 +131,19 @@ public final class LockstepChains implements Arbitrary<ActionChain<Twin>> {
     }
 
     /**
-     * Chains for any design, which is compared strictly.
+     * Chains for a seeded bug, which is compared as the design that it changes.
      *
-     * @throws BadInput if there is no preset
+     * @throws BadInput if a preset is unknown, or none applies
      * @hidden
      */
     @API(status = API.Status.INTERNAL)
-    public static LockstepChains of(Design design, List<Preset> presets) {
-        requireSome(presets);
-        return new LockstepChains(design, presets).strict();
+    public static LockstepChains of(SeededBug bug, String... presets) {
+        Design base = Objects.requireNonNullElse(Designs.named(bug.design().name()), bug.design());
+        return applying(bug.design(), presets).comparing(Designs.compare(base));
     }
 
     private static LockstepChains applying(Design design, String... names) {
-        LockstepChains chains = new LockstepChains(design, PresetSelection.of("preset", List.of(names)));
-        // Reports presets that do not apply here, and not at the first try.
-        chains.schedule();
-        return chains;
+        return new LockstepChains(design, PresetSelection.of("preset", List.of(names)));
     }
 
     /**
@@ -169,7 +182,7 @@ public final class LockstepChains implements Arbitrary<ActionChain<Twin>> {
     }
 
     /**
-     * Cuts each chain off after so many steps. By default most have under 100, and those at real sizes have thousands.
+     * Cuts each chain off after so many steps. By default a chain has about 120, and a run of {@link LockstepContract} at a real size has thousands.
      *
      * @throws BadInput if {@code steps} is not positive
      */
@@ -183,12 +196,29 @@ public final class LockstepChains implements Arbitrary<ActionChain<Twin>> {
     }
 
     /**
-     * Makes jqwik's coverage check fail the property if an operation never took effect, or a preset got no chain.
-     * Without this, it fails only if no step at all took effect. jqwik counts all chains of a property together.
+     * Fails the property if an operation never took effect, or a preset that was named got no chain.
+     * Without this, it fails only if no step at all took effect. All chains of a property count together.
      */
     public LockstepChains withFullCoverage() {
         LockstepChains copy = copy();
         copy.fullCoverage = true;
+        return copy;
+    }
+
+    /**
+     * Adds an action of your own. The steps that it takes with {@link Twin#step} are checked and recorded like any others, but are not
+     * restricted. jqwik may remove earlier actions, so it should be able to run in any state.
+     *
+     * @param weight how often jqwik picks it: a single step has 30, and "swap out" has 10
+     * @throws BadInput if the weight is not positive
+     */
+    public LockstepChains withAction(int weight, Action<Twin> action) {
+        if (weight < 1) {
+            throw new BadInput("withAction: found the weight " + weight + ", expected at least 1");
+        }
+        LockstepChains copy = copy();
+        copy.ownActions = new ArrayList<>(ownActions);
+        copy.ownActions.add(Tuple.of(weight, action));
         return copy;
     }
 
@@ -214,8 +244,17 @@ public final class LockstepChains implements Arbitrary<ActionChain<Twin>> {
         return copy;
     }
 
+    /** For a test that leaves it to the search of its {@link LockstepContract} to judge the coverage. */
+    LockstepChains besideSearch() {
+        LockstepChains copy = copy();
+        copy.isBesideSearch = true;
+        return copy;
+    }
+
     private LockstepChains copy() {
-        LockstepChains copy = new LockstepChains(design, presets);
+        LockstepChains copy = new LockstepChains(design, asked);
+        copy.ownActions = ownActions;
+        copy.isBesideSearch = isBesideSearch;
         copy.allowed = allowed;
         copy.compare = compare;
         copy.reports = reports;
@@ -228,54 +267,92 @@ public final class LockstepChains implements Arbitrary<ActionChain<Twin>> {
     /** @throws BadInput if the restrictions leave no operation */
     @Override
     public RandomGenerator<ActionChain<Twin>> generator(int genSize) {
-        if (Ops.KINDS.stream().noneMatch(this::canTake)) {
-            throw new BadInput("operations: found none that is allowed, expected at least one");
+        ChainStatistics statistics = prepareStatistics(hasNamedPresets() ? presets : List.of());
+        if (!isBesideSearch) {
+            statistics.addNote(
+                    "left out: real sizes, known counterexamples and exhaustive searches; LockstepContract has those");
         }
-        RunSchedule runs = schedule();
-        ChainStatistics statistics = ChainStatistics.CURRENT.get();
-        Tries tries = statistics == null ? null : statistics.triesOf(design, presets, runs);
-        if (fullCoverage && statistics != null) {
-            statistics.require(
-                    runs.presets(), Ops.KINDS.stream().filter(this::canTake).toList());
-        }
-        if (maxSteps < Integer.MAX_VALUE && statistics != null) {
-            statistics.addNote("each chain was cut off after " + Phrases.count(maxSteps, "step"));
-        }
+        RandomGenerator<Preset> anyPreset =
+                MmArbitraries.presets(presets, design).generator(genSize);
+        Map<Preset, MmActions> actions = new ConcurrentHashMap<>();
+        // Not flatMap: jqwik never shrinks a chain behind that.
         return random -> {
-            long seed = random.nextLong();
-            // A sample outside a property has no place in a sequence of tries.
-            int number = tries == null ? random.nextInt(Integer.MAX_VALUE) : tries.numberOf(seed);
-            PlannedRun planned = runs.run(number, seed);
-            return new DrawnChain(
-                    new Scenario(design, planned.preset(), compare, allowed, reports),
-                    planned,
-                    maxSteps,
-                    tries == null ? () -> {} : () -> tries.started(number));
+            Preset preset = anyPreset.next(random).value();
+            Preset machine = MmArbitraries.variants(preset, design)
+                    .generator(genSize)
+                    .next(random)
+                    .value();
+            MmActions ofPreset = actions.computeIfAbsent(preset, key -> new MmActions(preset, allowed, maxSteps));
+            return new RerunnableChain(
+                    chains(machine, ofPreset, statistics).generator(genSize).next(random));
         };
     }
 
-    /** None: jqwik would draw them at random, and the first tries replay each scenario once. */
+    private Arbitrary<LockstepChain> chains(Preset machine, MmActions actions, ChainStatistics statistics) {
+        // Only the first run counts. The later ones belong to its shrinking.
+        AtomicInteger boots = new AtomicInteger();
+        ActionChainArbitrary<Twin> chains = actions.chains(() -> new Twin(
+                machine.bounds(),
+                design,
+                compare,
+                boots.incrementAndGet() == 1 ? statistics.start("chain", machine) : Observer.NONE));
+        for (Tuple2<Integer, Action<Twin>> own : ownActions) {
+            chains = chains.withAction(own.get1(), own.get2());
+        }
+        Consumer<Twin> ending = twin -> {
+            actions.end(twin);
+            if (boots.get() == 1) {
+                statistics.ended(twin.machine());
+            }
+        };
+        return chains.map(
+                chain -> new LockstepChain(chain, new Scenario(design, machine, compare, allowed, reports), ending));
+    }
+
     @Override
     public EdgeCases<ActionChain<Twin>> edgeCases(int maxEdgeCases) {
         return EdgeCases.none();
     }
 
-    private RunSchedule schedule() {
-        RunSchedule known = schedule;
-        if (known == null) {
-            known = new RunSchedule(
-                    design,
-                    compare,
-                    presets,
-                    presets.equals(Presets.forRandomTests()) ? KnownScenario.committed() : List.of());
-            schedule = known;
+    /** The runs of pagetwin's own engine in the same presets. */
+    RunSchedule schedule() {
+        return new RunSchedule(design, compare, asked, hasNamedPresets() ? List.of() : KnownScenario.committed());
+    }
+
+    /** Prepares a test that runs pagetwin's own engine, with the same restrictions. */
+    EngineRuns engine() {
+        prepareStatistics(presets);
+        return new EngineRuns(allowed, maxSteps, reports);
+    }
+
+    private boolean hasNamedPresets() {
+        return !asked.equals(Presets.forRandomTests());
+    }
+
+    private ChainStatistics prepareStatistics(List<Preset> requiredPresets) {
+        if (Ops.KINDS.stream().noneMatch(this::canTake)) {
+            throw new BadInput("operations: found none that is allowed, expected at least one");
         }
-        return known;
+        ChainStatistics statistics = ChainStatistics.current();
+        statistics.expectRuns(reports);
+        if (maxSteps < Integer.MAX_VALUE) {
+            statistics.addNote("each was cut off after " + Phrases.count(maxSteps, "step"));
+        }
+        if (!isBesideSearch) {
+            statistics.judge(design);
+            DesignPresets.notes(asked, design).forEach(statistics::addNote);
+            if (fullCoverage) {
+                statistics.require(
+                        requiredPresets,
+                        Ops.KINDS.stream().filter(this::canTake).toList());
+            }
+        }
+        return statistics;
     }
 
     /** Whether a preset has an operation of this kind that the restrictions allow. */
     private boolean canTake(OpKind kind) {
-        return schedule().presets().stream()
+        return presets.stream()
                 .filter(preset -> preset.enables(kind))
                 .anyMatch(preset -> kind.all(preset.bounds(), (arg, value) -> preset.enables(kind, arg, value)).stream()
                         .anyMatch(allowed));
@@ -286,12 +363,6 @@ public final class LockstepChains implements Arbitrary<ActionChain<Twin>> {
             return UserDesign.of(design, parameters);
         } catch (DesignException e) {
             throw new BadInput(String.valueOf(e.getMessage()));
-        }
-    }
-
-    private static void requireSome(List<?> presets) {
-        if (presets.isEmpty()) {
-            throw new BadInput("presets: found none, expected at least one; see pagetwin list presets");
         }
     }
 

@@ -11,6 +11,8 @@ import dev.pagetwin.checker.model.check.FileCheck;
 import dev.pagetwin.checker.model.check.LitmusDesigns;
 import dev.pagetwin.checker.model.check.Rehearsal;
 import dev.pagetwin.checker.model.design.UserDesign;
+import dev.pagetwin.checker.model.random.PlannedRun;
+import dev.pagetwin.checker.model.random.RunSchedule;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.Twin;
 import dev.pagetwin.impl.arch.DesignHooks;
@@ -18,27 +20,31 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Random;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import net.jqwik.api.Arbitrary;
 import net.jqwik.api.Example;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
-import net.jqwik.api.PropertyDefaults;
 import net.jqwik.api.Provide;
 import net.jqwik.api.state.ActionChain;
 import org.apiguardian.api.API;
 import org.opentest4j.TestAbortedException;
 
 /**
- * A base class for testing a design against the specification: extend it and implement {@link #design}. A failure
- * prints the shortest run found and writes its counterexample file and HTML report to {@link #reports}.
+ * A base class for testing a design against the specification: extend it and implement {@link #design}. It runs jqwik's chains,
+ * and the searches of pagetwin's own engine, which find more. A failure prints the shortest run found and writes its counterexample file and
+ * HTML report to {@link #reports}.
  */
-@PropertyDefaults(tries = 2_000)
 @API(status = API.Status.MAINTAINED, since = "1.0")
 public abstract class LockstepContract {
     private static final Path DEFAULT_COUNTEREXAMPLES = Path.of("src", "test", "counterexamples");
 
     private static final Path DEFAULT_LITMUS_TESTS = Path.of("src", "test", "litmus");
+
+    /** The runs of the search, with its replays. For hooks, they include each real size and all exhaustive runs. */
+    private static final int RUNS = 2_000;
 
     /** Small presets in which swap, tag storage and contpte each meet fork, mremap, mprotect, zap and migration. */
     private static final List<String> DEFAULT_EXHAUSTED = List.of(
@@ -66,7 +72,7 @@ public abstract class LockstepContract {
 
     /**
      * The presets to search: combinations of features such as {@code swapoff+mremap}, or names from {@code pagetwin
-     * list presets}. With none, which is the default, chains run in the presets of {@code pagetwin check}, and some
+     * list presets}. With none, which is the default, chains and the search run in the presets of {@code pagetwin check}, and some
      * small ones are exhausted.
      */
     protected List<String> presets() {
@@ -91,7 +97,7 @@ public abstract class LockstepContract {
         return FailureReport.DEFAULT_DIRECTORY;
     }
 
-    /** The chains of {@link #randomRunsAgree}. To restrict them, override it and start from {@code super.chains()}. */
+    /** The chains of {@link #randomRunsAgree}. To restrict them, override it and start from {@code super.chains()}. The restrictions also hold for {@link #knownScenariosPass} and {@link #searchAgrees}. */
     protected LockstepChains chains() {
         return LockstepChains.of(design(), parameters(), presets().toArray(String[]::new))
                 .reportingTo(reports());
@@ -104,7 +110,48 @@ public abstract class LockstepContract {
     }
 
     /**
-     * The design agrees with the specification in every reachable state. Skipped, with the reason, if its states cannot be copied or are endless. The chains judge {@code @Sometimes}.
+     * The design passes the steps of each seeded bug's counterexample.
+     *
+     * @throws AssertionError if the design diverges
+     * @throws TestAbortedException if presets were named, since the scenarios have their own
+     */
+    @Example
+    public void knownScenariosPass() {
+        LockstepChains settings = chains().besideSearch();
+        RunSchedule schedule = settings.schedule();
+        if (schedule.replays() == 0) {
+            throw new TestAbortedException("no scenario is replayed, since presets were named");
+        }
+        settings.engine()
+                .execute(
+                        "replaying " + Phrases.count(schedule.replays(), "scenario"),
+                        runs(schedule, 0, schedule.replays(), 0));
+    }
+
+    /**
+     * The design passes the random search of {@code pagetwin check}, with its real sizes and exhaustive runs. That is pagetwin's own engine,
+     * which takes only a seed from jqwik. This test also judges the design's {@code @Sometimes} methods.
+     *
+     * @throws AssertionError if the design diverges
+     */
+    @Property(tries = 1)
+    public void searchAgrees(@ForAll(EngineRuns.SEEDS_PROVIDER) long seed) {
+        LockstepChains settings = chains();
+        RunSchedule schedule = settings.schedule();
+        settings.engine().execute("searching with pagetwin's engine", runs(schedule, schedule.replays(), RUNS, seed));
+        ChainStatistics.current().addNote("real sizes: " + schedule.describeWaves(RUNS));
+        ChainStatistics.current().addNote("exhaustive: " + schedule.describeExhausted(RUNS));
+    }
+
+    private static List<PlannedRun> runs(RunSchedule schedule, int first, int end, long seed) {
+        Random seeds = new Random(seed);
+        return IntStream.range(first, end)
+                .mapToObj(number -> schedule.run(number, seeds.nextLong()))
+                .toList();
+    }
+
+    /**
+     * The design agrees with the specification in every reachable state. Skipped, with the reason, if its states cannot be copied or are endless. {@link #searchAgrees} judges {@code @Sometimes}.
      *
      * @throws AssertionError if the design diverges, or the search of a preset is incomplete
      * @throws TestAbortedException if the design's states cannot be copied or are endless
@@ -117,7 +164,7 @@ public abstract class LockstepContract {
         check.run(
                 "exploring " + Phrases.first(3, presets),
                 context ->
-                        ExhaustiveCheck.of(design, chains().compare(), presets).runBesideChains(check, context));
+                        ExhaustiveCheck.of(design, chains().compare(), presets).runBesideSearch(check, context));
     }
 
     /**
@@ -185,6 +232,12 @@ public abstract class LockstepContract {
     /** One of the {@link #chains}. jqwik would not find an overriding method that lacks the annotation. */
     @Provide
     protected final Arbitrary<ActionChain<Twin>> anyChain() {
-        return chains();
+        return chains().besideSearch();
+    }
+
+    /** The seed of {@link #searchAgrees}. */
+    @Provide
+    protected final Arbitrary<Long> anySeed() {
+        return EngineRuns.SEEDS;
     }
 }

@@ -1,9 +1,11 @@
 package dev.pagetwin.checker.jqwik;
 
 import java.lang.reflect.Method;
+import java.lang.reflect.Parameter;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
 import net.jqwik.api.Example;
+import net.jqwik.api.ForAll;
 import net.jqwik.api.lifecycle.AroundPropertyHook;
 import net.jqwik.api.lifecycle.PropagationMode;
 import net.jqwik.api.lifecycle.PropertyExecutionResult;
@@ -33,7 +35,7 @@ public final class VerdictHook implements AroundPropertyHook {
         PropertyExecutionResult result = property.execute();
         if (result.status() == PropertyExecutionResult.Status.SUCCESSFUL) {
             if (statistics.hasStarted()) {
-                System.out.println("pagetwin: PASS: " + context.label() + ", seed "
+                System.out.println("pagetwin: PASS: " + context.label() + ": " + statistics.summary() + ", seed "
                         + result.seed().orElse("unknown"));
                 reported.set(true);
             }
@@ -45,10 +47,16 @@ public final class VerdictHook implements AroundPropertyHook {
         return result;
     }
 
-    /** Only jqwik's report has the values of other parameters. */
+    /** Only jqwik's report has the values of other parameters. The seed of a search follows from the property's. */
     private static boolean takesAtMostAChain(Method test) {
-        Class<?>[] parameters = test.getParameterTypes();
-        return parameters.length == 0 || parameters.length == 1 && parameters[0] == ActionChain.class;
+        Parameter[] parameters = test.getParameters();
+        return parameters.length == 0
+                || parameters.length == 1 && (parameters[0].getType() == ActionChain.class || isSeed(parameters[0]));
+    }
+
+    private static boolean isSeed(Parameter parameter) {
+        ForAll values = parameter.getAnnotation(ForAll.class);
+        return values != null && values.value().equals(EngineRuns.SEEDS_PROVIDER);
     }
 
     private static boolean isCheckOfContract(Method test) {

@@ -1,159 +1,84 @@
 package dev.pagetwin.checker.jqwik;
 
-import static org.assertj.core.api.Assertions.assertThat;
-
-import dev.pagetwin.checker.common.result.RunResult;
-import dev.pagetwin.checker.common.result.TestResult;
-import dev.pagetwin.checker.model.bug.SeededBug;
 import dev.pagetwin.checker.model.bug.SeededBugs;
-import dev.pagetwin.checker.model.bug.input.CexFiles;
-import dev.pagetwin.checker.model.cex.CexException;
-import dev.pagetwin.checker.model.cex.Counterexample;
-import dev.pagetwin.checker.model.cex.Counterexamples;
-import dev.pagetwin.checker.model.cex.Replay;
-import dev.pagetwin.checker.model.check.FileCheck;
-import dev.pagetwin.checker.model.design.Designs;
-import dev.pagetwin.checker.model.random.suite.SuitePart;
-import dev.pagetwin.checker.model.twin.Compare;
-import dev.pagetwin.checker.model.twin.Run;
 import dev.pagetwin.checker.model.twin.Twin;
 import dev.pagetwin.checker.model.twin.Watchdog;
-import java.io.IOException;
-import java.nio.file.Path;
-import java.util.Objects;
-import java.util.stream.Stream;
-import net.jqwik.api.Arbitraries;
 import net.jqwik.api.Arbitrary;
-import net.jqwik.api.Example;
 import net.jqwik.api.ForAll;
-import net.jqwik.api.GenerationMode;
 import net.jqwik.api.Property;
+import net.jqwik.api.PropertyDefaults;
 import net.jqwik.api.Provide;
+import net.jqwik.api.ShrinkingMode;
+import net.jqwik.api.lifecycle.AddLifecycleHook;
+import net.jqwik.api.lifecycle.PropagationMode;
 import net.jqwik.api.state.ActionChain;
 
 /**
- * Verifies the reference implementation against the specification. Each property runs the chains of one {@link SuitePart}. jqwik shrinks a
- * failure, and its message names a counterexample file.
+ * Stateful property tests of the reference implementation. jqwik draws chains of {@link MmActions}, and a {@link Twin} runs each step on both
+ * the specification and the implementation, compares them, and checks the invariants. The reference passes. For three seeded bugs, the same
+ * chains fail, and jqwik shrinks them. Those seeds are fixed only so that the shrunk chains can be shown here.
+ *
+ * <p>In the chains, A is a process, v0 a virtual page and p0 a page frame. An action that begins with "step" does not finish its call.
  */
+@PropertyDefaults(shrinking = ShrinkingMode.FULL)
+@AddLifecycleHook(value = SeedFromEnvironment.class, propagateTo = PropagationMode.ALL_DESCENDANTS)
 class ImplementationTest {
-    /** Every operation, in every preset and on machines of real size. */
     @Property
-    @SuiteChains(SuitePart.CORE_MM)
-    void coreMm(@ForAll("chains") ActionChain<Twin> chain) {
+    void followsTheSpecification(@ForAll("reference") ActionChain<Twin> chain) {
+        // The watchdog makes a failure of an endless loop.
+        Watchdog.watch(chain::run);
+    }
+
+    @Property(seed = "5")
+    @ShrinksTo(breaks = "ProgramReadsItsTags", chain = """
+            mmap mm=A va=v0 len=1 prot=rw mte=yes
+            fault and stg mm=A va=v0 granule=0 tag=1
+            swap out mm=A va=v0
+            swapoff and unuse mm=A va=v0
+            """)
+    void findsTagsLostAfterUnusePte(@ForAll("unuseBug") ActionChain<Twin> chain) {
         chain.run();
     }
 
-    /** The other correct stores of saved tags, and the repaired patch series. */
-    @Property
-    @SuiteChains(SuitePart.TAG_STORES)
-    void tagStores(@ForAll("chains") ActionChain<Twin> chain) {
+    @Property(seed = "6")
+    @ShrinksTo(breaks = "NoLeakedTagStorage", chain = """
+            step mmap mm=A va=v0 len=1 prot=rw mte=yes
+            fault and stg mm=A va=v0 granule=223 tag=d
+            swap out mm=A va=v0
+            munmap mm=A va=v0 len=1
+            """)
+    void findsTagStorageLeakedAfterZap(@ForAll("zapBug") ActionChain<Twin> chain) {
         chain.run();
     }
 
-    /** Each kind of contpte, with racing hardware. */
-    @Property
-    @SuiteChains(SuitePart.CONTPTE)
-    void contpte(@ForAll("chains") ActionChain<Twin> chain) {
+    @Property(seed = "6")
+    @ShrinksTo(breaks = "ContpteBlockIsWhole", chain = """
+            step mmap mm=A va=v0 len=2 prot=rw mte=no
+            step large.fault mm=A va=v0 order=1 page=p0
+            step mremap mm=A va=v0 len=2 size=2 to=v2
+            step mremap.move-pte mm=A table=ok
+            """)
+    void findsContpteBlockBrokenAfterMremap(@ForAll("mremapBug") ActionChain<Twin> chain) {
         chain.run();
-    }
-
-    /** Unusual layouts of dynamic tag storage. */
-    @Property
-    @SuiteChains(SuitePart.TAG_STORAGE)
-    void tagStorage(@ForAll("chains") ActionChain<Twin> chain) {
-        chain.run();
-    }
-
-    /** Calls on any part of large folios and THPs, which may be shared, pinned, migrating or in swap. */
-    @Property
-    @SuiteChains(SuitePart.LARGE_FOLIOS)
-    void largeFolios(@ForAll("chains") ActionChain<Twin> chain) {
-        chain.run();
-    }
-
-    /** The code between core mm and a user's design. */
-    @Property
-    @SuiteChains(SuitePart.HOOK_ADAPTERS)
-    void hookAdapters(@ForAll("chains") ActionChain<Twin> chain) {
-        chain.run();
-    }
-
-    /** Core mm calls each hook where it should, with the right arguments. */
-    @Property
-    @SuiteChains(SuitePart.HOOK_CALLS)
-    void hookCalls(@ForAll("chains") ActionChain<Twin> chain) {
-        chain.run();
-    }
-
-    /** The fast loops at their edges, and bulk calls with shmem, contpte and tag storage. */
-    @Property
-    @SuiteChains(SuitePart.BULK_CALLS)
-    void bulkCalls(@ForAll("chains") ActionChain<Twin> chain) {
-        chain.run();
-    }
-
-    /** On plain memory the fast loops take every PTE, so the bulk calls really test them. */
-    @Property
-    @SuiteChains(SuitePart.FAST_LOOPS)
-    void fastLoops(@ForAll("chains") ActionChain<Twin> chain) {
-        chain.run();
-    }
-
-    /** States that were saved and restored, as in an exhaustive search. */
-    @Property
-    @SuiteChains(SuitePart.SNAPSHOTS)
-    void snapshots(@ForAll("chains") ActionChain<Twin> chain) {
-        chain.run();
-    }
-
-    /** The forms that data structures take on large machines. */
-    @Property
-    @SuiteChains(SuitePart.SIZE_THRESHOLDS)
-    void sizeThresholds(@ForAll("chains") ActionChain<Twin> chain) {
-        chain.run();
-    }
-
-    /** The implementation also models buggy designs, and must show their bugs and the harm as recorded. */
-    @Property(generation = GenerationMode.EXHAUSTIVE)
-    void seededBugs(@ForAll("bugs") String id) throws IOException, CexException {
-        SeededBug bug = SeededBugs.named(id);
-        Counterexample cex = Counterexamples.load(bug.file());
-        assertThat(Watchdog.watch(() -> new Replay(Run::of).reproducesWithHarm(cex, bug.design(), Designs.reference())))
-                .as("pagetwin replay %s", id)
-                .isTrue();
-    }
-
-    /** The counterexamples of bugs that the implementation once had. To add one, copy its file to that directory. */
-    @Example
-    void fixedCounterexamplesPass() {
-        Path directory = Counterexamples.directory().resolve("fixed");
-        JunitCheck check = new JunitCheck("fixedCounterexamplesPass", FailureReport.DEFAULT_DIRECTORY);
-        RunResult result = check.run(
-                "replaying " + directory,
-                context -> new FileCheck(null, Compare.STATE, context).run(CexFiles.below(directory)));
-        assertThat(result.tests())
-                .filteredOn(TestResult::isSkipped)
-                .map(test -> test.name() + ": " + test.text())
-                .as("files whose steps the specification no longer takes, and which so test nothing")
-                .isEmpty();
-    }
-
-    @Example
-    void eachPartHasAProperty() {
-        assertThat(Stream.of(getClass().getDeclaredMethods())
-                        .map(method -> method.getAnnotation(SuiteChains.class))
-                        .filter(Objects::nonNull)
-                        .map(SuiteChains::value))
-                .containsExactlyInAnyOrder(SuitePart.values());
     }
 
     @Provide
-    Arbitrary<ActionChain<Twin>> chains() {
-        return SuiteChains.Hook.chains();
+    Arbitrary<ActionChain<Twin>> reference() {
+        return LockstepChains.of("mte");
     }
 
     @Provide
-    Arbitrary<String> bugs() {
-        return Arbitraries.of(SeededBugs.ALL).map(SeededBug::id);
+    Arbitrary<ActionChain<Twin>> unuseBug() {
+        return LockstepChains.of(SeededBugs.named("unuse-forgets-restore"));
+    }
+
+    @Provide
+    Arbitrary<ActionChain<Twin>> zapBug() {
+        return LockstepChains.of(SeededBugs.named("zap-forgets-saved-tags"));
+    }
+
+    @Provide
+    Arbitrary<ActionChain<Twin>> mremapBug() {
+        return LockstepChains.of(SeededBugs.named("set-keeps-cont"));
     }
 }

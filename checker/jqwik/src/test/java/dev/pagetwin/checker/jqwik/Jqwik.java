@@ -1,13 +1,24 @@
 package dev.pagetwin.checker.jqwik;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
-import dev.pagetwin.checker.model.random.PlannedRun;
+import dev.pagetwin.checker.model.twin.Compare;
+import dev.pagetwin.checker.model.twin.Design;
+import dev.pagetwin.checker.model.twin.LiveRun;
+import dev.pagetwin.checker.model.twin.Observer;
+import dev.pagetwin.checker.model.twin.Twin;
+import dev.pagetwin.checker.model.twin.ending.RunEnding;
+import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.preset.Preset;
 import java.lang.reflect.Method;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
+import net.jqwik.api.state.Action;
+import net.jqwik.api.state.ActionChain;
+import net.jqwik.api.state.Transformer;
 import org.junit.platform.engine.TestExecutionResult;
 import org.junit.platform.engine.discovery.DiscoverySelectors;
 import org.junit.platform.engine.reporting.ReportEntry;
@@ -74,20 +85,17 @@ public final class Jqwik {
                 + (error.getCause() instanceof DetailedFailure steps ? "\n" + steps.getMessage() : "");
     }
 
-    /** Whether the chain that a property would get for this run fails. */
-    public static boolean chainFails(PlannedRun planned) {
-
-        try {
-            chainOf(planned).value().run();
-            return false;
-        } catch (DivergenceError e) {
-            return true;
-        }
-    }
-
-    static DrawnChain chainOf(PlannedRun planned) {
-        Scenario scenario = new Scenario(
-                planned.design(), planned.preset(), planned.compare(), op -> true, FailureReport.DEFAULT_DIRECTORY);
-        return new DrawnChain(scenario, planned, Integer.MAX_VALUE, () -> {});
+    /** Whether a chain fails whose only action takes these steps. */
+    public static boolean chainFails(Design design, Preset preset, List<Op> ops) {
+        Transformer<Twin> steps = Transformer.mutate("the steps", twin -> ops.forEach(new LiveRun(twin)::take));
+        ActionChain<Twin> chain = ActionChain.startWith(
+                        () -> new Twin(preset.bounds(), design, Compare.REFINEMENT, Observer.NONE))
+                .withAction(Action.just(steps))
+                .withMaxTransformations(1)
+                .sample();
+        Scenario scenario =
+                new Scenario(design, preset, Compare.REFINEMENT, op -> true, FailureReport.DEFAULT_DIRECTORY);
+        return catchThrowable(new LockstepChain(chain, scenario, twin -> RunEnding.end(new LiveRun(twin)))::run)
+                instanceof DivergenceError;
     }
 }

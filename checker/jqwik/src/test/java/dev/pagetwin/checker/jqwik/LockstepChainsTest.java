@@ -8,33 +8,41 @@ import dev.pagetwin.checker.model.bug.SeededBug;
 import dev.pagetwin.checker.model.bug.SeededBugs;
 import dev.pagetwin.checker.model.bug.input.CexFiles;
 import dev.pagetwin.checker.model.cex.CexFile;
-import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.cex.Counterexamples;
 import dev.pagetwin.checker.model.cex.OpText;
 import dev.pagetwin.checker.model.cex.Replay;
-import dev.pagetwin.checker.model.cex.shrink.FailureIdentity;
 import dev.pagetwin.checker.model.design.Designs;
-import dev.pagetwin.checker.model.random.KnownScenario;
 import dev.pagetwin.checker.model.twin.Design;
-import dev.pagetwin.checker.model.twin.FailureClass;
+import dev.pagetwin.checker.model.twin.LiveRun;
 import dev.pagetwin.checker.model.twin.Run;
 import dev.pagetwin.checker.model.twin.Twin;
+import dev.pagetwin.checker.model.twin.ending.RunEnding;
 import dev.pagetwin.impl.arch.DesignHooks;
+import dev.pagetwin.spec.Machine;
+import dev.pagetwin.spec.id.Prot;
+import dev.pagetwin.spec.id.RacingAccess;
+import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.op.SavesTags;
+import dev.pagetwin.spec.op.catalog.Ops;
+import dev.pagetwin.spec.op.compound.Raced;
 import dev.pagetwin.spec.op.vma.Mmap;
-import dev.pagetwin.spec.preset.Presets;
+import dev.pagetwin.spec.state.MmId;
+import dev.pagetwin.spec.state.Va;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.Collections;
+import java.util.HashSet;
 import java.util.List;
-import java.util.concurrent.atomic.AtomicReference;
+import java.util.Set;
 import java.util.function.Consumer;
 import net.jqwik.api.Arbitrary;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.Provide;
+import net.jqwik.api.state.Action;
 import net.jqwik.api.state.ActionChain;
+import net.jqwik.api.state.Transformer;
 import net.jqwik.api.statistics.StatisticsReport;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -51,8 +59,11 @@ class LockstepChainsTest {
     @TempDir
     private Path temp;
 
-    /** The steps of each chain that jqwik has passed to the property. */
+    /** The actions of each chain that jqwik has passed to the property. */
     private final List<List<String>> tried = new ArrayList<>();
+
+    /** The steps of each chain that has run. */
+    private final List<List<Op>> steps = new ArrayList<>();
 
     /** A user's test, whose chains and body each case sets. */
     static class Properties {
@@ -67,6 +78,11 @@ class LockstepChainsTest {
         @Property(seed = "-7000000000000000001", tries = 30)
         @StatisticsReport
         public void withStatistics(@ForAll("chains") ActionChain<Twin> chain) {
+            body.accept(chain);
+        }
+
+        @Property(seed = "1")
+        public void defaultTries(@ForAll("chains") ActionChain<Twin> chain) {
             body.accept(chain);
         }
 
@@ -87,16 +103,21 @@ class LockstepChainsTest {
 
     private Jqwik.Result run(String property, LockstepChains chains, Consumer<ActionChain<Twin>> body) {
         tried.clear();
+        steps.clear();
         Properties.chains = chains.reportingTo(temp.resolve("out"));
         Properties.body = chain -> {
-            tried.add(chain.transformations());
-            body.accept(chain);
+            try {
+                body.accept(chain);
+            } finally {
+                tried.add(chain.transformations());
+                chain.finalState().ifPresent(twin -> steps.add(twin.ops()));
+            }
         };
         return Jqwik.run(Properties.class, property, temp);
     }
 
     private static LockstepChains buggy(String preset) {
-        return LockstepChains.of(BUGGY, List.of(Presets.get(preset)));
+        return LockstepChains.of(SeededBugs.named(BUG), preset);
     }
 
     private Path file() {
@@ -110,7 +131,9 @@ class LockstepChainsTest {
     void aDivergenceIsShrunkMinimisedAndWritten() throws Exception {
         Jqwik.Result result = run(buggy(PRESET + "@linux-6.12"));
         assertThat(result.report()).as("jqwik does not print the failure again").isEmpty();
-        assertThat(result.failure()).contains("State changes by step", "seed = \"-7000000000000000001\"");
+        assertThat(result.failure())
+                .contains(
+                        "jqwik's chain, in ", " mmap mm=A", "State changes by step", "seed = \"-7000000000000000001\"");
         assertThat(result.message()).contains(" replay " + file()).doesNotContain("State changes");
         CexFile file = Counterexamples.read(file());
         assertThat(file.counterexample().bug()).isEqualTo(BUG);
@@ -128,7 +151,7 @@ class LockstepChainsTest {
         Path first = file();
         assertThat(first).hasFileName(Counterexamples.load(first).id() + Counterexamples.ENDING);
         SeededBug other = SeededBugs.named("fork-keeps-write");
-        run(LockstepChains.of(other.design(), List.of(Presets.get(other.preset()))));
+        run(LockstepChains.of(other, other.preset()));
         assertThat(CexFiles.below(temp.resolve("out"))).hasSize(2).contains(first);
     }
 
@@ -137,7 +160,7 @@ class LockstepChainsTest {
     void theNextRunStartsWithTheShrunkChain() throws IOException {
         List<Integer> failedTries = new ArrayList<>();
         Consumer<ActionChain<Twin>> notingFailures = chain -> {
-            failedTries.add(tried.size());
+            failedTries.add(tried.size() + 1);
             chain.run();
             failedTries.remove(failedTries.size() - 1);
         };
@@ -199,32 +222,57 @@ class LockstepChainsTest {
                 .isEmpty();
         Jqwik.Result result = run("withStatistics", chains, ActionChain::run);
         assertThat(result.failure()).isNull();
-        int steps = tried.stream().mapToInt(List::size).sum();
-        assertThat(result.report()).contains("(30) presets", "swap+fork", "(" + steps + ") operations", "(rejected)");
+        int count = steps.stream().mapToInt(List::size).sum();
+        assertThat(result.report()).contains("(30) presets", "swap+fork", "(" + count + ") operations", "(rejected)");
         List<List<String>> first = List.copyOf(tried);
-        assertThat(first).hasSize(30).doesNotHaveDuplicates().allMatch(chain -> chain.size() <= 20);
+        assertThat(first).hasSize(30).doesNotHaveDuplicates();
+        assertThat(steps).allMatch(chain -> chain.size() <= 20);
         run(chains);
         assertThat(tried).isEqualTo(first);
     }
 
     @Test
-    void theFirstTriesReplayTheScenariosAlsoAfterAFailure() {
-        LockstepChains chains = LockstepChains.of("mte");
-        run("randomSeed", chains, chain -> assertThat(tried).hasSizeLessThan(20));
-        assertThat(run("randomSeed", chains, ActionChain::run).failure()).isNull();
-        for (KnownScenario scenario : KnownScenario.committed().subList(0, 70)) {
-            List<String> steps = scenario.ops().stream().map(OpText::of).toList();
-            assertThat(tried).anyMatch(chain -> Collections.indexOfSubList(chain, steps) == 0);
-        }
+    @Tag("slow")
+    void everyOperationTakesEffectAndFailuresAndRacesAreDrawn() {
+        Set<Op> taken = new HashSet<>();
+        Consumer<ActionChain<Twin>> recording = chain -> {
+            Twin twin = chain.run();
+            Machine m = Machine.boot(twin.machine().bounds());
+            for (Op op : twin.ops()) {
+                if (op.guard(m) == null) {
+                    taken.add(op);
+                }
+                m = op.apply(m).machine();
+            }
+        };
+        run("defaultTries", LockstepChains.of("mte"), recording);
+        // Two operations need more chains in their presets than those get among all.
+        run("defaultTries", LockstepChains.of("mte", "tiny-storage-alloc-large", "fork+ksm"), recording);
+        assertThat(taken).map(Ops::kindOf).containsAll(Ops.KINDS);
+        assertThat(taken)
+                .anyMatch(op -> op instanceof SavesTags save && save.tagalloc().injects());
+        assertThat(taken.stream()
+                        .filter(Raced.class::isInstance)
+                        .map(op -> ((Raced) op).race().access()))
+                .contains(RacingAccess.values());
     }
 
     @Test
-    void operationsCanBeRestricted() {
+    void aChainEndsWithAllMemoryFree() {
+        List<Twin> ends = new ArrayList<>();
+        run("fixedSeed", LockstepChains.of("mte", "swap+fork"), chain -> ends.add(chain.run()));
+        assertThat(ends)
+                .hasSize(30)
+                .allMatch(twin -> RunEnding.leftOver(twin.machine()).isEmpty());
+    }
+
+    @Test
+    void restrictionsHoldInsideWholeCallsToo() {
         run(LockstepChains.of("mte", "tiny-sync")
                 .only("mmap", "fault", "reclaim")
                 .without("reclaim.drop", "reclaim.isolate", "reclaim.putback")
                 .where(op -> !(op instanceof Mmap mmap) || mmap.mte()));
-        assertThat(tried.stream().flatMap(List::stream))
+        assertThat(steps.stream().flatMap(List::stream).map(OpText::of))
                 .noneMatch(step -> step.contains("mte=no"))
                 .map(step -> step.split(" ")[0])
                 .containsOnly("mmap", "fault", "reclaim.add-to-swap", "reclaim.unmap", "reclaim.writeback");
@@ -249,24 +297,31 @@ class LockstepChainsTest {
                 LockstepChains.of("mte", "tiny-swap"),
                 chain -> chain.withInvariant("no folios", noFolios).run());
         assertThat(result.failure())
-                .startsWith("invariant 'no folios' fails after 2 steps in tiny-swap: [mmap ")
-                .contains(", fault ");
+                .matches(
+                        "(?s)Invariant 'no folios' failed after the following actions: \\[\\s+.*mmap [^\\n]*\\s+[^\\n]*fault [^\\n]*\\s+].*")
+                .contains("no counterexample was written");
         assertThat(temp.resolve("out")).doesNotExist();
     }
 
     @Test
-    void shrinkingKeepsTheFailure() throws Exception {
-        Counterexample cex = Counterexamples.load(SeededBugs.named(BUG).file());
-        Scenario scenario = new Scenario(BUGGY, KnownScenario.of(cex).preset(), cex.compare(), op -> true, temp);
-        FixedSteps candidate = new FixedSteps(scenario, cex.ops());
-        TwinChain afterSameFailure =
-                new TwinChain(scenario, candidate, new AtomicReference<>(FailureIdentity.of(cex.divergence())));
-        assertThatThrownBy(afterSameFailure::run).isInstanceOf(DivergenceError.class);
+    void anActionOfTheUserThatFailsIsShrunkAndGetsNoFile() {
+        Action<Twin> noFolios = Action.just(Transformer.mutate(
+                "count folios",
+                twin -> assertThat(twin.machine().folios().size()).isZero()));
+        assertThat(run(LockstepChains.of("mte", "tiny-swap").withAction(10, noFolios))
+                        .failure())
+                .containsPattern("actions: \\[(\\s+.*\\R){2}\\s+count folios\\s+]")
+                .contains("no counterexample was written");
+        assertThat(temp.resolve("out")).doesNotExist();
+    }
 
-        TwinChain afterCrash = new TwinChain(
-                scenario, candidate, new AtomicReference<>(new FailureIdentity(FailureClass.CRASH, List.of())));
-        afterCrash.run();
-        assertThat(afterCrash.running()).isEqualTo(ActionChain.RunningState.FAILED);
+    @Test
+    void theStepsOfAUsersActionAreCheckedAndRecorded() throws Exception {
+        List<Op> known = Counterexamples.load(SeededBugs.named(BUG).file()).ops();
+        Action<Twin> allSteps =
+                Action.just(Transformer.mutate("my steps", twin -> known.forEach(new LiveRun(twin)::take)));
+        assertThat(run(buggy(PRESET).withAction(1_000, allSteps)).failure()).containsPattern(":\\R  my steps\\R\\R");
+        assertThat(Counterexamples.load(file()).ops()).hasSameSizeAs(known);
     }
 
     @Test
@@ -293,13 +348,13 @@ class LockstepChainsTest {
                 .withMaxSteps(10);
         assertThat(run(withoutSwapoff).failure()).isNull();
         assertThat(run(withoutSwapoff.withFullCoverage()).failure())
-                .isEqualTo("operations that never took effect: unuse");
+                .endsWith("operations that never took effect: unuse");
         assertThat(run(withoutSwapoff.without("unuse").withFullCoverage()).failure())
                 .isNull();
-        assertThat(run(withoutSwapoff.only("unuse")).failure()).contains("rejected every step");
+        assertThat(run(withoutSwapoff.only("unuse")).failure()).contains("no step took effect");
         assertThat(run(LockstepChains.of("mte", "tiny").withMaxSteps(4).withFullCoverage())
                         .failure())
-                .startsWith("presets in which no chain ran: tiny-");
+                .contains("presets in which no chain ran: tiny-");
     }
 
     @Test
@@ -310,16 +365,14 @@ class LockstepChainsTest {
 
     @Test
     void aFailureThatDoesNotRepeatGetsNoFile() {
-        // The property's own step is not part of the chain.
-        var mmap = Presets.get(PRESET).alphabet().get(0).stream()
-                .filter(op -> ((Mmap) op).mte())
-                .findFirst()
-                .orElseThrow();
+        // A replay knows nothing of the page that the property maps behind the twin's back.
+        Consumer<Twin> corrupt =
+                twin -> twin.implementation().run(new Mmap(MmId.of(0), Va.of(0), 1, Prot.RW, /* mte= */ true));
         Jqwik.Result result = run(
                 "fixedSeed",
-                buggy(PRESET).without("mmap"),
-                chain -> chain.peek(twin -> twin.step(mmap)).run());
-        assertThat(result.failure()).contains("no counterexample was written");
+                LockstepChains.of("mte", "tiny-swap"),
+                chain -> chain.peek(corrupt).run());
+        assertThat(result.failure()).contains("no counterexample was written, since the same steps do not fail");
         assertThat(temp.resolve("out")).doesNotExist();
     }
 
@@ -337,7 +390,7 @@ class LockstepChainsTest {
 
     @Test
     void aPropertyThatRunsNoChainFails() {
-        assertThat(run("fixedSeed", buggy(PRESET), chain -> {}).failure()).startsWith("no step ran");
+        assertThat(run("fixedSeed", buggy(PRESET), chain -> {}).failure()).contains("no step ran");
     }
 
     @Test
@@ -348,7 +401,7 @@ class LockstepChainsTest {
                                 buggy(PRESET),
                                 chain -> chain.withInvariant(never).run())
                         .failure())
-                .startsWith("invariant 1 fails after 0 steps");
+                .startsWith("Invariant failed after the following actions: []");
     }
 
     @Test
@@ -371,6 +424,8 @@ class LockstepChainsTest {
         assertThatThrownBy(() -> LockstepChains.of("mtx", "tiny")).hasMessageContaining("did you mean mte?");
         assertThatThrownBy(() -> chains.without("forc")).hasMessageContaining("did you mean fork?");
         assertThatThrownBy(() -> chains.only("mmap", "fork")).hasMessageContaining("found 'fork'");
+        assertThatThrownBy(() -> chains.withAction(0, Action.just(Transformer.noop())))
+                .hasMessageContaining("found the weight 0");
         assertThatThrownBy(() -> chains.withMaxSteps(0)).hasMessageContaining("found 0");
         assertThat(run(chains.only()).failure()).startsWith("operations: found none that is allowed");
     }

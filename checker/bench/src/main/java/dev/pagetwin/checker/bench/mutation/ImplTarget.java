@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.bench.mutation;
 
+import dev.pagetwin.checker.jqwik.LockstepChains;
 import dev.pagetwin.checker.model.bug.SeededBug;
 import dev.pagetwin.checker.model.bug.SeededBugs;
 import dev.pagetwin.checker.model.bug.input.CexFiles;
@@ -7,17 +8,29 @@ import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.cex.Replay;
 import dev.pagetwin.checker.model.design.Designs;
 import dev.pagetwin.checker.model.random.PlannedRun;
+import dev.pagetwin.checker.model.random.generate.RandomNumbers;
 import dev.pagetwin.checker.model.random.suite.SuitePart;
 import dev.pagetwin.checker.model.twin.LiveRun;
 import dev.pagetwin.checker.model.twin.Observer;
 import dev.pagetwin.checker.model.twin.Run;
+import dev.pagetwin.checker.model.twin.Twin;
 import dev.pagetwin.impl.Kernel;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.IntStream;
+import net.jqwik.api.RandomGenerator;
+import net.jqwik.api.state.ActionChain;
 import org.checkerframework.checker.nullness.qual.Nullable;
+import org.junit.jupiter.api.Test;
 
-/** The implementation, judged by the tries of the properties in {@code ImplementationTest}. */
-final class ImplTarget implements MutationTarget {
+/**
+ * The implementation, judged by the chains of {@code ImplementationTest} and the runs of {@code ReferenceSearchTest}.
+ *
+ * @param hasOnlyChains whether jqwik's chains judge alone
+ */
+record ImplTarget(boolean hasOnlyChains) implements MutationTarget {
+    /** jqwik's default. */
+    private static final int TRIES = 1_000;
 
     @Override
     public String packageName() {
@@ -31,13 +44,34 @@ final class ImplTarget implements MutationTarget {
 
     @Override
     public List<Group> groups() {
-        List<Group> groups = new ArrayList<>();
+        List<Group> groups = new ArrayList<>(List.of(chains()));
+        if (hasOnlyChains) {
+            return groups;
+        }
         for (SuitePart part : SuitePart.values()) {
             groups.add(group(part.text(), part.runs(SuitePart.SEED)));
         }
         groups.add(new Group(
                 "seeded bugs", SeededBugs.ALL.stream().map(ImplTarget::replayOf).toList(), /* isSampled= */ false));
         return groups;
+    }
+
+    private static Group chains() {
+        RandomGenerator<ActionChain<Twin>> chains = LockstepChains.of("mte").generator(TRIES);
+        List<Test> tests = IntStream.range(0, TRIES)
+                .<Test>mapToObj(number ->
+                        () -> failure(chains.next(RandomNumbers.of(number)).value()))
+                .toList();
+        return new Group("jqwik's chains", tests);
+    }
+
+    private static @Nullable String failure(ActionChain<Twin> chain) {
+        try {
+            chain.run();
+            return null;
+        } catch (AssertionError e) {
+            return "action " + chain.transformations().size();
+        }
     }
 
     private static Test replayOf(SeededBug bug) {

@@ -73,9 +73,10 @@ public final class MutationRun implements Callable<Integer> {
 
     private MutationTarget target() {
         return switch (targetName) {
-            case "impl" -> new ImplTarget();
+            case "impl" -> new ImplTarget(/* hasOnlyChains= */ false);
+            case "chains" -> new ImplTarget(/* hasOnlyChains= */ true);
             case "spec" -> new SpecTarget();
-            default -> throw new BadInput("TARGET: found '" + targetName + "', expected impl or spec");
+            default -> throw new BadInput("TARGET: found '" + targetName + "', expected impl, chains or spec");
         };
     }
 

@@ -25,6 +25,15 @@ final class SeriesBugs {
                                 }
                             },
                             Paths.REFERENCE)),
+            // The posted design has several leaks, and a random test would find another one first.
+            adi("zap-forgets-saved-tags", "tiny-adi", "NoLeakedTagStorage")
+                    .in(new AdiDesign(
+                            "adi-repaired",
+                            () -> new AdiRepaired() {
+                                @Override
+                                public void zapPte(int mm, int va, long oldPte) {}
+                            },
+                            Paths.REFERENCE)),
             adi("adi-zap-leaks-tags", "tiny-adi", "NoLeakedTagStorage")
                     .from("review of " + Subjects.ADI_FIX)
                     .in(AdiDesign.POSTED),

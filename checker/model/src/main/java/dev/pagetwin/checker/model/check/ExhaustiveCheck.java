@@ -141,10 +141,10 @@ public record ExhaustiveCheck(
     }
 
     /**
-     * Searches as a part of a suite that also has random chains. Those judge {@code @Sometimes}, which may need other presets, and test a
+     * Searches as a part of a suite that also has a random search. That judges {@code @Sometimes}, which may need other presets, and tests a
      * design whose states are endless or cannot be copied. So the search of such a design is skipped.
      */
-    public RunResult runBesideChains(FailureWriter writer, RunContext context) {
+    public RunResult runBesideSearch(FailureWriter writer, RunContext context) {
         try {
             questions();
         } catch (Unsupported limit) {

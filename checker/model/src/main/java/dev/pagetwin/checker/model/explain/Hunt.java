@@ -176,7 +176,7 @@ public final class Hunt {
     }
 
     /**
-     * Like {@link #design}, for a chain that jqwik found with this search's seed.
+     * Like {@link #design}, for a failure of a jqwik test, whose seed this search has.
      *
      * @param allowed the operations that the run may use up to its divergence
      * @throws ReferenceBug if the reference implementation fails the same steps
@@ -203,7 +203,7 @@ public final class Hunt {
     }
 
     /** The failure in bounds that are no larger than it needs, and without the pages that take no part. */
-    public static RandomSearch.Found withSmallerSizes(
+    private static RandomSearch.Found withSmallerSizes(
             Design design, Compare compare, RandomSearch.Found found, Predicate<Op> allowed, Stop stop) {
         Bounds bounds = found.preset().bounds();
         if (!SizeShrinker.appliesTo(bounds, found.ops().size())) {

@@ -31,7 +31,7 @@ import java.util.function.Predicate;
 import java.util.stream.IntStream;
 
 /**
- * What each run of a random search does. {@code check}, its workers on a cluster and jqwik's tries all follow it. A run
+ * What each run of a random search does. {@code check}, its workers on a cluster and {@code LockstepContract} all follow it. A run
  * depends only on the design, its number and its seed. Thread-safe.
  *
  * <p>The first runs replay each scenario once. Then short runs from boot alternate with runs that continue a scenario,
@@ -47,7 +47,7 @@ public final class RunSchedule {
     private static final int MAX_SHORT_STEPS = 600;
     private static final int MAX_WAVE_STEPS = 48_000;
 
-    /** Each size of wave comes within so many runs. For hooks, these lie within jqwik's default of 1,000 tries. */
+    /** Each size of wave comes within so many runs. For hooks, these lie within the first 1,000 runs. */
     private static final int FIRST_LAP = 700;
 
     /** A change to core mm is most likely wrong in some interleaving, so short runs come first. Hooks are few, and soon covered. */

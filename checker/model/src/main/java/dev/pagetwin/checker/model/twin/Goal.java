@@ -3,6 +3,7 @@ package dev.pagetwin.checker.model.twin;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.op.Op;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** Something that takes several steps, such as swapping a page out. Other steps may come between them. */
@@ -26,7 +27,12 @@ public interface Goal {
 
     /** Only the first step of this goal. */
     default Goal once() {
-        AtomicBoolean asked = new AtomicBoolean();
-        return m -> asked.getAndSet(true) ? null : next(m);
+        return firstSteps(1);
+    }
+
+    /** At most so many steps of this goal. */
+    default Goal firstSteps(int steps) {
+        AtomicInteger asked = new AtomicInteger();
+        return m -> asked.incrementAndGet() > steps ? null : next(m);
     }
 }

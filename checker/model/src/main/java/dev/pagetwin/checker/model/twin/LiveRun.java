@@ -7,7 +7,6 @@ import dev.pagetwin.spec.Result;
 import dev.pagetwin.spec.id.Rejection;
 import dev.pagetwin.spec.op.Op;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.BiFunction;
@@ -18,7 +17,7 @@ import java.util.function.Supplier;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * A run in progress: takes steps on a twin, and records them. Every front end only chooses the steps, and then calls {@code RunEnding}.
+ * A run in progress: takes steps on a twin. Every front end only chooses the steps, and then calls {@code RunEnding}.
  * A run is over at the first divergence or at its limit, and then ignores further steps.
  *
  * <p>This class also decides what is checked when. By default each step gets every check. A large machine and a run {@link
@@ -27,10 +26,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  */
 public final class LiveRun {
     private final Twin twin;
-    private final List<Op> ops = new ArrayList<>();
-    private final List<Result> results = new ArrayList<>();
-    private final List<Op> opsAndProbes = new ArrayList<>();
-    private @Nullable Divergence divergence;
+    private final List<Op> ops;
+    private final List<Op> opsAndProbes;
     private @Nullable QuickChecks probeChecks;
     private boolean probeFailed;
 
@@ -46,9 +43,11 @@ public final class LiveRun {
     private IntPredicate comparesAtStep = number -> true;
     private boolean comparisonIsDue;
 
-    /** @param twin a twin that has just booted */
+    /** Goes on from the steps that the twin has taken. */
     public LiveRun(Twin twin) {
         this.twin = twin;
+        this.ops = twin.ops();
+        this.opsAndProbes = new ArrayList<>(ops);
         this.takesShortcuts = ModelSize.isLarge(twin.machine().bounds());
     }
 
@@ -144,17 +143,17 @@ public final class LiveRun {
 
     private boolean step(Op op) {
         Watchdog.follow(this::giveUp);
-        ops.add(op);
         opsAndProbes.add(op);
-        comparisonIsDue = !comparesAtStep.test(ops.size());
+        comparisonIsDue = !comparesAtStep.test(ops.size() + 1);
         if (comparisonIsDue) {
-            divergence = twin.stepBriefly(op);
+            twin.stepBriefly(op);
+        } else if (takesShortcuts) {
+            twin.stepQuickly(op);
         } else {
-            divergence = takesShortcuts ? twin.stepQuickly(op) : twin.step(op);
+            twin.step(op);
         }
         Result result = twin.result();
-        results.add(result);
-        if (divergence == null) {
+        if (divergence() == null) {
             afterEachStep.accept(op);
         }
         return !isOver() && !(result instanceof Result.Failed || result instanceof Result.Rejected);
@@ -194,7 +193,7 @@ public final class LiveRun {
     /** Compares the whole states, and judges every invariant. */
     public void checkState() {
         if (!hasFailed() && !ops.isEmpty()) {
-            divergence = twin.checkState();
+            twin.checkState();
             comparisonIsDue = false;
         }
     }
@@ -219,27 +218,27 @@ public final class LiveRun {
 
     /** A live view of the steps so far. */
     public List<Op> ops() {
-        return Collections.unmodifiableList(ops);
+        return ops;
     }
 
     /** A live view of the specification's result of each step. */
     public List<Result> results() {
-        return Collections.unmodifiableList(results);
+        return twin.results();
     }
 
     /** The steps so far, with their results and their failure. */
     public Run recorded() {
-        return new Run(List.copyOf(ops), List.copyOf(results), divergence);
+        return new Run(List.copyOf(ops), List.copyOf(results()), divergence());
     }
 
     /** The failure of the last step, or null. */
     public @Nullable Divergence divergence() {
-        return divergence;
+        return twin.divergence();
     }
 
     /** Whether a step or a probe has failed. */
     public boolean hasFailed() {
-        return divergence != null || probeFailed;
+        return divergence() != null || probeFailed;
     }
 
     public boolean isOver() {
@@ -277,12 +276,9 @@ public final class LiveRun {
         }
         List<Op> steps = probeFailed ? opsAndProbes : ops;
         Divergence seen = Objects.requireNonNullElse(
-                divergence,
+                divergence(),
                 Divergence.of(steps.size(), List.of(new Difference("result", "rejected", "another")), List.of()));
-        // The numbers differ if the caller has also stepped the twin itself.
-        throw seen.step() == steps.size()
-                ? UnshrunkFailure.notRepeated(design, machine().bounds(), twin.comparison(), steps, seen)
-                : notRepeated;
+        throw UnshrunkFailure.notRepeated(design, machine().bounds(), twin.comparison(), steps, seen);
     }
 
     /**

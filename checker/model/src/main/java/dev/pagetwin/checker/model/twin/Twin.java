@@ -1,6 +1,7 @@
 package dev.pagetwin.checker.model.twin;
 
 import dev.pagetwin.checker.common.stop.Unsupported;
+import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.impl.Kernel;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Machine;
@@ -8,6 +9,9 @@ import dev.pagetwin.spec.Result;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.compound.Bulk;
 import dev.pagetwin.spec.op.compound.Raced;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
 import org.apiguardian.api.API;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
@@ -27,9 +31,9 @@ public final class Twin {
     private final StepChecker checker;
     private final RunShortcuts shortcuts;
     private Machine machine;
-    private Result result = Result.OK;
-    private int steps;
-    private boolean diverged;
+    private final List<Op> ops = new ArrayList<>();
+    private final List<Result> results = new ArrayList<>();
+    private @Nullable Divergence divergence;
 
     /** Whether the specification has adopted a choice of the design, and so may be in a state that it cannot reach alone. */
     private boolean hasAdopted;
@@ -97,7 +101,22 @@ public final class Twin {
 
     /** The specification's result of the last step. */
     public Result result() {
-        return result;
+        return results.isEmpty() ? Result.OK : results.get(results.size() - 1);
+    }
+
+    /** A live view of the steps so far. */
+    public List<Op> ops() {
+        return Collections.unmodifiableList(ops);
+    }
+
+    /** A live view of the specification's result of each step. */
+    List<Result> results() {
+        return Collections.unmodifiableList(results);
+    }
+
+    /** The failure of the last step, or null. */
+    public @Nullable Divergence divergence() {
+        return divergence;
     }
 
     /** The implementation's current state, in the specification's types. */
@@ -153,7 +172,7 @@ public final class Twin {
      */
     public @Nullable Divergence step(Op op) {
         Op taken = begin(op);
-        return reportState(advance(taken, checker.step(taken, machine, steps)));
+        return reportState(advance(taken, checker.step(taken, machine, ops.size())));
     }
 
     /** See {@link RunShortcuts#stepQuickly}. Once the design has made a choice of its own, this is a {@link #step}. */
@@ -163,7 +182,7 @@ public final class Twin {
             return step(op);
         }
         Op taken = begin(op);
-        return reportState(advance(taken, shortcuts.stepQuickly(taken, machine, steps)));
+        return reportState(advance(taken, shortcuts.stepQuickly(taken, machine, ops.size())));
     }
 
     /** See {@link RunShortcuts#stepBriefly}. A bulk call, the order of a race, and a design's use of tag storage, show only in the whole state. */
@@ -173,21 +192,21 @@ public final class Twin {
             return stepQuickly(op);
         }
         Op taken = begin(op);
-        return advance(taken, shortcuts.stepBriefly(taken, machine, steps));
+        return advance(taken, shortcuts.stepBriefly(taken, machine, ops.size()));
     }
 
     /** Judges the current state with every check. A divergence gets the number of the last step. */
     @Nullable
     Divergence checkState() {
-        return reportState(adopt(checker.judgeState(machine, steps)));
+        return reportState(adopt(checker.judgeState(machine, ops.size())));
     }
 
     /** Counts a step. A race that cannot happen in this state is dropped, as in a file that was written for another design. */
     private Op begin(Op op) {
-        if (diverged) {
+        if (divergence != null) {
             throw new IllegalStateException("the run is over");
         }
-        steps++;
+        ops.add(op);
         boolean races = op instanceof Raced raced
                 && !(raced.alone() instanceof Bulk)
                 && compare != Compare.RESULTS
@@ -197,7 +216,8 @@ public final class Twin {
     }
 
     private @Nullable Divergence advance(Op op, JudgedStep judged) {
-        result = judged.outcome().result();
+        Result result = judged.outcome().result();
+        results.add(result);
         observer.stepped(machine, op, result);
         if (judged.differs()) {
             observer.differed(op);
@@ -208,15 +228,20 @@ public final class Twin {
     private @Nullable Divergence adopt(JudgedStep judged) {
         machine = judged.outcome().machine();
         hasAdopted |= judged.differs();
-        diverged = judged.divergence() != null;
+        divergence = judged.divergence();
         oracle.reportReviews(observer);
         return judged.divergence();
     }
 
-    private @Nullable Divergence reportState(@Nullable Divergence divergence) {
-        if (divergence == null) {
+    private @Nullable Divergence reportState(@Nullable Divergence failure) {
+        if (failure == null) {
             impl.ownProperties().reached(machine).forEach(observer::sometimes);
         }
-        return divergence;
+        return failure;
+    }
+
+    @Override
+    public String toString() {
+        return "the twin after " + Phrases.count(ops.size(), "step");
     }
 }

@@ -28,7 +28,7 @@ class CommittedCounterexamplesTest {
             Stream<Path> files = tree.filter(file -> file.toString().endsWith(Counterexamples.ENDING))
                     // KernelCexTest checks these.
                     .filter(file -> !file.startsWith(directory.resolve("syscalls")))
-                    // ImplementationTest replays these.
+                    // ReferenceSearchTest replays these.
                     .filter(file -> !file.startsWith(directory.resolve("fixed")));
             assertThat(files)
                     .containsExactlyInAnyOrderElementsOf(

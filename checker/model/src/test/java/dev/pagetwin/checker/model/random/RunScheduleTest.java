@@ -41,7 +41,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What the first 1,000 runs test, which are those of a default jqwik property. */
+/** What the first 1,000 runs test. */
 class RunScheduleTest {
     private static final int TRIES = 1000;
 

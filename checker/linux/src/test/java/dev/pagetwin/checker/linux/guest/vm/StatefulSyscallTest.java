@@ -31,7 +31,7 @@ import net.jqwik.api.state.ActionChain;
 import net.jqwik.api.state.Transformer;
 
 /**
- * {@code StatefulLockstepTest} one level up. jqwik generates chains of system calls, a {@link Vm} makes them one at a
+ * {@code ImplementationTest} one level up. jqwik generates chains of system calls, a {@link Vm} makes them one at a
  * time, and the specification judges each answer. Neither pagetwin's generator nor its shrinker takes part.
  */
 @PropertyDefaults(tries = 100, shrinking = ShrinkingMode.FULL, afterFailure = AfterFailureMode.RANDOM_SEED)

@@ -31,7 +31,7 @@ import java.util.function.Predicate;
  * is the state between two steps of the activity. An interruption is one other whole activity, or two. Random steps hit such a
  * sequence only by luck.
  *
- * <p>Each case starts from an empty machine and frees everything again, so one run holds them all, and a jqwik chain can too.
+ * <p>Each case starts from an empty machine and frees everything again, so one run holds them all.
  *
  * @param setUp the steps from boot to the start state
  * @param inPairs whether two activities in a row interrupt too

@@ -22,7 +22,6 @@ import dev.pagetwin.spec.op.fork.Fork;
 import dev.pagetwin.spec.op.large.Batch;
 import dev.pagetwin.spec.op.large.Large;
 import dev.pagetwin.spec.op.large.Split;
-import dev.pagetwin.spec.op.migrate.Migrate;
 import dev.pagetwin.spec.op.swap.Swapoff;
 import dev.pagetwin.spec.op.tagstorage.TaggedAlloc;
 import dev.pagetwin.spec.op.vma.Exit;
@@ -286,23 +285,10 @@ final class RandomGoals extends KernelGoals {
         return this;
     }
 
-    /** Moves a folio to other frames. */
-    Goal migrate(Pfn page) {
-
-        Goal copy = m ->
-                m.free(page) ? null : withFrames(m, m.folio(page).order(), to -> new Migrate.Copy(m.head(page), to));
-        return freeze(page).then(copy.once()).then(finish());
-    }
-
     private Goal split(Pfn head, int order) {
         int into = order > 2 && random.nextBoolean() ? 2 + random.nextInt(order - 2) : 0;
         return freeze(head)
                 .then(step(new Split(head, /* busy= */ false, into, /* uneven= */ order > 2 && random.oneIn(3))))
                 .then(finish());
-    }
-
-    /** Replaces the PTEs of a folio by migration entries. */
-    private Goal freeze(Pfn page) {
-        return step(new Migrate.Isolate(page)).then(m -> atMapping(m, m.head(page), Migrate.Unmap::new));
     }
 }

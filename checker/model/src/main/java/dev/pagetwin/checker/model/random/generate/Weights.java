@@ -18,6 +18,12 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 public final class Weights {
     private Weights() {}
 
+    /** The {@link #interest} of a step whose objects exist, but do not permit it. */
+    public static final int FORBIDDEN = 2;
+
+    /** The {@link #interest} of a step that has to wait for another task. */
+    public static final int CONTENDED = 3;
+
     /** Weight multiplier, in runs that favour races, for operations that do not finish a call. */
     private static final int RACE_FACTOR = 4;
 
@@ -121,7 +127,7 @@ public final class Weights {
                     MERGED,
                     NOT_PINNED,
                     HAS_STORAGE,
-                    TAGGABLE -> 2;
+                    TAGGABLE -> FORBIDDEN;
             case SHARED,
                     STILL_MAPPED,
                     CLEAN,
@@ -149,7 +155,7 @@ public final class Weights {
                     TAG_STORAGE,
                     NO_STORAGE,
                     BLOCK_IN_USE,
-                    STORAGE_LOCKED -> 3;
+                    STORAGE_LOCKED -> CONTENDED;
             case TAGS_LOCKED, PTE_LOCKED, SLOT_CLAIMED, HOLDS_TAGS -> 4;
         };
     }

@@ -33,7 +33,7 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
- * The runs that verify the reference implementation, in parts. Each part is one property of {@code ImplementationTest}. A default {@code
+ * The runs that verify the reference implementation, in parts. Each part is one property of {@code ReferenceSearchTest}. A default {@code
  * check} runs them too, and mutation analysis measures them.
  */
 public enum SuitePart {
@@ -50,7 +50,7 @@ public enum SuitePart {
     SNAPSHOTS(SuitePart::snapshots),
     SIZE_THRESHOLDS(SuitePart::sizeThresholds);
 
-    /** The seed of the properties and of mutation analysis. {@code check} has another by default, and so tests other runs. */
+    /** The seed of mutation analysis. {@code check} has another by default, and so tests other runs. */
     public static final long SEED = 1;
 
     private static final Predicate<Preset> SWAPS = Preset::swapsOut;

@@ -1,2 +1,2 @@
-/** The runs that verify all of the reference implementation, for the jqwik suite, {@code check} and mutation analysis. */
+/** The runs that verify all of the reference implementation, for its tests, {@code check} and mutation analysis. */
 package dev.pagetwin.checker.model.random.suite;

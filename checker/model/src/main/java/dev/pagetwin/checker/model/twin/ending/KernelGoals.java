@@ -28,6 +28,7 @@ import dev.pagetwin.spec.op.shmem.Shmem;
 import dev.pagetwin.spec.op.swap.Readahead;
 import dev.pagetwin.spec.op.swap.Reclaim;
 import dev.pagetwin.spec.op.swap.SwapIn;
+import dev.pagetwin.spec.op.swap.Swapoff;
 import dev.pagetwin.spec.op.swap.Unuse;
 import dev.pagetwin.spec.op.tagstorage.Storage;
 import dev.pagetwin.spec.state.Folio;
@@ -151,6 +152,19 @@ public class KernelGoals {
         return isolate != null ? isolate : withSlots(m, folio.order(), slot -> new Reclaim.AddToSwap(head, slot));
     }
 
+    /** Begins swapoff for the page at an address, unless it is running, and brings that page back. */
+    public Goal swapoff(MmId mm, Va va) {
+        return m -> {
+            SlotId slot = m.alive(mm) ? slotAt(m, mm, va) : null;
+            if (slot == null) {
+                return null;
+            }
+            return m.swapoffRunning()
+                    ? unuse(mm, va).next(m)
+                    : first(m, new Swapoff(m.bounds().swapDeviceOf(slot)));
+        };
+    }
+
     /** Brings a page back during swapoff. */
     public Goal unuse(MmId mm, Va va) {
         return m -> {
@@ -176,6 +190,18 @@ public class KernelGoals {
         }
         Offset offset = m.offset(mm, va);
         return offset == null ? null : m.file().swapped(offset);
+    }
+
+    /** Moves a folio to other frames. */
+    public Goal migrate(Pfn page) {
+        Goal copy = m ->
+                m.free(page) ? null : withFrames(m, m.folio(page).order(), to -> new Migrate.Copy(m.head(page), to));
+        return freeze(page).then(copy.once()).then(finish());
+    }
+
+    /** Replaces the PTEs of a folio by migration entries. */
+    public Goal freeze(Pfn page) {
+        return step(new Migrate.Isolate(page)).then(m -> atMapping(m, m.head(page), Migrate.Unmap::new));
     }
 
     /** Ends every call, and all work on folios. A swapoff goes on. */

@@ -1,0 +1,50 @@
+package dev.pagetwin.checker.jqwik;
+
+import dev.pagetwin.checker.model.random.PlannedRun;
+import dev.pagetwin.checker.model.random.RandomSearch;
+import dev.pagetwin.checker.model.twin.LiveRun;
+import dev.pagetwin.checker.model.twin.Watchdog;
+import dev.pagetwin.spec.op.Op;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Random;
+import java.util.function.Predicate;
+import net.jqwik.api.Arbitraries;
+import net.jqwik.api.Arbitrary;
+
+/**
+ * Runs of pagetwin's own engine, as one test. jqwik neither chooses nor shrinks their steps, and gives them at most a seed.
+ *
+ * @param allowed the user's restriction of the operations
+ * @param maxSteps the steps after which a run is cut off
+ * @param reports the directory for a counterexample
+ */
+record EngineRuns(Predicate<Op> allowed, int maxSteps, Path reports) {
+    /** The name of the method that provides {@link #SEEDS}. */
+    static final String SEEDS_PROVIDER = "anySeed";
+
+    /** Any seed. jqwik must not shrink it, since each candidate would repeat the whole search. */
+    static final Arbitrary<Long> SEEDS = Arbitraries.randomValue(Random::nextLong);
+
+    /** @throws DivergenceError for the first run that fails */
+    void execute(String work, List<PlannedRun> runs) {
+        ChainStatistics statistics = ChainStatistics.current();
+        Heartbeat progress = Heartbeat.start(work);
+        Watchdog.watch(() -> {
+            for (PlannedRun planned : runs) {
+                progress.requested();
+                LiveRun run = new LiveRun(planned.boot(statistics.start("run", planned.preset())))
+                        .restrictedTo(allowed)
+                        .limitedTo(Math.min(maxSteps, planned.maxSteps()));
+                RandomSearch.Found found = planned.execute(run);
+                if (found != null) {
+                    Scenario scenario =
+                            new Scenario(planned.design(), found.preset(), planned.compare(), allowed, reports);
+                    throw new DivergenceError(scenario, found.ops(), found.divergence(), List.of());
+                }
+                statistics.ended(run.machine());
+            }
+            return runs;
+        });
+    }
+}

@@ -1,0 +1,110 @@
+package dev.pagetwin.checker.jqwik;
+
+import dev.pagetwin.checker.common.stop.Unsupported;
+import dev.pagetwin.checker.model.twin.Divergence;
+import dev.pagetwin.checker.model.twin.Twin;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Consumer;
+import net.jqwik.api.state.ActionChain;
+import net.jqwik.api.state.ActionChain.RunningState;
+import net.jqwik.api.state.Transformer;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/** One of jqwik's chains, with two additions: a divergence fails it, and {@link #run} ends by reading back and freeing all pages. */
+final class LockstepChain implements ActionChain<Twin> {
+    private final ActionChain<Twin> chain;
+    private final Scenario scenario;
+    private final Consumer<Twin> ending;
+    private volatile RunningState state = RunningState.NOT_RUN;
+
+    LockstepChain(ActionChain<Twin> chain, Scenario scenario, Consumer<Twin> ending) {
+        this.chain = chain.withInvariant(LockstepChain::requireAgreement);
+        this.scenario = scenario;
+        this.ending = ending;
+    }
+
+    private static void requireAgreement(Twin twin) {
+        Divergence divergence = twin.divergence();
+        if (divergence != null) {
+            throw new AssertionError(divergence.summary());
+        }
+    }
+
+    /**
+     * @throws DivergenceError if the design diverges from the specification
+     * @throws AssertionError if one of the user's actions or invariants fails
+     * @throws Unsupported if the design meets a limit of pagetwin
+     */
+    @Override
+    public Twin run() {
+        state = RunningState.RUNNING;
+        try {
+            Twin twin = chain.run();
+            ending.accept(twin);
+            requireAgreement(twin);
+            state = RunningState.SUCCEEDED;
+            return twin;
+        } catch (AssertionError e) {
+            // jqwik makes a failure of all that an action throws.
+            if (e.getCause() instanceof Unsupported limit) {
+                throw limit;
+            }
+            state = RunningState.FAILED;
+            throw explain(e, chain.finalState().orElseThrow(() -> e));
+        }
+    }
+
+    private AssertionError explain(AssertionError failure, Twin twin) {
+        Divergence divergence = twin.divergence();
+        if (divergence == null) {
+            return new AssertionError(
+                    failure.getMessage() + System.lineSeparator()
+                            + "no counterexample was written, since pagetwin replay cannot run a test's own actions and invariants",
+                    failure.getCause());
+        }
+        List<String> actions = new ArrayList<>(transformations());
+        if (chain.running() == RunningState.SUCCEEDED) {
+            actions.add(MmActions.ENDING);
+        }
+        return new DivergenceError(scenario, twin.ops(), divergence, actions);
+    }
+
+    @Override
+    public RunningState running() {
+        return state;
+    }
+
+    @Override
+    public List<String> transformations() {
+        return chain.transformations();
+    }
+
+    @Override
+    public List<Transformer<Twin>> transformers() {
+        return chain.transformers();
+    }
+
+    @Override
+    public ActionChain<Twin> withInvariant(@Nullable String label, Consumer<Twin> invariant) {
+        chain.withInvariant(label, invariant);
+        return this;
+    }
+
+    @Override
+    public ActionChain<Twin> peek(Consumer<? super Twin> peeker) {
+        chain.peek(peeker);
+        return this;
+    }
+
+    @Override
+    public Optional<Twin> finalState() {
+        return chain.finalState();
+    }
+
+    @Override
+    public String toString() {
+        return chain + " in " + scenario.preset().name();
+    }
+}

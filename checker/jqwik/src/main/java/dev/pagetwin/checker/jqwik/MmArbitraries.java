@@ -1,0 +1,195 @@
+package dev.pagetwin.checker.jqwik;
+
+import dev.pagetwin.checker.model.design.DesignPresets;
+import dev.pagetwin.checker.model.random.generate.Weights;
+import dev.pagetwin.checker.model.twin.Design;
+import dev.pagetwin.spec.Machine;
+import dev.pagetwin.spec.core.TaggedSwap.Address;
+import dev.pagetwin.spec.id.RacingAccess;
+import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.op.access.Load;
+import dev.pagetwin.spec.op.access.Stg;
+import dev.pagetwin.spec.op.access.Store;
+import dev.pagetwin.spec.op.access.TagHeap;
+import dev.pagetwin.spec.op.catalog.Ops;
+import dev.pagetwin.spec.op.compound.PteRace;
+import dev.pagetwin.spec.op.compound.Raced;
+import dev.pagetwin.spec.preset.Preset;
+import dev.pagetwin.spec.state.AccessFlag;
+import dev.pagetwin.spec.state.MmId;
+import dev.pagetwin.spec.state.Pte;
+import dev.pagetwin.spec.state.Va;
+import dev.pagetwin.spec.state.Vma;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import net.jqwik.api.Arbitraries;
+import net.jqwik.api.Arbitrary;
+import net.jqwik.api.Combinators;
+import net.jqwik.api.RandomDistribution;
+import net.jqwik.api.Tuple;
+import net.jqwik.api.Tuple.Tuple2;
+
+/**
+ * What jqwik draws for {@link MmActions}: the machine, and the arguments that fit a state. A result is empty if the state offers no choice.
+ *
+ * <p>Nothing here uses {@code flatMap}, which works only in jqwik's own threads.
+ */
+final class MmArbitraries {
+    /** An operation succeeds so many times as often as an allocation fails in it, or its folio is busy. */
+    private static final int SUCCESSES_PER_FAILURE = 5;
+
+    /** A step reads or writes one PTE about so often, if it unfolds a contpte block. */
+    private static final int MAX_PTE_ACCESSES = 4;
+
+    /** The weight of each preset, and also that which the presets with an operation share. */
+    private static final int PRESET_WEIGHT = 100;
+
+    private final boolean hasRaces;
+
+    /** Each kind of operation with its weight and all its arguments. The injected failures of a kind are listed apart. */
+    private final List<Tuple2<Integer, List<Op>>> kinds = new ArrayList<>();
+
+    /** A load or store, which may first have to fault its page in. */
+    record Access(MmId mm, Va va, Op op) {}
+
+    MmArbitraries(Preset preset, Predicate<Op> allowed) {
+        hasRaces = preset.hasRaces();
+        for (List<Op> kind : preset.alphabet()) {
+            addKind(
+                    SUCCESSES_PER_FAILURE,
+                    kind.stream()
+                            .filter(allowed.and(op -> !Weights.injectsFailure(op)))
+                            .toList());
+            addKind(
+                    1,
+                    kind.stream().filter(allowed.and(Weights::injectsFailure)).toList());
+        }
+    }
+
+    /** A small preset with a rare operation comes up more often, and for a store of saved tags so does one that swaps. */
+    static Arbitrary<Preset> presets(List<Preset> presets, Design design) {
+        Map<String, Long> smallPresetsWith = presets.stream()
+                .filter(Preset::isTiny)
+                .flatMap(preset -> preset.operations().stream())
+                .collect(Collectors.groupingBy(Function.identity(), Collectors.counting()));
+        List<Tuple2<Integer, Preset>> weighted = new ArrayList<>();
+        for (Preset preset : presets) {
+            long weight = PRESET_WEIGHT;
+            if (preset.isTiny()) {
+                weight += preset.operations().stream()
+                        .mapToLong(name -> PRESET_WEIGHT / smallPresetsWith.getOrDefault(name, 1L))
+                        .sum();
+            }
+            weighted.add(Tuple.of((int) (design.isStore() && preset.swapsOut() ? 2 * weight : weight), preset));
+        }
+        return Arbitraries.frequency(weighted);
+    }
+
+    /** The machines of a preset for a design: with more or fewer granules and tags, and on each of the design's CPUs. */
+    static Arbitrary<Preset> variants(Preset preset, Design design) {
+        return Combinators.combine(
+                        Arbitraries.of(DesignPresets.forRandomRuns(preset, design)), Arbitraries.of(design.cpus()))
+                .as((variant, cpu) -> variant.runsOnAnyCpu() ? variant.on(cpu) : variant);
+    }
+
+    private void addKind(int factor, List<Op> ops) {
+        if (!ops.isEmpty()) {
+            kinds.add(Tuple.of(factor * Weights.of(Ops.kindOf(ops.get(0))), ops));
+        }
+    }
+
+    /** Draws a kind that has a matching operation, and then one of those. So a kind with many arguments is no more likely than another. */
+    private Optional<Arbitrary<Op>> ops(Predicate<Op> condition) {
+        if (kinds.stream().noneMatch(kind -> kind.get2().stream().anyMatch(condition))) {
+            return Optional.empty();
+        }
+        Arbitrary<List<Op>> kind = Arbitraries.frequency(kinds)
+                .filter(Integer.MAX_VALUE, ops -> ops.stream().anyMatch(condition));
+        return Optional.of(
+                Combinators.combine(kind, between(0, Integer.MAX_VALUE)).as((ops, index) -> {
+                    List<Op> matching = ops.stream().filter(condition).toList();
+                    return matching.get(index % matching.size());
+                }));
+    }
+
+    Optional<Arbitrary<Op>> enabledOps(Machine m) {
+        return ops(op -> op.guard(m) == null);
+    }
+
+    /** Rejected operations, for a reason with at least this {@link Weights#interest}. */
+    Optional<Arbitrary<Op>> rejectedOps(Machine m, int minInterest) {
+        return ops(op -> Weights.interest(op.guard(m)) >= minInterest);
+    }
+
+    /** An enabled operation, with another CPU's access to a present PTE at some moment of it. */
+    Optional<Arbitrary<Raced>> racedOps(Machine m) {
+        Optional<Arbitrary<Address>> present =
+                addresses(m, at -> hasRaces && m.mm(at.mm()).present(at.va()) != null);
+        // The moment before a write comes after every read on which that write rests, and so finds the most.
+        Arbitrary<Boolean> beforeWrite = Arbitraries.frequency(Tuple.of(3, true), Tuple.of(1, false));
+        return present.map(addresses -> Combinators.combine(addresses, beforeWrite, between(1, MAX_PTE_ACCESSES))
+                        .as((at, isWrite, number) -> new PteRace(accessTo(m, at), at.mm(), at.va(), isWrite, number)))
+                .flatMap(races ->
+                        enabledOps(m).map(ops -> Combinators.combine(ops, races).as(Raced::new)));
+    }
+
+    /** Hardware makes a clean PTE dirty, and an old one young. Any other PTE can only be read, by GUP-fast. */
+    private static RacingAccess accessTo(Machine m, Address at) {
+        Pte.Present pte = m.mm(at.mm()).presentAt(at.va());
+        if (pte.prot().writable() && !pte.dirty()) {
+            return RacingAccess.STORE;
+        }
+        return pte.age() == AccessFlag.YOUNG ? RacingAccess.GUP : RacingAccess.LOAD;
+    }
+
+    /** A store of one tag, or the tags of a whole page as a heap has them. */
+    Optional<Arbitrary<Access>> tagStores(Machine m) {
+        Arbitrary<Integer> granules = between(0, m.bounds().granules() - 1);
+        Arbitrary<Integer> tags =
+                between(Math.min(1, m.bounds().tags() - 1), m.bounds().tags() - 1);
+        return addresses(m, at -> vma(m, at).mte() && vma(m, at).prot().writable())
+                .map(addresses -> Combinators.combine(addresses, granules, tags, Arbitraries.of(true, false))
+                        .as((at, granule, tag, isHeap) -> access(
+                                at,
+                                isHeap && granule > 0
+                                        ? new TagHeap(at.mm(), at.va(), granule + 1, tag)
+                                        : new Stg(at.mm(), at.va(), granule, tag))));
+    }
+
+    /** A store of the highest value, which differs from that of a new page if any does. */
+    Optional<Arbitrary<Access>> dataStores(Machine m) {
+        return addresses(m, at -> vma(m, at).prot().writable())
+                .map(addresses -> addresses.map(
+                        at -> access(at, new Store(at.mm(), at.va(), m.bounds().data() - 1))));
+    }
+
+    Optional<Arbitrary<Access>> faultingLoads(Machine m) {
+        return addresses(m, at -> vma(m, at).prot().readable() && m.mm(at.mm()).present(at.va()) == null)
+                .map(addresses -> addresses.map(at -> access(at, new Load(at.mm(), at.va()))));
+    }
+
+    /** The matching addresses that lie in a VMA. */
+    static Optional<Arbitrary<Address>> addresses(Machine m, Predicate<Address> condition) {
+        List<Address> matching = new ArrayList<>();
+        m.mms().forEach((mm, space) -> space.vmas().keys().forEach(va -> matching.add(new Address(mm, va))));
+        matching.removeIf(condition.negate());
+        return matching.isEmpty() ? Optional.empty() : Optional.of(Arbitraries.of(matching));
+    }
+
+    private static Arbitrary<Integer> between(int min, int max) {
+        return Arbitraries.integers().between(min, max).withDistribution(RandomDistribution.uniform());
+    }
+
+    private static Access access(Address at, Op op) {
+        return new Access(at.mm(), at.va(), op);
+    }
+
+    private static Vma vma(Machine m, Address at) {
+        return m.mm(at.mm()).vmas().at(at.va());
+    }
+}

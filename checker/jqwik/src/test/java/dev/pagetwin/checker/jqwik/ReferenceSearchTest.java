@@ -1,0 +1,152 @@
+package dev.pagetwin.checker.jqwik;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.pagetwin.checker.common.result.RunResult;
+import dev.pagetwin.checker.common.result.TestResult;
+import dev.pagetwin.checker.model.bug.SeededBug;
+import dev.pagetwin.checker.model.bug.SeededBugs;
+import dev.pagetwin.checker.model.bug.input.CexFiles;
+import dev.pagetwin.checker.model.cex.Counterexample;
+import dev.pagetwin.checker.model.cex.Counterexamples;
+import dev.pagetwin.checker.model.cex.Replay;
+import dev.pagetwin.checker.model.check.FileCheck;
+import dev.pagetwin.checker.model.design.Designs;
+import dev.pagetwin.checker.model.random.suite.SuitePart;
+import dev.pagetwin.checker.model.twin.Compare;
+import dev.pagetwin.checker.model.twin.Run;
+import dev.pagetwin.checker.model.twin.Watchdog;
+import dev.pagetwin.spec.op.catalog.OpKind;
+import java.nio.file.Path;
+import java.util.stream.Stream;
+import net.jqwik.api.Arbitrary;
+import net.jqwik.api.Example;
+import net.jqwik.api.ForAll;
+import net.jqwik.api.Property;
+import net.jqwik.api.PropertyDefaults;
+import net.jqwik.api.Provide;
+import net.jqwik.api.lifecycle.AddLifecycleHook;
+import net.jqwik.api.lifecycle.PropagationMode;
+
+/**
+ * Verifies the reference implementation with pagetwin's own engine, which reaches what the chains of {@link ImplementationTest} do not. Each
+ * property runs one {@link SuitePart}, and takes only its seed from jqwik. A failure names a counterexample file.
+ */
+@PropertyDefaults(tries = 1)
+@AddLifecycleHook(value = SeedFromEnvironment.class, propagateTo = PropagationMode.ALL_DESCENDANTS)
+class ReferenceSearchTest {
+    /** Every operation, in every preset and on machines of real size. */
+    @Property
+    void coreMm(@ForAll("anySeed") long seed) {
+        search(SuitePart.CORE_MM, seed);
+    }
+
+    /** The other correct stores of saved tags, and the repaired patch series. */
+    @Property
+    void tagStores(@ForAll("anySeed") long seed) {
+        search(SuitePart.TAG_STORES, seed);
+    }
+
+    /** Each kind of contpte, with racing hardware. */
+    @Property
+    void contpte(@ForAll("anySeed") long seed) {
+        search(SuitePart.CONTPTE, seed);
+    }
+
+    /** Unusual layouts of dynamic tag storage. */
+    @Property
+    void tagStorage(@ForAll("anySeed") long seed) {
+        search(SuitePart.TAG_STORAGE, seed);
+    }
+
+    /** Calls on any part of large folios and THPs, which may be shared, pinned, migrating or in swap. */
+    @Property
+    void largeFolios(@ForAll("anySeed") long seed) {
+        search(SuitePart.LARGE_FOLIOS, seed);
+    }
+
+    /** The code between core mm and a user's design. */
+    @Property
+    void hookAdapters(@ForAll("anySeed") long seed) {
+        search(SuitePart.HOOK_ADAPTERS, seed);
+    }
+
+    /** Core mm calls each hook where it should, with the right arguments. */
+    @Property
+    void hookCalls(@ForAll("anySeed") long seed) {
+        search(SuitePart.HOOK_CALLS, seed);
+    }
+
+    /** The fast loops at their edges, and bulk calls with shmem, contpte and tag storage. */
+    @Property
+    void bulkCalls(@ForAll("anySeed") long seed) {
+        search(SuitePart.BULK_CALLS, seed);
+    }
+
+    /** On plain memory the fast loops take every PTE, so the bulk calls really test them. */
+    @Property
+    void fastLoops(@ForAll("anySeed") long seed) {
+        search(SuitePart.FAST_LOOPS, seed);
+    }
+
+    /** States that were saved and restored, as in an exhaustive search. */
+    @Property
+    void snapshots(@ForAll("anySeed") long seed) {
+        search(SuitePart.SNAPSHOTS, seed);
+    }
+
+    /** The forms that data structures take on large machines. */
+    @Property
+    void sizeThresholds(@ForAll("anySeed") long seed) {
+        search(SuitePart.SIZE_THRESHOLDS, seed);
+    }
+
+    /** The implementation also models buggy designs, and must show their bugs and the harm as recorded. */
+    @Example
+    void seededBugsReproduce() {
+        assertThat(SeededBugs.ALL)
+                .filteredOn(bug -> !Watchdog.watch(() -> reproduces(bug)))
+                .extracting(SeededBug::id)
+                .as("seeded bugs that pagetwin replay does not reproduce")
+                .isEmpty();
+    }
+
+    private static boolean reproduces(SeededBug bug) {
+        Counterexample cex = CexFiles.read(bug.file()).counterexample();
+        return new Replay(Run::of).reproducesWithHarm(cex, bug.design(), Designs.reference());
+    }
+
+    /** The counterexamples of bugs that the implementation once had. To add one, copy its file to that directory. */
+    @Example
+    void fixedCounterexamplesPass() {
+        Path directory = Counterexamples.directory().resolve("fixed");
+        JunitCheck check = new JunitCheck("fixedCounterexamplesPass", FailureReport.DEFAULT_DIRECTORY);
+        RunResult result = check.run(
+                "replaying " + directory,
+                context -> new FileCheck(null, Compare.STATE, context).run(CexFiles.below(directory)));
+        assertThat(result.tests())
+                .filteredOn(TestResult::isSkipped)
+                .map(test -> test.name() + ": " + test.text())
+                .as("files whose steps the specification no longer takes, and which so test nothing")
+                .isEmpty();
+    }
+
+    @Example
+    void eachPartHasAProperty() {
+        assertThat(Stream.of(getClass().getDeclaredMethods())
+                        .filter(method -> method.isAnnotationPresent(Property.class))
+                        .map(method -> OpKind.kebab(method.getName()).replace('-', ' ')))
+                .containsExactlyInAnyOrderElementsOf(
+                        Stream.of(SuitePart.values()).map(SuitePart::text).toList());
+    }
+
+    private static void search(SuitePart part, long seed) {
+        new EngineRuns(op -> true, Integer.MAX_VALUE, FailureReport.DEFAULT_DIRECTORY)
+                .execute("testing " + part.text(), part.runs(seed));
+    }
+
+    @Provide
+    Arbitrary<Long> anySeed() {
+        return EngineRuns.SEEDS;
+    }
+}
