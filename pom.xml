@@ -604,7 +604,7 @@
       </properties>
     </profile>
     <profile>
-      <!-- Adds the slow tests, the Checker Framework, and the checks of format, style, javadoc and dependencies: mvn -B verify -Pfull -->
+      <!-- Adds the slow tests, and the checks of nullness, format, style, javadoc and dependencies: mvn -B verify -Pfull -->
       <id>full</id>
       <activation>
         <property>

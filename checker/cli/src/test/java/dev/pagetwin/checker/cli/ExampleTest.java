@@ -31,6 +31,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.opentest4j.TestAbortedException;
+import outside.FewSlots;
 
 /** Tests the template project {@code checker/example}. */
 class ExampleTest {
@@ -53,12 +54,13 @@ class ExampleTest {
         }
     }
 
-    @Test
+    @ParameterizedTest
+    @ValueSource(strings = {"randomRunsAgree", "knownScenariosPass"})
     @Tag("slow")
-    void theContractFailsAndThePrintedCommandReplaysIt(@TempDir Path temp) throws Exception {
+    void theContractFailsAndThePrintedCommandReplaysIt(String test, @TempDir Path temp) throws Exception {
         try (URLClassLoader loader =
                 new URLClassLoader(new URL[] {classes.toUri().toURL()}, ExampleTest.class.getClassLoader())) {
-            assertThatItsCommandReplays(Jqwik.run(loader.loadClass("example.ByAddressTest"), "randomRunsAgree", temp)
+            assertThatItsCommandReplays(Jqwik.run(loader.loadClass("example.ByAddressTest"), test, temp)
                     .failure());
         }
     }
@@ -144,7 +146,28 @@ class ExampleTest {
     @Tag("slow")
     void correctDesignPasses(@TempDir Path temp) {
         assertThat(Jqwik.run(Correct.class, "randomRunsAgree", temp).failure()).isNull();
+        assertThat(Jqwik.run(Correct.class, "searchAgrees", temp).failure()).isNull();
         assertThat(Jqwik.run(Correct.class, "everyStateAgrees", temp).failure()).isNull();
+        assertThat(Jqwik.run(Correct.class, "knownScenariosPass", temp).skipped())
+                .isTrue();
+    }
+
+    /** The chains run only on small machines. */
+    @Test
+    @Tag("slow")
+    void theSearchOfTheContractFindsABugOfARealSize(@TempDir Path temp) {
+        assertThat(Jqwik.run(WithFewSlots.class, "randomRunsAgree", temp).failure())
+                .isNull();
+        assertThat(Jqwik.run(WithFewSlots.class, "searchAgrees", temp).failure())
+                .contains("FewSlots crashes", "to replay: ");
+    }
+
+    @PropertyDefaults(tries = 20)
+    static class WithFewSlots extends LockstepContract {
+        @Override
+        protected Class<? extends ArchHooks> design() {
+            return FewSlots.class;
+        }
     }
 
     @ParameterizedTest

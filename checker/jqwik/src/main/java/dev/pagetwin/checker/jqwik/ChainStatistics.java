@@ -4,20 +4,21 @@ import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.model.design.UserDesign;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.Observer;
+import dev.pagetwin.checker.model.twin.Twin;
 import dev.pagetwin.checker.model.twin.coverage.Coverage;
 import dev.pagetwin.checker.model.twin.ending.RunEnding;
-import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.op.catalog.OpKind;
 import dev.pagetwin.spec.preset.Preset;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import net.jqwik.api.lifecycle.Lifespan;
 import net.jqwik.api.lifecycle.Store;
 import net.jqwik.api.statistics.Statistics;
@@ -30,11 +31,13 @@ final class ChainStatistics {
 
     private static final String REJECTED = "(rejected)";
 
-    private final Coverage coverage = new Coverage();
     private final List<String> presetOfEachRun = new ArrayList<>();
     private final Set<String> requiredPresets = new LinkedHashSet<>();
     private final Set<String> requiredOperations = new LinkedHashSet<>();
     private final Set<String> notes = new LinkedHashSet<>();
+
+    /** The steps of each design, by its name. */
+    private final Map<String, Coverage> steps = new LinkedHashMap<>();
 
     /** The designs whose coverage is judged, by name. A provider may load one anew for each try. */
     private final Map<String, Set<Design>> designs = new LinkedHashMap<>();
@@ -67,8 +70,11 @@ final class ChainStatistics {
 
     /** A PASS then needs each {@code @Sometimes} of the design, and says which of its lines have run. */
     void judge(Design design) {
-        String name = design instanceof UserDesign own ? own.fullName() : design.name();
-        designs.computeIfAbsent(name, key -> new LinkedHashSet<>()).add(design);
+        designs.computeIfAbsent(nameOf(design), key -> new LinkedHashSet<>()).add(design);
+    }
+
+    private static String nameOf(Design design) {
+        return design instanceof UserDesign own ? own.fullName() : design.name();
     }
 
     /** Requires a run in each preset, and an effect of each kind of operation. */
@@ -82,15 +88,23 @@ final class ChainStatistics {
     }
 
     /** Counts a "chain" or a "run", and returns the observer that counts its steps. */
-    Observer start(String runUnit, Preset preset) {
+    Observer start(String runUnit, Design design, Preset preset) {
         unit = runUnit;
         presetOfEachRun.add(preset.name());
-        return coverage;
+        return steps.computeIfAbsent(nameOf(design), key -> new Coverage());
     }
 
-    /** Takes note of the last state of a run that has passed. */
-    void ended(Machine last) {
-        if (!RunEnding.leftOver(last).isEmpty()) {
+    private Coverage total() {
+        Coverage total = new Coverage();
+        steps.values().forEach(total::add);
+        return total;
+    }
+
+    /** Takes note of how a run has ended. A property can pass though a chain has failed, if it catches the error. */
+    void ended(Twin twin) {
+        if (twin.divergence() != null) {
+            addNote("some " + unit + "s diverged, and the test has caught or expected that");
+        } else if (!RunEnding.leftOver(twin.machine()).isEmpty()) {
             addNote("the restrictions kept some " + unit + "s from reading back and freeing all their pages");
         }
     }
@@ -103,7 +117,7 @@ final class ChainStatistics {
     void publish() {
         presetOfEachRun.forEach(
                 preset -> Statistics.label(LockstepChains.PRESETS).collect(preset));
-        coverage.operations().forEach((operation, counts) -> {
+        total().operations().forEach((operation, counts) -> {
             collect(operation, counts.taken() + counts.failed());
             collect(REJECTED, counts.rejections());
         });
@@ -120,32 +134,30 @@ final class ChainStatistics {
         if (!hasStarted()) {
             return expectsRuns ? List.of("no step ran; call run() on the chain") : List.of();
         }
-        if (coverage.operations().keySet().stream().noneMatch(this::tookEffect)) {
+        Set<String> effective = new HashSet<>();
+        total().operations().forEach((name, counts) -> {
+            if (counts.taken() + counts.failed() > 0) {
+                effective.add(name);
+            }
+        });
+        if (effective.isEmpty()) {
             return List.of("no step took effect; allow more operations");
         }
         List<String> gaps = new ArrayList<>();
-        addGap(
-                gaps,
-                "presets in which no " + unit + " ran: ",
-                requiredPresets.stream().filter(preset -> !presetOfEachRun.contains(preset)));
-        addGap(
-                gaps,
-                "operations that never took effect: ",
-                requiredOperations.stream().filter(operation -> !tookEffect(operation)));
-        if (!designs.isEmpty()) {
-            addGap(gaps, "no " + unit + " met @Sometimes ", coverage.conditionsNeverMet().stream());
-        }
-        designs.values().forEach(loads -> gaps.addAll(loads.iterator().next().untested()));
+        addGap(gaps, "presets in which no " + unit + " ran: ", requiredPresets, presetOfEachRun);
+        addGap(gaps, "operations that never took effect: ", requiredOperations, effective);
+        addGap(gaps, "designs on which no " + unit + " ran: ", designs.keySet(), steps.keySet());
+        designs.forEach((name, loads) -> {
+            List<String> neverMet = steps.getOrDefault(name, new Coverage()).conditionsNeverMet();
+            addGap(gaps, "no " + unit + " met @Sometimes ", neverMet, List.of());
+            gaps.addAll(loads.iterator().next().untested());
+        });
         return gaps;
     }
 
-    private boolean tookEffect(String operation) {
-        Coverage.Counts counts = coverage.operations().get(operation);
-        return counts != null && counts.taken() + counts.failed() > 0;
-    }
-
-    private static void addGap(List<String> gaps, String problem, Stream<String> missing) {
-        String names = missing.collect(Collectors.joining(", "));
+    private static void addGap(
+            List<String> gaps, String problem, Collection<String> required, Collection<String> reached) {
+        String names = required.stream().filter(name -> !reached.contains(name)).collect(Collectors.joining(", "));
         if (!names.isEmpty()) {
             gaps.add(problem + names);
         }
@@ -153,12 +165,13 @@ final class ChainStatistics {
 
     /** How much has run. */
     String summary() {
-        return Phrases.count(presetOfEachRun.size(), unit) + " with " + Phrases.count(coverage.steps(), "step") + " in "
+        return Phrases.count(presetOfEachRun.size(), unit) + " with " + Phrases.count(total().steps(), "step") + " in "
                 + Phrases.count(Set.copyOf(presetOfEachRun).size(), "preset");
     }
 
     /** The further lines of a PASS. */
     List<String> notes() {
+        Coverage coverage = total();
         List<String> lines = new ArrayList<>(notes);
         for (Set<Design> loads : designs.values()) {
             Design first = loads.iterator().next();

@@ -20,8 +20,11 @@ import dev.pagetwin.spec.op.Op;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
+import java.util.function.Predicate;
 import net.jqwik.api.lifecycle.AroundPropertyHook;
+import net.jqwik.api.lifecycle.FalsifiedSample;
 import net.jqwik.api.lifecycle.PropagationMode;
 import net.jqwik.api.lifecycle.PropertyExecutionResult;
 import net.jqwik.api.lifecycle.PropertyExecutor;
@@ -50,7 +53,7 @@ public final class CounterexampleHook implements AroundPropertyHook {
         if (thrown instanceof UnshrunkFailure failure) {
             return result.mapToFailed(new JunitCheck(context.label(), statistics.reports()).errorOf(failure));
         }
-        DivergenceError error = divergenceIn(thrown);
+        DivergenceError error = divergenceIn(result);
         if (thrown == null || error == null) {
             return result;
         }
@@ -64,11 +67,20 @@ public final class CounterexampleHook implements AroundPropertyHook {
         return result.mapToFailed(finished);
     }
 
-    private static @Nullable DivergenceError divergenceIn(@Nullable Throwable thrown) {
+    private static @Nullable DivergenceError divergenceIn(PropertyExecutionResult result) {
+        Throwable thrown = result.throwable().orElse(null);
         Set<Throwable> seen = new HashSet<>();
         for (Throwable cause = thrown; cause != null && seen.add(cause); cause = cause.getCause()) {
             if (cause instanceof DivergenceError error) {
                 return error;
+            }
+        }
+        // An assertion library may have put only the text of the error into its own.
+        Optional<FalsifiedSample> sample =
+                result.shrunkSample().map(FalsifiedSample.class::cast).or(result::originalSample);
+        for (Object parameter : sample.map(FalsifiedSample::parameters).orElse(List.of())) {
+            if (parameter instanceof LockstepChain chain && chain.divergence() != null) {
+                return chain.divergence();
             }
         }
         return null;
@@ -83,7 +95,9 @@ public final class CounterexampleHook implements AroundPropertyHook {
             }
             Heartbeat progress = Heartbeat.start("minimising the failure of " + name);
             RandomSearch.Found found = new RandomSearch.Found(s.preset(), error.ops, error.divergence);
-            Counterexample cex = new Hunt(seed, progress).chain(s.design(), s.compare(), found, s.allowed());
+            // The steps of a user's own action are not restricted.
+            Predicate<Op> allowed = s.allowed().or(Set.copyOf(error.ops)::contains);
+            Counterexample cex = new Hunt(seed, progress).chain(s.design(), s.compare(), found, allowed);
             return repeats(s.in(s.preset().withBounds(cex.bounds())), cex.ops(), FailureIdentity.of(cex.divergence()))
                     ? report(cex, error, seed)
                     : notRepeated(error);

@@ -33,7 +33,7 @@ record EngineRuns(Predicate<Op> allowed, int maxSteps, Path reports) {
         Watchdog.watch(() -> {
             for (PlannedRun planned : runs) {
                 progress.requested();
-                LiveRun run = new LiveRun(planned.boot(statistics.start("run", planned.preset())))
+                LiveRun run = new LiveRun(planned.boot(statistics.start("run", planned.design(), planned.preset())))
                         .restrictedTo(allowed)
                         .limitedTo(Math.min(maxSteps, planned.maxSteps()));
                 RandomSearch.Found found = planned.execute(run);
@@ -42,7 +42,7 @@ record EngineRuns(Predicate<Op> allowed, int maxSteps, Path reports) {
                             new Scenario(planned.design(), found.preset(), planned.compare(), allowed, reports);
                     throw new DivergenceError(scenario, found.ops(), found.divergence(), List.of());
                 }
-                statistics.ended(run.machine());
+                statistics.ended(run.twin());
             }
             return runs;
         });

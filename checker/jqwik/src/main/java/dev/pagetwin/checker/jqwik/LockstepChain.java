@@ -17,18 +17,22 @@ final class LockstepChain implements ActionChain<Twin> {
     private final ActionChain<Twin> chain;
     private final Scenario scenario;
     private final Consumer<Twin> ending;
+    private final Consumer<Twin> afterRun;
+    private @Nullable DivergenceError divergence;
     private volatile RunningState state = RunningState.NOT_RUN;
 
-    LockstepChain(ActionChain<Twin> chain, Scenario scenario, Consumer<Twin> ending) {
+    /** @param afterRun gets the twin of a run that has passed or diverged */
+    LockstepChain(ActionChain<Twin> chain, Scenario scenario, Consumer<Twin> ending, Consumer<Twin> afterRun) {
         this.chain = chain.withInvariant(LockstepChain::requireAgreement);
         this.scenario = scenario;
         this.ending = ending;
+        this.afterRun = afterRun;
     }
 
     private static void requireAgreement(Twin twin) {
-        Divergence divergence = twin.divergence();
-        if (divergence != null) {
-            throw new AssertionError(divergence.summary());
+        Divergence found = twin.divergence();
+        if (found != null) {
+            throw new AssertionError(found.summary());
         }
     }
 
@@ -45,6 +49,7 @@ final class LockstepChain implements ActionChain<Twin> {
             ending.accept(twin);
             requireAgreement(twin);
             state = RunningState.SUCCEEDED;
+            afterRun.accept(twin);
             return twin;
         } catch (AssertionError e) {
             // jqwik makes a failure of all that an action throws.
@@ -57,8 +62,8 @@ final class LockstepChain implements ActionChain<Twin> {
     }
 
     private AssertionError explain(AssertionError failure, Twin twin) {
-        Divergence divergence = twin.divergence();
-        if (divergence == null) {
+        Divergence found = twin.divergence();
+        if (found == null) {
             return new AssertionError(
                     failure.getMessage() + System.lineSeparator()
                             + "no counterexample was written, since pagetwin replay cannot run a test's own actions and invariants",
@@ -68,7 +73,16 @@ final class LockstepChain implements ActionChain<Twin> {
         if (chain.running() == RunningState.SUCCEEDED) {
             actions.add(MmActions.ENDING);
         }
-        return new DivergenceError(scenario, twin.ops(), divergence, actions);
+        afterRun.accept(twin);
+        DivergenceError error = new DivergenceError(scenario, twin.ops(), found, actions);
+        divergence = error;
+        return error;
+    }
+
+    /** The divergence of this run, even if the property has thrown another error for it; or null. */
+    @Nullable
+    DivergenceError divergence() {
+        return divergence;
     }
 
     @Override
@@ -101,6 +115,17 @@ final class LockstepChain implements ActionChain<Twin> {
     @Override
     public Optional<Twin> finalState() {
         return chain.finalState();
+    }
+
+    /** jqwik reports the actions of a chain that has run only if its class has an {@code equals} of its own. */
+    @Override
+    public boolean equals(@Nullable Object other) {
+        return this == other;
+    }
+
+    @Override
+    public int hashCode() {
+        return System.identityHashCode(this);
     }
 
     @Override

@@ -61,6 +61,7 @@ import org.apiguardian.api.API;
  * <p>jqwik shrinks a failing chain, and pagetwin minimises its steps. The property's failure shows both, and names a counterexample file
  * and the command that replays it. That includes the failure of an {@code @Always} method of the design. {@link #withAction} and {@link
  * ActionChain#withInvariant} add your own code. Its failure gets no file, since {@code pagetwin replay} cannot run your test.
+ * An invariant is checked after each action. To check the state after the ending, take the result of {@code run()}.
  *
  * <p>Instances are immutable: each option returns a copy.
  */
@@ -207,7 +208,8 @@ public final class LockstepChains implements Arbitrary<ActionChain<Twin>> {
 
     /**
      * Adds an action of your own. The steps that it takes with {@link Twin#step} are checked and recorded like any others, but are not
-     * restricted. jqwik may remove earlier actions, so it should be able to run in any state.
+     * restricted. The machine differs from try to try, and jqwik may remove earlier actions. So take ids from {@code
+     * twin.machine().bounds()}, and expect any state.
      *
      * @param weight how often jqwik picks it: a single step has 30, and "swap out" has 10
      * @throws BadInput if the weight is not positive
@@ -267,7 +269,7 @@ public final class LockstepChains implements Arbitrary<ActionChain<Twin>> {
     /** @throws BadInput if the restrictions leave no operation */
     @Override
     public RandomGenerator<ActionChain<Twin>> generator(int genSize) {
-        ChainStatistics statistics = prepareStatistics(hasNamedPresets() ? presets : List.of());
+        ChainStatistics statistics = prepareStatistics();
         if (!isBesideSearch) {
             statistics.addNote(
                     "left out: real sizes, known counterexamples and exhaustive searches; LockstepContract has those");
@@ -295,18 +297,17 @@ public final class LockstepChains implements Arbitrary<ActionChain<Twin>> {
                 machine.bounds(),
                 design,
                 compare,
-                boots.incrementAndGet() == 1 ? statistics.start("chain", machine) : Observer.NONE));
+                boots.incrementAndGet() == 1 ? statistics.start("chain", design, machine) : Observer.NONE));
         for (Tuple2<Integer, Action<Twin>> own : ownActions) {
             chains = chains.withAction(own.get1(), own.get2());
         }
-        Consumer<Twin> ending = twin -> {
-            actions.end(twin);
+        Scenario scenario = new Scenario(design, machine, compare, allowed, reports);
+        Consumer<Twin> afterRun = twin -> {
             if (boots.get() == 1) {
-                statistics.ended(twin.machine());
+                statistics.ended(twin);
             }
         };
-        return chains.map(
-                chain -> new LockstepChain(chain, new Scenario(design, machine, compare, allowed, reports), ending));
+        return chains.map(chain -> new LockstepChain(chain, scenario, actions::end, afterRun));
     }
 
     @Override
@@ -321,7 +322,7 @@ public final class LockstepChains implements Arbitrary<ActionChain<Twin>> {
 
     /** Prepares a test that runs pagetwin's own engine, with the same restrictions. */
     EngineRuns engine() {
-        prepareStatistics(presets);
+        prepareStatistics();
         return new EngineRuns(allowed, maxSteps, reports);
     }
 
@@ -329,7 +330,7 @@ public final class LockstepChains implements Arbitrary<ActionChain<Twin>> {
         return !asked.equals(Presets.forRandomTests());
     }
 
-    private ChainStatistics prepareStatistics(List<Preset> requiredPresets) {
+    private ChainStatistics prepareStatistics() {
         if (Ops.KINDS.stream().noneMatch(this::canTake)) {
             throw new BadInput("operations: found none that is allowed, expected at least one");
         }
@@ -343,7 +344,7 @@ public final class LockstepChains implements Arbitrary<ActionChain<Twin>> {
             DesignPresets.notes(asked, design).forEach(statistics::addNote);
             if (fullCoverage) {
                 statistics.require(
-                        requiredPresets,
+                        hasNamedPresets() ? presets : List.of(),
                         Ops.KINDS.stream().filter(this::canTake).toList());
             }
         }

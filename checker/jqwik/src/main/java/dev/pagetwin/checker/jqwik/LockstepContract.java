@@ -43,7 +43,7 @@ public abstract class LockstepContract {
 
     private static final Path DEFAULT_LITMUS_TESTS = Path.of("src", "test", "litmus");
 
-    /** The runs of the search, with its replays. For hooks, they include each real size and all exhaustive runs. */
+    /** The runs of the search. It begins with the replays, which count for its coverage. For hooks, they include each real size and all exhaustive runs. */
     private static final int RUNS = 2_000;
 
     /** Small presets in which swap, tag storage and contpte each meet fork, mremap, mprotect, zap and migration. */
@@ -125,7 +125,7 @@ public abstract class LockstepContract {
         settings.engine()
                 .execute(
                         "replaying " + Phrases.count(schedule.replays(), "scenario"),
-                        runs(schedule, 0, schedule.replays(), 0));
+                        runs(schedule, schedule.replays(), 0));
     }
 
     /**
@@ -138,14 +138,14 @@ public abstract class LockstepContract {
     public void searchAgrees(@ForAll(EngineRuns.SEEDS_PROVIDER) long seed) {
         LockstepChains settings = chains();
         RunSchedule schedule = settings.schedule();
-        settings.engine().execute("searching with pagetwin's engine", runs(schedule, schedule.replays(), RUNS, seed));
+        settings.engine().execute("searching with pagetwin's engine", runs(schedule, RUNS, seed));
         ChainStatistics.current().addNote("real sizes: " + schedule.describeWaves(RUNS));
         ChainStatistics.current().addNote("exhaustive: " + schedule.describeExhausted(RUNS));
     }
 
-    private static List<PlannedRun> runs(RunSchedule schedule, int first, int end, long seed) {
+    private static List<PlannedRun> runs(RunSchedule schedule, int count, long seed) {
         Random seeds = new Random(seed);
-        return IntStream.range(first, end)
+        return IntStream.range(0, count)
                 .mapToObj(number -> schedule.run(number, seeds.nextLong()))
                 .toList();
     }

@@ -32,7 +32,7 @@ import net.jqwik.api.state.Transformer;
 
 /**
  * The state machine that jqwik runs on a {@link Twin}. An action looks at the specification's state, lets jqwik draw what to do there,
- * and takes one or more steps on both the specification and the implementation.
+ * and takes one or more steps on both the specification and the implementation. A {@link Goal} gives those steps, one for each state.
  *
  * <p>jqwik shrinks a chain by removing actions. So each action can run in any state: a step that is no longer possible is rejected by
  * both sides. Arguments are not shrunk, since jqwik would then draw all later actions anew.
@@ -134,7 +134,7 @@ final class MmActions {
     }
 
     private Action.Dependent<Twin> onFolio(String name, Function<Pfn, Goal> work) {
-        return twin -> orNothing(foliosFor(work, twin.machine()), at -> transformer(name, at, work));
+        return twin -> orNothing(foliosFor(work, twin.machine()), at -> workAt(name, at, work));
     }
 
     /** The work stops half-way, so the next actions race with its later steps. */
@@ -143,7 +143,7 @@ final class MmActions {
         return twin -> orNothing(
                 foliosFor(work, twin.machine())
                         .map(addresses -> Combinators.combine(addresses, steps).as(Tuple::of)),
-                drawn -> transformer(
+                drawn -> workAt(
                         drawn.get2() + " steps to " + name,
                         drawn.get1(),
                         page -> work.apply(page).firstSteps(drawn.get2())));
@@ -154,7 +154,7 @@ final class MmActions {
     }
 
     /** The action names an address and not a frame, so that it keeps its meaning when jqwik removes earlier actions. */
-    private Transformer<Twin> transformer(String name, Address at, Function<Pfn, Goal> work) {
+    private Transformer<Twin> workAt(String name, Address at, Function<Pfn, Goal> work) {
         return Transformer.mutate(name + " " + text(at), twin -> resume(twin).reach(atFolio(twin.machine(), at, work)));
     }
 
@@ -180,7 +180,7 @@ final class MmActions {
                         : transformer("finish all work", kernel::finish));
     }
 
-    // ---- From goals, which give the next step in each state, to jqwik's transformers
+    // ---- From goals to jqwik's transformers
 
     private Goal whole(Op first) {
         return only(first).then(kernel.finish());
@@ -218,7 +218,10 @@ final class MmActions {
         return "mm=" + at.mm() + " va=" + at.va();
     }
 
-    /** jqwik keeps the later actions only if the one that it removes has changed nothing. So we say that of every action. */
+    /**
+     * When jqwik removes an action that has changed the state, it draws all later actions anew, which seldom keeps the failure. Ours can
+     * run in any state, so this detector reports no change. jqwik still runs each shorter chain before it accepts it.
+     */
     private static final class KeepLaterActions implements ChangeDetector<Twin> {
         @Override
         public void before(Twin twin) {}

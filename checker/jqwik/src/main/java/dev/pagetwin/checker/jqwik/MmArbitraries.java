@@ -37,16 +37,17 @@ import net.jqwik.api.Tuple.Tuple2;
 /**
  * What jqwik draws for {@link MmActions}: the machine, and the arguments that fit a state. A result is empty if the state offers no choice.
  *
- * <p>Nothing here uses {@code flatMap}, which works only in jqwik's own threads.
+ * <p>A draw that depends on another would use {@link Arbitrary#flatMap}. But that works only in jqwik's own threads, and a chain must also
+ * run in the watchdog's, or from {@code sample()}.
  */
 final class MmArbitraries {
-    /** An operation succeeds so many times as often as an allocation fails in it, or its folio is busy. */
+    /** The ratio of an operation's weight to that of its injected failures, such as a failed allocation. */
     private static final int SUCCESSES_PER_FAILURE = 5;
 
-    /** A step reads or writes one PTE about so often, if it unfolds a contpte block. */
+    /** A race comes before one of the step's first few accesses to the PTE. Few steps make more. */
     private static final int MAX_PTE_ACCESSES = 4;
 
-    /** The weight of each preset, and also that which the presets with an operation share. */
+    /** Each preset has this weight. Each operation adds as much again, divided among the small presets that have it. */
     private static final int PRESET_WEIGHT = 100;
 
     private final boolean hasRaces;
@@ -108,6 +109,7 @@ final class MmArbitraries {
         if (kinds.stream().noneMatch(kind -> kind.get2().stream().anyMatch(condition))) {
             return Optional.empty();
         }
+        // The filter ends, since some kind matches. The index is drawn before the number of matches is known.
         Arbitrary<List<Op>> kind = Arbitraries.frequency(kinds)
                 .filter(Integer.MAX_VALUE, ops -> ops.stream().anyMatch(condition));
         return Optional.of(

@@ -26,7 +26,8 @@ public final class VerdictHook implements AroundPropertyHook {
         ChainStatistics statistics = ChainStatistics.ofProperty();
         // The tests of a contract without a chain print their own verdicts.
         AtomicBoolean reported = new AtomicBoolean(isCheckOfContract(context.targetMethod()));
-        boolean wantsTables = context.findAnnotation(StatisticsReport.class).isPresent()
+        boolean wantsTables = !context.findRepeatableAnnotations(StatisticsReport.class)
+                        .isEmpty()
                 || !context.findAnnotationsInContainer(StatisticsReport.class).isEmpty();
         boolean hasOnlyChain = takesAtMostAChain(context.targetMethod());
         context.wrapReporter(shown -> new QuietReporter(

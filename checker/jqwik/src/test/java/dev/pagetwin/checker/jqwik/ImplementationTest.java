@@ -25,25 +25,25 @@ import net.jqwik.api.state.ActionChain;
 class ImplementationTest {
     @Property
     void followsTheSpecification(@ForAll("reference") ActionChain<Twin> chain) {
-        // The watchdog makes a failure of an endless loop.
+        // The watchdog makes a failure of an endless loop in the reference. A user's design needs none.
         Watchdog.watch(chain::run);
     }
 
-    @Property(seed = "5")
+    @Property(seed = "15")
     @ShrinksTo(breaks = "ProgramReadsItsTags", chain = """
-            mmap mm=A va=v0 len=1 prot=rw mte=yes
-            fault and stg mm=A va=v0 granule=0 tag=1
-            swap out mm=A va=v0
-            swapoff and unuse mm=A va=v0
+            step mmap mm=A va=v1 len=1 prot=rw mte=yes
+            fault and stg mm=A va=v1 granule=2 tag=8
+            swap out mm=A va=v1
+            swapoff and unuse mm=A va=v1
             """)
     void findsTagsLostAfterUnusePte(@ForAll("unuseBug") ActionChain<Twin> chain) {
         chain.run();
     }
 
-    @Property(seed = "6")
+    @Property(seed = "5")
     @ShrinksTo(breaks = "NoLeakedTagStorage", chain = """
-            step mmap mm=A va=v0 len=1 prot=rw mte=yes
-            fault and stg mm=A va=v0 granule=223 tag=d
+            mmap mm=A va=v0 len=1 prot=rw mte=yes
+            fault and stg mm=A va=v0 granule=2 tag=5
             swap out mm=A va=v0
             munmap mm=A va=v0 len=1
             """)
@@ -53,10 +53,10 @@ class ImplementationTest {
 
     @Property(seed = "6")
     @ShrinksTo(breaks = "ContpteBlockIsWhole", chain = """
-            step mmap mm=A va=v0 len=2 prot=rw mte=no
+            mmap mm=A va=v0 len=2 prot=rw mte=no
             step large.fault mm=A va=v0 order=1 page=p0
             step mremap mm=A va=v0 len=2 size=2 to=v2
-            step mremap.move-pte mm=A table=ok
+            mremap.move-pte mm=A table=ok
             """)
     void findsContpteBlockBrokenAfterMremap(@ForAll("mremapBug") ActionChain<Twin> chain) {
         chain.run();

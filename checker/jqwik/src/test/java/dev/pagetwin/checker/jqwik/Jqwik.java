@@ -95,7 +95,8 @@ public final class Jqwik {
                 .sample();
         Scenario scenario =
                 new Scenario(design, preset, Compare.REFINEMENT, op -> true, FailureReport.DEFAULT_DIRECTORY);
-        return catchThrowable(new LockstepChain(chain, scenario, twin -> RunEnding.end(new LiveRun(twin)))::run)
+        return catchThrowable(
+                        new LockstepChain(chain, scenario, twin -> RunEnding.end(new LiveRun(twin)), twin -> {})::run)
                 instanceof DivergenceError;
     }
 }

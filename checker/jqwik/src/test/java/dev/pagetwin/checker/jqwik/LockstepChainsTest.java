@@ -3,6 +3,7 @@ package dev.pagetwin.checker.jqwik;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
 import dev.pagetwin.checker.model.bug.SeededBug;
 import dev.pagetwin.checker.model.bug.SeededBugs;
@@ -14,11 +15,13 @@ import dev.pagetwin.checker.model.cex.Replay;
 import dev.pagetwin.checker.model.design.Designs;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.LiveRun;
+import dev.pagetwin.checker.model.twin.Observer;
 import dev.pagetwin.checker.model.twin.Run;
 import dev.pagetwin.checker.model.twin.Twin;
 import dev.pagetwin.checker.model.twin.ending.RunEnding;
 import dev.pagetwin.impl.arch.DesignHooks;
 import dev.pagetwin.spec.Machine;
+import dev.pagetwin.spec.Result;
 import dev.pagetwin.spec.id.Prot;
 import dev.pagetwin.spec.id.RacingAccess;
 import dev.pagetwin.spec.op.Op;
@@ -26,6 +29,8 @@ import dev.pagetwin.spec.op.SavesTags;
 import dev.pagetwin.spec.op.catalog.Ops;
 import dev.pagetwin.spec.op.compound.Raced;
 import dev.pagetwin.spec.op.vma.Mmap;
+import dev.pagetwin.spec.preset.Preset;
+import dev.pagetwin.spec.preset.Presets;
 import dev.pagetwin.spec.state.MmId;
 import dev.pagetwin.spec.state.Va;
 import java.io.IOException;
@@ -322,6 +327,55 @@ class LockstepChainsTest {
                 Action.just(Transformer.mutate("my steps", twin -> known.forEach(new LiveRun(twin)::take)));
         assertThat(run(buggy(PRESET).withAction(1_000, allSteps)).failure()).containsPattern(":\\R  my steps\\R\\R");
         assertThat(Counterexamples.load(file()).ops()).hasSameSizeAs(known);
+    }
+
+    @Test
+    void aUsersActionMayTakeAStepThatTheRestrictionRulesOut() throws Exception {
+        Op mmap = Counterexamples.load(SeededBugs.named(BUG).file()).ops().get(0);
+        run(buggy(PRESET)
+                .without("mmap")
+                .withAction(30, Action.just(Transformer.mutate("my mmap", twin -> twin.step(mmap)))));
+        assertThat(Counterexamples.load(file()).ops()).startsWith(mmap);
+    }
+
+    @Test
+    void aDivergenceBehindAnotherErrorGetsItsFile() {
+        run("fixedSeed", buggy(PRESET), chain -> assertThatCode(chain::run).doesNotThrowAnyException());
+        assertThat(file()).exists();
+    }
+
+    @Test
+    void jqwikReportsTheActionsWhenThePropertyFailsAfterTheRun() {
+        Consumer<ActionChain<Twin>> noSteps =
+                chain -> assertThat(chain.run().ops()).isEmpty();
+        assertThat(run("fixedSeed", LockstepChains.of("mte", "tiny-swap"), noSteps)
+                        .report())
+                .containsPattern("SUCCEEDED]: .*mmap");
+    }
+
+    @Test
+    void eachDesignOfAPropertyNeedsAChainAndItsOwnConditions() {
+        ChainStatistics statistics = new ChainStatistics();
+        Preset preset = Presets.get("tiny-swap");
+        List.of("mte", "mte-slab", "mte-compressed").forEach(name -> statistics.judge(Designs.named(name)));
+        Observer first = statistics.start("chain", Designs.named("mte"), preset);
+        first.stepped(Machine.boot(preset.bounds()), preset.alphabet().get(0).get(0), Result.OK);
+        first.sometimes("savesTags", true);
+        statistics.start("chain", Designs.named("mte-slab"), preset).sometimes("savesTags", false);
+        assertThat(statistics.gaps())
+                .containsExactly("designs on which no chain ran: mte-compressed", "no chain met @Sometimes savesTags");
+    }
+
+    @Test
+    void aPassSaysWhatItLeftOutAndThatADivergenceWasCaught() {
+        List<ChainStatistics> seen = new ArrayList<>();
+        run("fixedSeed", buggy(PRESET), chain -> {
+            seen.add(ChainStatistics.current());
+            catchThrowable(chain::run);
+        });
+        assertThat(seen.get(0).notes())
+                .anyMatch(note -> note.startsWith("left out: real sizes"))
+                .anyMatch(note -> note.startsWith("some chains diverged"));
     }
 
     @Test
