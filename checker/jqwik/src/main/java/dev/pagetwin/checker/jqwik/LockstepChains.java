@@ -1,18 +1,14 @@
 package dev.pagetwin.checker.jqwik;
 
 import dev.pagetwin.checker.common.result.BadInput;
-import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.model.bug.SeededBug;
 import dev.pagetwin.checker.model.design.DesignException;
 import dev.pagetwin.checker.model.design.DesignPresets;
 import dev.pagetwin.checker.model.design.Designs;
 import dev.pagetwin.checker.model.design.PresetSelection;
 import dev.pagetwin.checker.model.design.UserDesign;
-import dev.pagetwin.checker.model.random.KnownScenario;
-import dev.pagetwin.checker.model.random.RunSchedule;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
-import dev.pagetwin.checker.model.twin.Observer;
 import dev.pagetwin.checker.model.twin.Twin;
 import dev.pagetwin.impl.arch.DesignHooks;
 import dev.pagetwin.spec.op.Op;
@@ -20,17 +16,12 @@ import dev.pagetwin.spec.op.catalog.OpKind;
 import dev.pagetwin.spec.op.catalog.Ops;
 import dev.pagetwin.spec.op.compound.Raced;
 import dev.pagetwin.spec.preset.Preset;
-import dev.pagetwin.spec.preset.Presets;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.atomic.AtomicInteger;
-import java.util.function.Consumer;
 import java.util.function.Predicate;
 import net.jqwik.api.Arbitrary;
 import net.jqwik.api.EdgeCases;
@@ -39,7 +30,6 @@ import net.jqwik.api.Tuple;
 import net.jqwik.api.Tuple.Tuple2;
 import net.jqwik.api.state.Action;
 import net.jqwik.api.state.ActionChain;
-import net.jqwik.api.state.ActionChainArbitrary;
 import org.apiguardian.api.API;
 
 /**
@@ -73,17 +63,17 @@ public final class LockstepChains implements Arbitrary<ActionChain<Twin>> {
     /** The label of the jqwik statistics that count chains by preset. */
     public static final String PRESETS = "presets";
 
-    private final Design design;
-    private final List<Preset> asked;
-    private final List<Preset> presets;
+    final Design design;
+    final List<Preset> asked;
+    final List<Preset> presets;
 
-    private Predicate<Op> allowed = op -> true;
-    private Compare compare;
-    private Path reports = FailureReport.DEFAULT_DIRECTORY;
-    private int maxSteps = Integer.MAX_VALUE;
-    private boolean fullCoverage;
-    private List<Tuple2<Integer, Action<Twin>>> ownActions = List.of();
-    private boolean isBesideSearch;
+    Predicate<Op> allowed = op -> true;
+    Compare compare;
+    Path reports = FailureReport.DEFAULT_DIRECTORY;
+    int maxSteps = Integer.MAX_VALUE;
+    boolean fullCoverage;
+    List<Tuple2<Integer, Action<Twin>>> ownActions = List.of();
+    boolean isBesideSearch;
 
     private LockstepChains(Design design, List<Preset> asked) {
         this.compare = Designs.compare(design);
@@ -269,45 +259,7 @@ public final class LockstepChains implements Arbitrary<ActionChain<Twin>> {
     /** @throws BadInput if the restrictions leave no operation */
     @Override
     public RandomGenerator<ActionChain<Twin>> generator(int genSize) {
-        ChainStatistics statistics = prepareStatistics();
-        if (!isBesideSearch) {
-            statistics.addNote(
-                    "left out: real sizes, known counterexamples and exhaustive searches; LockstepContract has those");
-        }
-        RandomGenerator<Preset> anyPreset =
-                MmArbitraries.presets(presets, design).generator(genSize);
-        Map<Preset, MmActions> actions = new ConcurrentHashMap<>();
-        // Not flatMap: jqwik never shrinks a chain behind that.
-        return random -> {
-            Preset preset = anyPreset.next(random).value();
-            Preset machine = MmArbitraries.variants(preset, design)
-                    .generator(genSize)
-                    .next(random)
-                    .value();
-            MmActions ofPreset = actions.computeIfAbsent(preset, key -> new MmActions(preset, allowed, maxSteps));
-            return new RerunnableChain(
-                    chains(machine, ofPreset, statistics).generator(genSize).next(random));
-        };
-    }
-
-    private Arbitrary<LockstepChain> chains(Preset machine, MmActions actions, ChainStatistics statistics) {
-        // Only the first run counts. The later ones belong to its shrinking.
-        AtomicInteger boots = new AtomicInteger();
-        ActionChainArbitrary<Twin> chains = actions.chains(() -> new Twin(
-                machine.bounds(),
-                design,
-                compare,
-                boots.incrementAndGet() == 1 ? statistics.start("chain", design, machine) : Observer.NONE));
-        for (Tuple2<Integer, Action<Twin>> own : ownActions) {
-            chains = chains.withAction(own.get1(), own.get2());
-        }
-        Scenario scenario = new Scenario(design, machine, compare, allowed, reports);
-        Consumer<Twin> afterRun = twin -> {
-            if (boots.get() == 1) {
-                statistics.ended(twin);
-            }
-        };
-        return chains.map(chain -> new LockstepChain(chain, scenario, actions::end, afterRun));
+        return new TestSetup(this).generator(genSize);
     }
 
     @Override
@@ -315,44 +267,8 @@ public final class LockstepChains implements Arbitrary<ActionChain<Twin>> {
         return EdgeCases.none();
     }
 
-    /** The runs of pagetwin's own engine in the same presets. */
-    RunSchedule schedule() {
-        return new RunSchedule(design, compare, asked, hasNamedPresets() ? List.of() : KnownScenario.committed());
-    }
-
-    /** Prepares a test that runs pagetwin's own engine, with the same restrictions. */
-    EngineRuns engine() {
-        prepareStatistics();
-        return new EngineRuns(allowed, maxSteps, reports);
-    }
-
-    private boolean hasNamedPresets() {
-        return !asked.equals(Presets.forRandomTests());
-    }
-
-    private ChainStatistics prepareStatistics() {
-        if (Ops.KINDS.stream().noneMatch(this::canTake)) {
-            throw new BadInput("operations: found none that is allowed, expected at least one");
-        }
-        ChainStatistics statistics = ChainStatistics.current();
-        statistics.expectRuns(reports);
-        if (maxSteps < Integer.MAX_VALUE) {
-            statistics.addNote("each was cut off after " + Phrases.count(maxSteps, "step"));
-        }
-        if (!isBesideSearch) {
-            statistics.judge(design);
-            DesignPresets.notes(asked, design).forEach(statistics::addNote);
-            if (fullCoverage) {
-                statistics.require(
-                        hasNamedPresets() ? presets : List.of(),
-                        Ops.KINDS.stream().filter(this::canTake).toList());
-            }
-        }
-        return statistics;
-    }
-
     /** Whether a preset has an operation of this kind that the restrictions allow. */
-    private boolean canTake(OpKind kind) {
+    boolean canTake(OpKind kind) {
         return presets.stream()
                 .filter(preset -> preset.enables(kind))
                 .anyMatch(preset -> kind.all(preset.bounds(), (arg, value) -> preset.enables(kind, arg, value)).stream()

@@ -117,12 +117,12 @@ public abstract class LockstepContract {
      */
     @Example
     public void knownScenariosPass() {
-        LockstepChains settings = chains().besideSearch();
-        RunSchedule schedule = settings.schedule();
+        TestSetup setup = new TestSetup(chains().besideSearch());
+        RunSchedule schedule = setup.schedule();
         if (schedule.replays() == 0) {
             throw new TestAbortedException("no scenario is replayed, since presets were named");
         }
-        settings.engine()
+        setup.engine()
                 .execute(
                         "replaying " + Phrases.count(schedule.replays(), "scenario"),
                         runs(schedule, schedule.replays(), 0));
@@ -135,10 +135,10 @@ public abstract class LockstepContract {
      * @throws AssertionError if the design diverges
      */
     @Property(tries = 1)
-    public void searchAgrees(@ForAll(EngineRuns.SEEDS_PROVIDER) long seed) {
-        LockstepChains settings = chains();
-        RunSchedule schedule = settings.schedule();
-        settings.engine().execute("searching with pagetwin's engine", runs(schedule, RUNS, seed));
+    public void searchAgrees(@ForAll("anySeed") long seed) {
+        TestSetup setup = new TestSetup(chains());
+        RunSchedule schedule = setup.schedule();
+        setup.engine().execute("searching with pagetwin's engine", runs(schedule, RUNS, seed));
         ChainStatistics.current().addNote("real sizes: " + schedule.describeWaves(RUNS));
         ChainStatistics.current().addNote("exhaustive: " + schedule.describeExhausted(RUNS));
     }
