@@ -41,7 +41,8 @@ record TestSetup(LockstepChains settings) {
                     .generator(genSize)
                     .next(random)
                     .value();
-            MmActions ofPreset = actions.computeIfAbsent(preset, key -> new MmActions(preset, settings.allowed, settings.maxSteps));
+            MmActions ofPreset =
+                    actions.computeIfAbsent(preset, key -> new MmActions(preset, settings.allowed, settings.maxSteps));
             return new RerunnableChain(
                     chains(machine, ofPreset, statistics).generator(genSize).next(random));
         };
@@ -58,7 +59,8 @@ record TestSetup(LockstepChains settings) {
         for (Tuple2<Integer, Action<Twin>> own : settings.ownActions) {
             chains = chains.withAction(own.get1(), own.get2());
         }
-        Scenario scenario = new Scenario(settings.design, machine, settings.compare, settings.allowed, settings.reports);
+        Scenario scenario =
+                new Scenario(settings.design, machine, settings.compare, settings.allowed, settings.reports);
         Consumer<Twin> afterRun = twin -> {
             if (boots.get() == 1) {
                 statistics.ended(twin);
@@ -69,7 +71,11 @@ record TestSetup(LockstepChains settings) {
 
     /** The runs of pagetwin's own engine in the same presets. */
     RunSchedule schedule() {
-        return new RunSchedule(settings.design, settings.compare, settings.asked, hasNamedPresets() ? List.of() : KnownScenario.committed());
+        return new RunSchedule(
+                settings.design,
+                settings.compare,
+                settings.asked,
+                hasNamedPresets() ? List.of() : KnownScenario.committed());
     }
 
     /** Prepares a test that runs pagetwin's own engine, with the same restrictions. */
