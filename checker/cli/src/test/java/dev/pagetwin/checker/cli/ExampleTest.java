@@ -65,11 +65,9 @@ class ExampleTest {
         }
     }
 
+    /** The design has several bugs, and a random seed may find any of them. */
     private static void assertThatItsCommandReplays(String failure) {
         assertThat(failure).startsWith("ByAddress ").contains("State changes by step");
-        assertThat(failure)
-                .containsPattern("to open: ByAddress.java:\\d+, unmapOne")
-                .containsPattern("did nothing: .*zapPte\\(\\) not implemented");
         String command = failure.split("to replay: ")[1].lines().findFirst().orElseThrow();
         // The launcher would build the jar. ArchiveIT pastes such a line into a shell.
         String launcher = command.split(" replay ")[0];
@@ -99,6 +97,9 @@ class ExampleTest {
             Class<?> test = loader.loadClass("example.ByAddressPropertyTest");
             String failure = Jqwik.run(test, "followsTheSpecification", temp).failure();
             assertThat(failure + "\n").matches(ReadmeTest.shownInReadme("-Dtest=ByAddressPropertyTest"));
+            assertThat(failure)
+                    .containsPattern("to open: ByAddress.java:\\d+, unmapOne")
+                    .containsPattern("did nothing: .*zapPte\\(\\) not implemented");
             assertThatItsCommandReplays(failure);
         }
     }

@@ -24,11 +24,11 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 import org.junit.jupiter.api.Test;
 
 /**
- * The implementation, judged by the chains of {@code ImplementationTest} and the runs of {@code ReferenceSearchTest}.
+ * The implementation, judged by the chains of {@code ImplementationTest} or the runs of {@code ReferenceSearchTest}.
  *
- * @param hasOnlyChains whether jqwik's chains judge alone
+ * @param byChains whether jqwik's chains judge, and not pagetwin's engine
  */
-record ImplTarget(boolean hasOnlyChains) implements MutationTarget {
+record ImplTarget(boolean byChains) implements MutationTarget {
     /** jqwik's default. */
     private static final int TRIES = 1_000;
 
@@ -44,10 +44,10 @@ record ImplTarget(boolean hasOnlyChains) implements MutationTarget {
 
     @Override
     public List<Group> groups() {
-        List<Group> groups = new ArrayList<>(List.of(chains()));
-        if (hasOnlyChains) {
-            return groups;
+        if (byChains) {
+            return List.of(chains());
         }
+        List<Group> groups = new ArrayList<>();
         for (SuitePart part : SuitePart.values()) {
             groups.add(group(part.text(), part.runs(SuitePart.SEED)));
         }

@@ -73,8 +73,8 @@ public final class MutationRun implements Callable<Integer> {
 
     private MutationTarget target() {
         return switch (targetName) {
-            case "impl" -> new ImplTarget(/* hasOnlyChains= */ false);
-            case "chains" -> new ImplTarget(/* hasOnlyChains= */ true);
+            case "impl" -> new ImplTarget(/* byChains= */ false);
+            case "chains" -> new ImplTarget(/* byChains= */ true);
             case "spec" -> new SpecTarget();
             default -> throw new BadInput("TARGET: found '" + targetName + "', expected impl, chains or spec");
         };
