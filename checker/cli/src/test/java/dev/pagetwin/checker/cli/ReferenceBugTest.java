@@ -69,6 +69,7 @@ class ReferenceBugTest {
     void aLargeSwapInLeavesASlotOfShmemAlone() throws IOException {
         Path steps = Files.writeString(temp.resolve("shmem-slot.steps"), """
                 bounds vas=2 pages=2 slots=2 offsets=1 order=1
+                profile device=sync
                 mmap len=2 mte=yes
                 fault
                 reclaim.add-to-swap

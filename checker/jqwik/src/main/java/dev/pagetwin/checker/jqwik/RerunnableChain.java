@@ -37,7 +37,7 @@ final class RerunnableChain implements Shrinkable<ActionChain<Twin>> {
         return !isStuck && (hasRun || stillDiverges()) ? chain.shrink().map(RerunnableChain::new) : Stream.empty();
     }
 
-    /** After a fix, the same choices would lead to another chain. Without any, jqwik repeats the failure's seed. */
+    /** After a fix, the same choices would lead to another chain. Without any, jqwik warns and draws other chains. */
     private boolean stillDiverges() {
         try {
             Watchdog.watch(chain.value()::run);

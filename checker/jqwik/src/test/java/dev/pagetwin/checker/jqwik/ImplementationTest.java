@@ -30,7 +30,7 @@ class ImplementationTest {
     }
 
     @Property(seed = "15")
-    @ShrinksTo(breaks = "ProgramReadsItsTags", chain = """
+    @ShrinksTo(breaks = "NoLostTags", chain = """
             step mmap mm=A va=v1 len=1 prot=rw mte=yes
             fault and stg mm=A va=v1 granule=2 tag=8
             swap out mm=A va=v1

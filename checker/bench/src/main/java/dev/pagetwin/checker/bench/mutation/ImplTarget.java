@@ -21,7 +21,6 @@ import java.util.stream.IntStream;
 import net.jqwik.api.RandomGenerator;
 import net.jqwik.api.state.ActionChain;
 import org.checkerframework.checker.nullness.qual.Nullable;
-import org.junit.jupiter.api.Test;
 
 /**
  * The implementation, judged by the chains of {@code ImplementationTest} or the runs of {@code ReferenceSearchTest}.
