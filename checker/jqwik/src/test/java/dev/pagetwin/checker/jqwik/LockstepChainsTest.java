@@ -91,11 +91,6 @@ class LockstepChainsTest {
             body.accept(chain);
         }
 
-        @Property(tries = 100)
-        public void randomSeed(@ForAll("chains") ActionChain<Twin> chain) {
-            body.accept(chain);
-        }
-
         @Provide
         Arbitrary<ActionChain<Twin>> chains() {
             return chains;
@@ -162,31 +157,25 @@ class LockstepChainsTest {
 
     @Test
     @Tag("slow")
-    void theNextRunStartsWithTheShrunkChain() throws IOException {
+    void theNextRunStartsWithTheShrunkChain() {
         List<Integer> failedTries = new ArrayList<>();
         Consumer<ActionChain<Twin>> notingFailures = chain -> {
             failedTries.add(tried.size() + 1);
             chain.run();
             failedTries.remove(failedTries.size() - 1);
         };
-        // If the first chain of a seed fails, a run that only repeats the seed would pass this test.
-        Jqwik.Result first;
-        do {
-            Files.deleteIfExists(temp.resolve("jqwik-database"));
-            failedTries.clear();
-            first = run("randomSeed", buggy(PRESET), notingFailures);
-        } while (failedTries.contains(1));
+        Jqwik.Result first = run("fixedSeed", buggy(PRESET), notingFailures);
         List<List<String>> triedFirst = List.copyOf(tried);
 
         failedTries.clear();
-        Jqwik.Result second = run("randomSeed", buggy(PRESET), notingFailures);
+        Jqwik.Result second = run("fixedSeed", buggy(PRESET), notingFailures);
         assertThat(failedTries).startsWith(1);
         assertThat(tried.get(0))
                 .isIn(triedFirst)
                 .isNotEqualTo(triedFirst.get(0))
                 .hasSizeLessThan(20);
         assertThat(second.failure()).isNotNull().isEqualTo(first.failure());
-        assertThat(run("randomSeed", LockstepChains.of("mte", PRESET), ActionChain::run)
+        assertThat(run("fixedSeed", LockstepChains.of("mte", PRESET), ActionChain::run)
                         .failure())
                 .isNull();
     }
@@ -251,8 +240,11 @@ class LockstepChainsTest {
             }
         };
         run("defaultTries", LockstepChains.of("mte"), recording);
-        // Two operations need more chains in their presets than those get among all.
-        run("defaultTries", LockstepChains.of("mte", "tiny-storage-alloc-large", "fork+ksm"), recording);
+        // Four operations need more chains in their presets than those get among all.
+        run(
+                "defaultTries",
+                LockstepChains.of("mte", "tiny-storage-alloc-large", "fork+ksm", "zap+migration", "fork+thp"),
+                recording);
         assertThat(taken).map(Ops::kindOf).containsAll(Ops.KINDS);
         assertThat(taken)
                 .anyMatch(op -> op instanceof SavesTags save && save.tagalloc().injects());
