@@ -11,6 +11,7 @@ import dev.pagetwin.checker.model.twin.ending.RunEnding;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.core.TaggedSwap.Address;
 import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.op.SavesTags;
 import dev.pagetwin.spec.op.catalog.Ops;
 import dev.pagetwin.spec.op.compound.PteRace;
 import dev.pagetwin.spec.op.compound.Raced;
@@ -72,6 +73,7 @@ final class MmActions {
                 .withAction(5, read())
                 .withAction(10, onFolio("swap out", kernel::swapOut))
                 .withAction(4, partly("swap out", kernel::swapOut))
+                .withAction(3, failingSwapOut())
                 .withAction(3, onFolio("migrate", kernel::migrate))
                 .withAction(5, partly("migrate", kernel::migrate))
                 .withAction(3, onFolio("unmap for migration", kernel::freeze))
@@ -149,6 +151,19 @@ final class MmActions {
                         page -> work.apply(page).firstSteps(drawn.get2())));
     }
 
+    /** A single step fails all allocations or none. This action fails the nth, unless the design must allocate just as the reference does. */
+    private Action.Dependent<Twin> failingSwapOut() {
+        return twin -> orNothing(
+                foliosFor(kernel::swapOut, twin.machine())
+                        .filter(any -> twin.comparison().refines())
+                        .map(addresses -> Combinators.combine(addresses, MmArbitraries.failingAllocations())
+                                .as(Tuple::of)),
+                drawn -> workAt(
+                        "swap out tagalloc=" + drawn.get2(),
+                        drawn.get1(),
+                        page -> withFailure(kernel.swapOut(page), drawn.get2())));
+    }
+
     private static Optional<Arbitrary<Address>> foliosFor(Function<Pfn, Goal> work, Machine m) {
         return MmArbitraries.addresses(m, at -> atFolio(m, at, work).next(m) != null);
     }
@@ -195,6 +210,15 @@ final class MmActions {
         return m -> {
             Op op = goal.next(m);
             return op != null && race.isPossible(m) ? new Raced(op, race) : op;
+        };
+    }
+
+    private static Goal withFailure(Goal goal, Op.Alloc failing) {
+        return m -> {
+            Op op = goal.next(m);
+            return op instanceof SavesTags save && save.withTagalloc(failing).guard(m) == null
+                    ? save.withTagalloc(failing)
+                    : op;
         };
     }
 

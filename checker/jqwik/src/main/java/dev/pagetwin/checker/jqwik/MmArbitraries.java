@@ -175,6 +175,12 @@ final class MmArbitraries {
                 .map(addresses -> addresses.map(at -> access(at, new Load(at.mm(), at.va()))));
     }
 
+    /** One of the first allocations of a save fails, alone or with all later ones. */
+    static Arbitrary<Op.Alloc> failingAllocations() {
+        return Combinators.combine(Arbitraries.of(1, 2, 3, 4), Arbitraries.of(true, false))
+                .as(Op.Alloc::new);
+    }
+
     /** The matching addresses that lie in a VMA. */
     static Optional<Arbitrary<Address>> addresses(Machine m, Predicate<Address> condition) {
         List<Address> matching = new ArrayList<>();

@@ -2,6 +2,8 @@ package dev.pagetwin.checker.jqwik;
 
 import dev.pagetwin.checker.model.twin.Twin;
 import dev.pagetwin.checker.model.twin.Watchdog;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Stream;
@@ -34,7 +36,18 @@ final class RerunnableChain implements Shrinkable<ActionChain<Twin>> {
     public Stream<Shrinkable<ActionChain<Twin>>> shrink() {
         boolean hasRun = values.stream().anyMatch(value -> value.running() != RunningState.NOT_RUN);
         boolean isStuck = values.stream().anyMatch(value -> value.running() == RunningState.RUNNING);
-        return !isStuck && (hasRun || stillDiverges()) ? chain.shrink().map(RerunnableChain::new) : Stream.empty();
+        return !isStuck && (hasRun || stillDiverges()) ? candidates().map(RerunnableChain::new) : Stream.empty();
+    }
+
+    /**
+     * jqwik's own candidates, in an order that needs far fewer runs. It offers first the chain without its end, then those that draw their
+     * later actions anew, which seldom fail, and last those without one action.
+     */
+    private Stream<Shrinkable<LockstepChain>> candidates() {
+        List<Shrinkable<LockstepChain>> candidates = new ArrayList<>(chain.shrink().toList());
+        Collections.reverse(candidates);
+        Collections.rotate(candidates, 1);
+        return candidates.stream();
     }
 
     /** After a fix, the same choices would lead to another chain. Without any, jqwik warns and draws other chains. */

@@ -36,8 +36,9 @@ public final class VerdictHook implements AroundPropertyHook {
         PropertyExecutionResult result = property.execute();
         if (result.status() == PropertyExecutionResult.Status.SUCCESSFUL) {
             if (statistics.hasStarted()) {
-                System.out.println("pagetwin: PASS: " + context.label() + ": " + statistics.summary() + ", seed "
-                        + result.seed().orElse("unknown"));
+                boolean usesSeed = context.targetMethod().getParameterCount() > 0;
+                System.out.println("pagetwin: PASS: " + context.label() + ": " + statistics.summary()
+                        + (usesSeed ? ", seed " + result.seed().orElse("unknown") : ""));
                 reported.set(true);
             }
             statistics.notes().forEach(note -> System.out.println("pagetwin: " + note));

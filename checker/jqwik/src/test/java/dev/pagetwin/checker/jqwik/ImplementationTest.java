@@ -29,34 +29,34 @@ class ImplementationTest {
         Watchdog.watch(chain::run);
     }
 
-    @Property(seed = "15")
+    @Property(seed = "2")
     @ShrinksTo(breaks = "NoLostTags", chain = """
-            step mmap mm=A va=v1 len=1 prot=rw mte=yes
-            fault and stg mm=A va=v1 granule=2 tag=8
-            swap out mm=A va=v1
-            swapoff and unuse mm=A va=v1
+            step mmap mm=A va=v0 len=1 prot=rw mte=yes
+            fault and stg mm=A va=v0 granule=0 tag=1
+            swap out mm=A va=v0
+            swapoff and unuse mm=A va=v0
             """)
     void findsTagsLostAfterUnusePte(@ForAll("unuseBug") ActionChain<Twin> chain) {
         chain.run();
     }
 
-    @Property(seed = "5")
+    @Property(seed = "13")
     @ShrinksTo(breaks = "NoLeakedTagStorage", chain = """
-            mmap mm=A va=v0 len=1 prot=rw mte=yes
-            fault and stg mm=A va=v0 granule=2 tag=5
-            swap out mm=A va=v0
-            munmap mm=A va=v0 len=1
+            step mmap mm=A va=v1 len=1 prot=rw mte=yes
+            fault mm=A va=v1 write=yes page=p0
+            swap out mm=A va=v1
+            munmap mm=A va=v1 len=1
             """)
     void findsTagStorageLeakedAfterZap(@ForAll("zapBug") ActionChain<Twin> chain) {
         chain.run();
     }
 
-    @Property(seed = "6")
+    @Property(seed = "3")
     @ShrinksTo(breaks = "ContpteBlockIsWhole", chain = """
-            mmap mm=A va=v0 len=2 prot=rw mte=no
+            step mmap mm=A va=v0 len=2 prot=rw mte=yes
             step large.fault mm=A va=v0 order=1 page=p0
             step mremap mm=A va=v0 len=2 size=2 to=v2
-            mremap.move-pte mm=A table=ok
+            step mremap.move-pte mm=A table=ok
             """)
     void findsContpteBlockBrokenAfterMremap(@ForAll("mremapBug") ActionChain<Twin> chain) {
         chain.run();
