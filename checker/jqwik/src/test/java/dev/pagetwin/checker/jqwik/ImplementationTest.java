@@ -30,7 +30,7 @@ class ImplementationTest {
     }
 
     @Property(seed = "2")
-    @ShrinksTo(breaks = "NoLostTags", chain = """
+    @ShrinksTo(breaks = "ProgramReadsItsTags", chain = """
             step mmap mm=A va=v0 len=1 prot=rw mte=yes
             fault and stg mm=A va=v0 granule=0 tag=1
             swap out mm=A va=v0

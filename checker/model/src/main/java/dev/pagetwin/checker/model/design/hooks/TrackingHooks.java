@@ -200,10 +200,11 @@ public final class TrackingHooks extends MteSwapTags {
             for (Va va : spec.bounds().vaIds()) {
                 Pte pte = mm == null ? null : mm.ptes().get(va);
                 int at = index(id.index(), va.index());
-                // The child's copy of a pinned page is a new mapping, and not a copied PTE.
-                boolean isOwnPage = pte instanceof Pte.Present entry
-                        && spec.page(entry.page()).exclusive();
-                boolean needsCopyPte = pte != null && beingForked.get(id.index()) && !isOwnPage;
+                // The child's copy of a pinned page is a new mapping, and not a copied PTE. It may go to swap before the fork ends.
+                if (pte instanceof Pte.Present entry && spec.page(entry.page()).exclusive()) {
+                    copied.set(at);
+                }
+                boolean needsCopyPte = pte != null && beingForked.get(id.index());
                 agrees &= agrees(spec, at, pte) && (copied.get(at) || !needsCopyPte);
                 leaving[at] = NOTHING;
                 Offset offset = pte instanceof Pte.Present entry ? spec.file().offsetOf(entry.page()) : null;
