@@ -128,6 +128,7 @@ final class UnitParser {
         // A call without a semicolon is a loop macro, such as for_each_vma().
         boolean iterator = pending.size() > 2
                 && pending.get(1).text().equals("(")
+                && Token.isName(first)
                 && !first.equals("return")
                 && !first.contains("typeof")
                 && (next.equals("{") || Token.isName(next));
