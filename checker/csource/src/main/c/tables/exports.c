@@ -81,12 +81,46 @@ EXPORT(clear_young_dirty_ptes) void pt_clear_young_dirty_ptes(int mm, int va, in
 	clear_young_dirty_ptes(&vma, addr, ptep, nr, flags);
 }
 
-EXPORT(clear_flush_young) int pt_clear_flush_young(int mm, int va)
+EXPORT(clear_flush_young_ptes) int pt_clear_flush_young_ptes(int mm, int va, int nr)
 {
 	ENTRY;
 #ifdef clear_flush_young_ptes
-	return clear_flush_young_ptes(&vma, addr, ptep, 1);
+	return clear_flush_young_ptes(&vma, addr, ptep, nr);
 #else
-	return ptep_clear_flush_young(&vma, addr, ptep);
+	extern unsigned pt_steps; /* until a call counts as endless; each of these gets as many */
+	unsigned steps = pt_steps;
+	int young = 0;
+
+	for (int i = 0; i < nr; i++) {
+		pt_steps = steps;
+		young |= ptep_clear_flush_young(&vma, addr + i * PAGE_SIZE, ptep + i);
+	}
+	return young;
+#endif
+}
+
+/* Older kernels have these two only for a single PTE. */
+EXPORT(modify_prot_start_ptes) u64 pt_modify_prot_start_ptes(int mm, int va, int nr)
+{
+	ENTRY;
+#ifdef modify_prot_start_ptes
+	return pte_val(modify_prot_start_ptes(&vma, addr, ptep, nr));
+#else
+	return pte_val(nr == 1 ? ptep_modify_prot_start(&vma, addr, ptep) :
+	                         get_and_clear_full_ptes(vma.vm_mm, addr, ptep, nr, 0));
+#endif
+}
+
+EXPORT(modify_prot_commit_ptes) void pt_modify_prot_commit_ptes(int mm, int va, u64 old, u64 pte,
+                                                                int nr)
+{
+	ENTRY;
+#ifdef modify_prot_commit_ptes
+	modify_prot_commit_ptes(&vma, addr, ptep, __pte(old), __pte(pte), nr);
+#else
+	if (nr == 1)
+		ptep_modify_prot_commit(&vma, addr, ptep, __pte(old), __pte(pte));
+	else
+		set_ptes(vma.vm_mm, addr, ptep, __pte(pte), nr);
 #endif
 }

@@ -187,15 +187,20 @@ HOST(own_lock) void pt_own_lock(void);
 #define GFP_NOWAIT 0u
 #define __GFP_NOWARN 0u
 #define __GFP_ACCOUNT 0u
-#define __GFP_ZERO 0u
+#define __GFP_ZERO 2u
 #define GFP_KERNEL_ACCOUNT GFP_KERNEL
 static inline void *kmalloc(size_t size, gfp_t gfp)
 {
+	void *block;
+
 	might_sleep_if(gfp & GFP_KERNEL);
-	return pt_alloc(size, 1);
+	block = pt_alloc(size, 1);
+	if (block && !(gfp & __GFP_ZERO))
+		memset(block, 0x5a, size); /* what an earlier owner has left */
+	return block;
 }
-#define kzalloc(size, gfp) kmalloc(size, gfp)
-#define kcalloc(n, size, gfp) kmalloc((n) * (size), gfp)
+#define kzalloc(size, gfp) kmalloc(size, (gfp) | __GFP_ZERO)
+#define kcalloc(n, size, gfp) kzalloc((n) * (size), gfp)
 #define kmalloc_array(n, size, gfp) kmalloc((n) * (size), gfp)
 static inline void kfree(const void *block)
 {
@@ -204,13 +209,21 @@ static inline void kfree(const void *block)
 }
 struct kmem_cache {
 	size_t size;
+	void (*ctor)(void *);
 };
 #define SLAB_PANIC 0
 #define SLAB_HWCACHE_ALIGN 0
 struct kmem_cache *kmem_cache_create(const char *name, unsigned size, unsigned align,
                                      unsigned flags, void (*ctor)(void *));
-#define kmem_cache_alloc(cache, gfp) kmalloc((cache)->size, gfp)
-#define kmem_cache_zalloc(cache, gfp) kmalloc((cache)->size, gfp)
+static inline void *kmem_cache_alloc(struct kmem_cache *cache, gfp_t gfp)
+{
+	void *object = kmalloc(cache->size, gfp);
+
+	if (object && cache->ctor)
+		cache->ctor(object);
+	return object;
+}
+#define kmem_cache_zalloc(cache, gfp) kzalloc((cache)->size, gfp)
 #define kmem_cache_free(cache, block) ((void)(cache), kfree(block))
 
 /* ---- lists and bits */

@@ -88,5 +88,6 @@ struct kmem_cache *kmem_cache_create(const char *name, unsigned size, unsigned a
 	struct kmem_cache *cache = pt_alloc(sizeof(*cache), 0);
 
 	cache->size = size;
+	cache->ctor = ctor;
 	return cache;
 }

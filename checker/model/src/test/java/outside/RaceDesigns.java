@@ -51,14 +51,18 @@ public final class RaceDesigns {
     /** Ages a block's worth of PTEs from the one that it is given, as if that were always the first. */
     public static class AgesPastItsBlock extends SizeDesigns.Folding {
         @Override
-        public void clearYoung(int mm, int va) {
-            int ptes = PteCodec.isCont(env.read(mm, va)) ? env.contPtes() : 1;
-            for (int i = va; i < va + ptes; i++) {
-                if (PteCodec.isPresent(env.read(mm, i))) {
-                    env.exchange(mm, i, PteCodec.mkOld(env.read(mm, i)));
-                    env.flush(mm, i, 1);
+        public boolean clearYoungAll(int mm, int first, int count) {
+            boolean wasYoung = false;
+            for (int va = first; va < first + count; va++) {
+                int ptes = PteCodec.isCont(env.read(mm, va)) ? env.contPtes() : 1;
+                for (int i = va; i < va + ptes; i++) {
+                    if (PteCodec.isPresent(env.read(mm, i))) {
+                        wasYoung |= PteCodec.isYoung(env.exchange(mm, i, PteCodec.mkOld(env.read(mm, i))));
+                        env.flush(mm, i, 1);
+                    }
                 }
             }
+            return wasYoung;
         }
     }
 

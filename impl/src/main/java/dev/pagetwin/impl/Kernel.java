@@ -4,6 +4,7 @@ import dev.pagetwin.impl.arch.ArchHooks;
 import dev.pagetwin.impl.arch.DesignHooks;
 import dev.pagetwin.impl.bulk.Bulk;
 import dev.pagetwin.impl.mm.OtherCpu;
+import dev.pagetwin.impl.page.NibbleTags;
 import dev.pagetwin.impl.path.KernelPaths;
 import dev.pagetwin.impl.path.Paths;
 import dev.pagetwin.impl.path.TagAccess;
@@ -50,6 +51,17 @@ public final class Kernel extends KernelPaths {
         design.attach(core.tagAccess);
         core.mms.create(0);
         design.initNewContext(0);
+    }
+
+    /** Gives every granule of memory this tag, as firmware or an earlier kernel may have. Call it before the first step. */
+    public void leaveStaleTags(int tag) {
+        byte[] packed = new byte[core.geometry.tagBytes()];
+        for (int granule = 0; granule < core.geometry.granules(); granule++) {
+            NibbleTags.set(packed, 0, granule, tag);
+        }
+        for (int pfn = 0; pfn < core.geometry.frames(); pfn++) {
+            core.frames.writeTags(Ids.pfn(pfn), packed);
+        }
     }
 
     // ---- bulk operations

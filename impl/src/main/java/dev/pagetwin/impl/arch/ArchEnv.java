@@ -77,7 +77,7 @@ public interface ArchEnv {
      * {@code mte_allocate_tag_storage}: like {@link #allocTagBuffer}, but returns a tracked buffer. It has leaked if
      * the design loses it without {@link #freeTagStorage}.
      *
-     * @return a buffer for one page's packed tags, or null if allocation fails
+     * @return a buffer for one page's packed tags, which is not zeroed, or null if allocation fails
      */
     byte @Nullable [] allocateTagStorage();
 

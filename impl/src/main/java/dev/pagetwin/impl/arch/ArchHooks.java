@@ -94,14 +94,6 @@ public interface ArchHooks extends DesignHooks {
     void swapInvalidatePage(@SlotNo int slot);
 
     /**
-     * Not in Linux. The number of consecutive slots from {@code slot} known to have no saved tags, for which
-     * {@link #swapRestore} and {@link #swapInvalidatePage} may be skipped. Returns 0 if unknown.
-     */
-    default int untaggedSlots(@SlotNo int slot) {
-        return 0;
-    }
-
-    /**
      * {@code arch_swap_invalidate_area}, from {@code swapoff}: swap device {@code type} is removed. Under the swap
      * device lock.
      */

@@ -36,7 +36,7 @@ public enum Guarantee {
     FREE_CLEARS_FLAGS,
     /** The swap-out hook is a no-op for an untagged page. */
     SAVE_SKIPS_UNTAGGED,
-    /** {@link ArchHooks#untaggedSlots} identifies slots for which restore and invalidate are no-ops. */
+    /** {@link UntaggedSlots#untaggedSlots} identifies slots for which restore and invalidate are no-ops. */
     KNOWS_UNTAGGED_SLOTS,
     /** Swap-in only initialises tags and calls {@link ArchHooks#swapRestore}. */
     READ_ONLY_RESTORES;

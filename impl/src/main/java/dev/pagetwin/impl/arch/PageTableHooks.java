@@ -9,8 +9,7 @@ import org.apiguardian.api.API;
  *
  * <p>After each call that writes, core mm flushes the TLB for the PTEs that it named. Any other flush is the design's. Hardware
  * may record an access to a block in any of its PTEs, and between any two accesses of a hook.
- * The model itself does {@code clear_young_dirty_ptes}, in place and for whole blocks,
- * and writes PMD mappings.
+ * The accessors are those of Linux 7.3. The model itself writes PMD mappings.
  */
 @API(status = API.Status.MAINTAINED, since = "1.1")
 public interface PageTableHooks extends DesignHooks {
@@ -66,8 +65,52 @@ public interface PageTableHooks extends DesignHooks {
         set(mm, va, PteCodec.withFlagsOf(pte, getAndClear(mm, va)));
     }
 
-    /** {@code ptep_clear_flush_young}: makes a present PTE old. The others of its block may become old too. */
-    default void clearYoung(int mm, int va) {
-        set(mm, va, PteCodec.mkOld(getAndClear(mm, va)));
+    /**
+     * {@code clear_flush_young_ptes}: makes {@code count} present PTEs of one folio old. They may be part of a block, whose other PTEs may
+     * become old too.
+     *
+     * @return whether any was young at the moment when it was made old
+     */
+    default boolean clearYoungAll(int mm, int va, int count) {
+        boolean wasYoung = false;
+        for (int i = 0; i < count; i++) {
+            long pte = getAndClear(mm, va + i);
+            wasYoung |= PteCodec.isYoung(pte);
+            set(mm, va + i, PteCodec.mkOld(pte));
+        }
+        return wasYoung;
+    }
+
+    /**
+     * {@code clear_young_dirty_ptes}: makes the {@code count} present PTEs of a whole large folio old.
+     *
+     * @param clean whether they also become clean, as for {@code MADV_FREE}. If not, as for {@code MADV_COLD}, no dirty bit may be lost
+     * @return false to leave this to the model, as the default does. The model changes the PTEs in place, so that blocks stay folded
+     */
+    default boolean clearYoungDirtyAll(int mm, int va, int count, boolean clean) {
+        return false;
+    }
+
+    /**
+     * {@code modify_prot_start_ptes}: begins an mprotect of {@code count} present PTEs of one folio, which may be part of a block. Returns the
+     * first, with the flags of all. No flag that hardware sets before {@link #modifyProtCommit} may be lost, so the default clears the PTEs.
+     */
+    default long modifyProtStart(int mm, int va, int count) {
+        return count == 1 ? getAndClear(mm, va) : getAndClearAll(mm, va, count);
+    }
+
+    /**
+     * {@code modify_prot_commit_ptes}: gives {@code count} of those PTEs their new protection. If only some pages may become writable, one
+     * start has several commits.
+     *
+     * @param oldPte the first of these PTEs, as the start has returned it
+     * @param newPte its new value
+     */
+    default void modifyProtCommit(int mm, int va, long oldPte, long newPte, int count) {
+        if (count == 1) {
+            set(mm, va, newPte);
+        } else {
+            setAll(mm, va, newPte, count);
+        }
     }
 }

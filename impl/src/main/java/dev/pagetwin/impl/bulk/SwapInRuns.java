@@ -1,8 +1,8 @@
 package dev.pagetwin.impl.bulk;
 
 import dev.pagetwin.impl.Ids;
-import dev.pagetwin.impl.arch.ArchHooks;
 import dev.pagetwin.impl.arch.Guarantee;
+import dev.pagetwin.impl.arch.UntaggedSlots;
 import dev.pagetwin.impl.mm.PteCodec;
 import dev.pagetwin.impl.mm.VmaFlags;
 import dev.pagetwin.impl.page.FrameWord;
@@ -14,6 +14,7 @@ import dev.pagetwin.spec.id.SlotNo;
 import dev.pagetwin.spec.id.SwapDeviceState;
 import dev.pagetwin.spec.id.VpnNo;
 import java.util.Set;
+import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * Batched and single-page fast paths for swap-in; see {@link PteRuns}.
@@ -25,12 +26,13 @@ final class SwapInRuns extends PteRuns {
     /** The allocation cursor of {@link #swapInRun}: no frame between its first frame and this one is free. */
     private @PfnNo int frame = Ids.pfn(0);
 
-    private final boolean knowsUntaggedSlots;
+    private final @Nullable UntaggedSlots untagged;
     private final boolean onlyRestores;
 
     SwapInRuns(Core k, Set<Guarantee> design) {
         super(k, design);
-        knowsUntaggedSlots = design.contains(Guarantee.KNOWS_UNTAGGED_SLOTS);
+        untagged =
+                design.contains(Guarantee.KNOWS_UNTAGGED_SLOTS) && k.arch instanceof UntaggedSlots store ? store : null;
         onlyRestores = design.contains(Guarantee.READ_ONLY_RESTORES);
     }
 
@@ -59,7 +61,7 @@ final class SwapInRuns extends PteRuns {
         boolean cache = k.tuning.slotCache() && !swap.any(SwapDeviceState.IN_SWAPOFF);
         int i = 0;
         while (i < n && PteCodec.isSwapLike(words[at + i], first) && nextFrame()) {
-            int taken = exposes || !knowsUntaggedSlots ? 0 : swapInUntagged(at + i, n - i, first, entry, cache);
+            int taken = exposes ? 0 : swapInUntagged(at + i, n - i, first, entry, cache);
             if (taken > 0) {
                 frame = Ids.pfn(frame + taken - 1);
                 i += countBatched(FastLoop.SWAP_IN, taken);
@@ -77,7 +79,7 @@ final class SwapInRuns extends PteRuns {
 
     private int swapInUntagged(int at, int n, long first, long entry, boolean cache) {
         int max = Math.min(n, pages.length - frame);
-        return swapInUntagged(words, at, max, first, entry, pages, frame, swap, k.arch, cache);
+        return untagged == null ? 0 : swapInUntagged(words, at, max, first, entry, pages, frame, swap, untagged, cache);
     }
 
     /** The fast loop for slots without saved tags and consecutive frames. Skips restore and invalidate. */
@@ -90,7 +92,7 @@ final class SwapInRuns extends PteRuns {
             long[] pages,
             int frame,
             SwapMap swap,
-            ArchHooks design,
+            UntaggedSlots design,
             boolean cache) {
         int from = 0;
         int until = 0;

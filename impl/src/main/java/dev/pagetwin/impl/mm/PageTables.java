@@ -41,6 +41,7 @@ public class PageTables {
 
     private final int block;
     private Cpu cpu = Cpu.DEFAULT;
+    private int racedYoungWrites;
     private @Nullable HardwareListener listener;
 
     /** The CPU that races with the current step, or null. */
@@ -121,6 +122,11 @@ public class PageTables {
         return store(mm, va, word);
     }
 
+    /** How often a young PTE has been overwritten in a step with a race. */
+    protected final int racedYoungWrites() {
+        return racedYoungWrites;
+    }
+
     /** {@code cmpxchg_relaxed}: stores a PTE if the expected one is there. Returns the one that was there. */
     protected final long compareAndExchange(int mm, int va, long expected, long word) {
         if (otherCpu != null) {
@@ -149,6 +155,9 @@ public class PageTables {
 
     private long store(int mm, int va, long word) {
         long was = replace(mm, va, word);
+        if (otherCpu != null && PteCodec.isValid(was) && PteCodec.isYoung(was)) {
+            racedYoungWrites++;
+        }
         if (listener != null) {
             listener.pteWritten(mm, Ids.vpn(va), was, word);
         }
@@ -291,8 +300,29 @@ public class PageTables {
         return (flags & flag) != 0;
     }
 
+    /** {@code modify_prot_start_ptes}: returns the first of some present PTEs of one folio, with the flags of all. */
+    public long modifyProtStart(int mm, @VpnNo int va, int count) {
+        return count == 1 ? getAndClear(mm, va) : getAndClearAll(mm, va, count);
+    }
+
+    /** {@code modify_prot_commit_ptes}, for all or some of the PTEs of a {@link #modifyProtStart}. */
+    public void modifyProtCommit(int mm, @VpnNo int va, long oldPte, long newPte, int count) {
+        if (count == 1) {
+            set(mm, va, newPte);
+        } else {
+            setAll(mm, va, newPte, count);
+        }
+    }
+
+    /** {@code clear_flush_young_ptes}: ages PTEs of consecutive pages of one folio. */
+    public void clearFlushYoungAll(int mm, @VpnNo int va, int count) {
+        for (int i = 0; i < count; i++) {
+            clearFlushYoung(mm, Ids.vpn(va + i));
+        }
+    }
+
     /** {@code ptep_clear_flush_young}. */
-    public void clearFlushYoung(int mm, @VpnNo int va) {
+    protected void clearFlushYoung(int mm, @VpnNo int va) {
         update(mm, va, PteCodec::mkOld);
         flushed(mm, va, 1);
     }

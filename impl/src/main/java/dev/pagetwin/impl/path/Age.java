@@ -49,11 +49,12 @@ public class Age extends KernelPath {
         if (rejection != null) {
             return ResultCode.rejected(rejection);
         }
-        // folio_referenced_one calls the accessor for each PTE, also within a contpte block.
         for (int i = 0; i < k.geometry.vas(); i++) {
             @VpnNo int page = Ids.vpn(i);
             if (maps(mm, page, head)) {
-                k.mms.tables().clearFlushYoung(mm, page);
+                int count = batch.batchLength(mm, page, k.mms.lastVa(), /* write= */ false);
+                k.mms.tables().clearFlushYoungAll(mm, page, count);
+                i += count - 1;
             }
         }
         return ResultCode.OK;
@@ -86,8 +87,11 @@ public class Age extends KernelPath {
                 && !tables.isRacing()
                 && anyYoung(mm, va, n);
         if (overlaps) {
-            return new OtherCpu(tables, RacingAccess.STORE, mm, va, /* beforeWrite= */ true, 1)
-                    .raceWith(() -> clearYoung(mm, va, n));
+            OtherCpu writer = new OtherCpu(tables, RacingAccess.STORE, mm, va, /* beforeWrite= */ true, 1);
+            long result = writer.raceWith(() -> clearYoung(mm, va, n));
+            // An accessor may pass over a PTE that is old already. The write has then come last, but belongs before the
+            // aging.
+            return writer.overlapped() ? result : clearYoung(mm, va, n);
         }
         if (races) {
             k.mms.markDirty(mm, va);

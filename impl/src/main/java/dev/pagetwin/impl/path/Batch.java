@@ -31,7 +31,7 @@ public class Batch extends KernelPath {
      *
      * @param write whether the write bit counts ({@code FPB_RESPECT_WRITE})
      */
-    private int batchLength(int mm, @VpnNo int va, @VpnNo int last, boolean write) {
+    int batchLength(int mm, @VpnNo int va, @VpnNo int last, boolean write) {
         if (va == Ids.NO_VPN) {
             return 0;
         }
@@ -197,7 +197,7 @@ public class Batch extends KernelPath {
         if (ready < 2) {
             return ResultCode.rejected(Rejection.NOT_LARGE);
         }
-        long pte = k.mms.tables().getAndClearAll(mm, va, ready);
+        long pte = k.mms.tables().modifyProtStart(mm, va, ready);
         for (int i = 0; i < ready; ) {
             i += install(mm, Ids.vpn(va + i), PteCodec.advance(pte, i), vma, ready - i);
         }
@@ -215,11 +215,7 @@ public class Batch extends KernelPath {
             k.mapping.syncTags(mm, Ids.vpn(va + n), PteCodec.advance(pte, n));
             n++;
         }
-        if (n == 1) {
-            k.mms.tables().set(mm, va, pte);
-        } else {
-            k.mms.tables().setAll(mm, va, pte, n);
-        }
+        k.mms.tables().modifyProtCommit(mm, va, was, pte, n);
         return n;
     }
 

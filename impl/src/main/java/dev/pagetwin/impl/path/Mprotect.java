@@ -168,15 +168,16 @@ public class Mprotect extends KernelPath {
             return ResultCode.OK;
         }
         long target = newPte(mm);
-        boolean cleared = k.calls.clearing(mm);
+        long old = PteCodec.NONE;
         if (target != PteCodec.NONE) {
-            // ptep_modify_prot_start: hardware may have marked the PTE since it was read.
-            target = PteCodec.withFlagsOf(target, k.mms.clearPte(mm, va));
+            // Hardware may have marked the PTE since it was read.
+            old = k.mms.tables().modifyProtStart(mm, va, 1);
+            target = PteCodec.withFlagsOf(target, old);
         }
         if (k.calls.sawUntagged(mm)) {
-            resumeTagInit(mm, va, target);
+            resumeTagInit(mm, va, old, target);
         } else if (target != PteCodec.NONE) {
-            install(mm, va, target, cleared);
+            commit(mm, va, old, target);
         } else if (PteCodec.isMigration(k.mms.pte(mm, va))) {
             changeMigration(mm, va);
         } else if (PteCodec.isZero(k.mms.pte(mm, va))) {
@@ -187,11 +188,9 @@ public class Mprotect extends KernelPath {
     }
 
     /** Another task has initialised the tags since this one saw the page untagged. Only a lock tells the hooks so. */
-    private void resumeTagInit(int mm, @VpnNo int va, long pte) {
+    private void resumeTagInit(int mm, @VpnNo int va, long old, long pte) {
         @PfnNo int pfn = PteCodec.pfn(pte);
-        k.tagAccess
-                .staleFlags()
-                .resume(pfn, () -> k.arch.clearTags(pfn), () -> install(mm, va, pte, /* cleared= */ true));
+        k.tagAccess.staleFlags().resume(pfn, () -> k.arch.clearTags(pfn), () -> commit(mm, va, old, pte));
     }
 
     /** {@code change_huge_pmd}: changes the PMD and initialises its pages' tags in one step. */
@@ -205,12 +204,10 @@ public class Mprotect extends KernelPath {
         proceed(mm, va + pages, k.calls.last(mm));
     }
 
-    /**
-     * Installs the PTE, setting {@code PG_mte_tagged} if needed.
-     *
-     * @param cleared whether {@link #clearTags} already ran
-     */
-    protected void install(int mm, @VpnNo int va, long pte, boolean cleared) {
-        k.mapping.setPte(mm, va, pte);
+    /** Installs the PTE, setting {@code PG_mte_tagged} if needed. */
+    private void commit(int mm, @VpnNo int va, long old, long pte) {
+        long entry = k.mapping.withStorageCheck(pte);
+        k.mapping.syncTags(mm, va, entry);
+        k.mms.tables().modifyProtCommit(mm, va, old, entry, 1);
     }
 }

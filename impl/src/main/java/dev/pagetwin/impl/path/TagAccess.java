@@ -14,6 +14,7 @@ import dev.pagetwin.impl.swap.SwapMap;
 import dev.pagetwin.spec.id.PfnNo;
 import dev.pagetwin.spec.id.SlotNo;
 import dev.pagetwin.spec.id.VpnNo;
+import java.util.Arrays;
 import java.util.Collections;
 import java.util.IdentityHashMap;
 import java.util.Set;
@@ -23,6 +24,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** Implements the kernel services available to the arch hooks. */
 public final class TagAccess implements ArchEnv {
+    /** What an earlier owner has left in a new buffer. */
+    private static final byte STALE = 0x5a;
+
     private final Geometry geometry;
     private final Frames frames;
     private final SwapMap swap;
@@ -202,6 +206,7 @@ public final class TagAccess implements ArchEnv {
             return null;
         }
         byte[] storage = new byte[geometry.tagBytes()];
+        Arrays.fill(storage, STALE);
         taken.add(storage);
         return storage;
     }

@@ -27,7 +27,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  */
 public record TakenStep(Machine before, Op op, boolean hasRace, Result result, Machine after) {
     public TakenStep(Machine before, Op op, Result result, Machine after) {
-        this(before, Raced.without(op), op instanceof Raced, result, after);
+        this(before, Raced.without(op), Raced.accessDuring(op) != null, result, after);
     }
 
     public TakenStep(Machine before, Op op, Outcome outcome) {

@@ -5,10 +5,12 @@ public enum DesignPromise {
     RESULTS(
             "StepsHaveTheirResults",
             "A step returns what the specification allows, and a program reads what it stored."),
-    SAVES("FirstSaveSucceeds", "While swap holds no other page, saving tags fails only if an allocation does."),
+    SAVES(
+            "FirstSaveSucceeds",
+            "While swap holds no other page, saving tags fails only if an allocation or a trylock does."),
     PAGE_TABLES(
             "PtesReadAsWritten",
-            "A PTE reads back as core mm wrote it, with the young and dirty bits that hardware has set."),
+            "A PTE reads back as core mm wrote it, with the young and dirty bits that hardware has set. Aging says whether it was young."),
     CORE_MM(
             "CoreMmIsUndisturbed",
             "Data, folios, swap slots, VMAs and calls in progress change only as core mm changes them."),

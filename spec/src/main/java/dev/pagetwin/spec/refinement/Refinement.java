@@ -52,15 +52,16 @@ public final class Refinement {
 
     /**
      * The specification's step, given the design's result. An injected failure of a tag allocation counts only if the
-     * design reports it. A design may also refuse a save because its store is full; the page then stays in memory.
+     * design reports it. A design may also refuse a save because its store is full or locked; the page then stays in memory.
      */
     public static Outcome outcome(Op op, Machine before, Result designResult) {
         Outcome specified = op.apply(before);
         if (specified.result() instanceof Result.Rejected || specified.result().equals(designResult)) {
             return specified;
         }
-        boolean isInjected = op instanceof SavesTags save && save.tagalloc().injects();
-        boolean mayChoose = !designResult.equals(NO_MEMORY) || isInjected || storeMayBeFull(op, before);
+        Op alone = Raced.without(op);
+        boolean isInjected = alone instanceof SavesTags save && (save.tagalloc().injects() || Raced.hasLockRace(op));
+        boolean mayChoose = !designResult.equals(NO_MEMORY) || isInjected || storeMayBeFull(alone, before);
         return mayChoose ? chosen(op, designResult).step(before) : specified;
     }
 

@@ -26,6 +26,7 @@ import dev.pagetwin.checker.model.verdict.ModelVerdicts;
 import dev.pagetwin.checker.model.verdict.RunEvidence.Diverged;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.op.compound.PteRace;
 import dev.pagetwin.spec.op.compound.Raced;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -135,7 +136,9 @@ public final class ContpteInModel implements ModelCheck {
         if (Run.of(bounds, base, Compare.REFINEMENT, ops).divergence() != null) {
             return true;
         }
-        if (!(ops.remove(ops.size() - 1) instanceof Raced last)) {
+        Op last = ops.remove(ops.size() - 1);
+        PteRace race = Raced.accessDuring(last);
+        if (race == null) {
             return false;
         }
         ops.replaceAll(Raced::without);
@@ -144,8 +147,8 @@ public final class ContpteInModel implements ModelCheck {
         if (run.hasFailed()) {
             return true;
         }
-        return new RaceSweep(bounds, base, Compare.REFINEMENT).worst(ops, run.machine(), last.alone())
-                        instanceof Raced failing
-                && failing.race().access() == last.race().access();
+        PteRace failing = Raced.accessDuring(
+                new RaceSweep(bounds, base, Compare.REFINEMENT).worst(ops, run.machine(), Raced.without(last)));
+        return failing != null && failing.access() == race.access();
     }
 }

@@ -172,6 +172,17 @@ class KernelFilesTest {
     }
 
     @Test
+    void in73AgingMustHeedItsCount() throws IOException, SourceException {
+        fetch("7.3");
+        String original = Files.readString(tree.resolve(ModelCheck.FILE));
+        String edited = original.replaceFirst("(?s)(bool contpte_test_and_clear_young_ptes\\(.*?\\{)", "$1 nr = 1;");
+
+        assertThat(check("arm64/mm/contpte.c")).isEqualTo("PASS");
+        assertThat(check(Files.writeString(out.resolve("contpte.c"), edited).toString()))
+                .isNotEqualTo("PASS");
+    }
+
+    @Test
     void flagIsSetBeforeTagsIn61() throws SourceException {
         fetch("6.1");
         assertThat(check("arm64/mm/mteswap.c")).startsWith("violates at step 11 (breaks FlagAfterTags)");

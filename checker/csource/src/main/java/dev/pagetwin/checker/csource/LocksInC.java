@@ -45,6 +45,10 @@ final class LocksInC {
             }
             return 0;
         }
+        // RCU has no address, and no task can keep another out of it.
+        if (!waits && counts && address != 0 && rules.isBusy(new Taken(address, place, shared))) {
+            return 0;
+        }
         asTrap(() -> rules.acquire(new Taken(address, place, shared), waits && counts));
         return 1;
     }

@@ -27,7 +27,7 @@ enum Shim {
 
     /** contpte: {@code contpte.c}, with the tree's own page table headers. */
     TABLES(
-            List.of("exports.c", "flags.c"),
+            List.of("exports.c", "flags.c", "mprotect.c"),
             List.of("contpte_ptep_get"),
             TablesInC.knownImports(),
             List.of(

@@ -75,6 +75,8 @@ final class SourceCompiler {
     /** The error from compiling the whole file, if only some of its functions were kept. */
     private @Nullable SourceException whole;
 
+    private boolean triesLocks;
+
     /** Shared by all model configurations. */
     private LineProbes lines = new LineProbes();
 
@@ -94,6 +96,7 @@ final class SourceCompiler {
         this.coverage = coverage;
         Files.createDirectories(directory.resolve("pt"));
         for (Path file : sourceFiles) {
+            triesLocks |= Files.readString(file).contains("_trylock");
             if (file.toString().endsWith(".h")) {
                 take(file, file.toString(), directory, coverage);
             } else {
@@ -131,6 +134,11 @@ final class SourceCompiler {
         Files.createDirectories(to.resolveSibling("."));
         coverage.add(header);
         Files.writeString(to, coverage.instrument(header, Files.readString(header)));
+    }
+
+    /** Whether one of the files has a trylock. */
+    boolean triesLocks() {
+        return triesLocks;
     }
 
     /** Maps the names of all defined functions to their signatures. */

@@ -13,9 +13,12 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BooleanSupplier;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * Records which basic blocks of the user's functions a step has run, and with which CPU features.
@@ -27,6 +30,7 @@ final class SourceCoverage {
     /**
      * @param id the number of the function's entry; its other blocks follow
      * @param changedBlocks the indices of the blocks that the patch adds, or whose code or condition it changes
+     * @param count the parameter that counts pages or PTEs, if the function is exported and has one
      */
     private record Probe(
             int id,
@@ -34,7 +38,13 @@ final class SourceCoverage {
             SourceFunction function,
             boolean changed,
             List<BasicBlock> blocks,
-            BitSet changedBlocks) {
+            BitSet changedBlocks,
+            @Nullable String count) {
+        /** The number of a call with a count above 1. It follows those of the blocks. */
+        int batchId() {
+            return id + blocks.size();
+        }
+
         String label() {
             return function.name() + " (" + file.getFileName() + ":" + function.first() + ")";
         }
@@ -49,7 +59,13 @@ final class SourceCoverage {
         }
     }
 
+    /** A parameter that is a number, and has one of the kernel's names for a count. */
+    private static final Pattern COUNT =
+            Pattern.compile("\\b(int|long|unsigned|size_t|u32|u64) (n|nr|nr_\\w+|num|num_\\w+|n?pages|count) [,)]");
+
     private static final String LOCKLESS_READER = "contpte_ptep_get_lockless";
+
+    private static final String NO_BATCH = "never called with a count above 1: ";
 
     private final Map<FeatureTest, Set<Boolean>> featureTests = new ConcurrentHashMap<>();
     private final List<PatchedSources.Change> changes;
@@ -78,8 +94,8 @@ final class SourceCoverage {
             boolean isChanged = changed.contains(function.first());
             List<BasicBlock> blocks = BasicBlock.of(function);
             if (isChanged || !file.toString().endsWith(".h")) {
-                added.add(new Probe(id, file, function, isChanged, blocks, new BitSet()));
-                id += blocks.size();
+                added.add(new Probe(id, file, function, isChanged, blocks, new BitSet(), countOf(function)));
+                id += blocks.size() + 1;
             }
             if (!isChanged) {
                 blocks.forEach(block -> oldBlocks.remove(block.words()));
@@ -87,6 +103,13 @@ final class SourceCoverage {
         }
         added.stream().filter(Probe::changed).forEach(probe -> markChangedBlocks(probe, oldBlocks));
         probes.putIfAbsent(file, added);
+    }
+
+    private static @Nullable String countOf(SourceFunction function) {
+        // A parameter that is a function has parameters of its own.
+        String signature = String.join(" ", function.signature().words()).replaceAll("\\) \\([^()]*\\)", ")");
+        Matcher parameter = COUNT.matcher(signature);
+        return !function.local() && parameter.find() ? parameter.group(2) : null;
     }
 
     /** A block that the patch only moves is not changed. Each old block accounts for one new block. */
@@ -103,7 +126,7 @@ final class SourceCoverage {
 
     /** The number of probes. */
     int size() {
-        return allProbes().mapToInt(probe -> probe.blocks().size()).sum();
+        return allProbes().mapToInt(probe -> probe.blocks().size() + 1).sum();
     }
 
     /** Inserts the probes into the text of a registered file, or into an excerpt with the same line numbers. */
@@ -117,13 +140,20 @@ final class SourceCoverage {
                     for (BasicBlock block : BasicBlock.of(function)) {
                         out.insert(
                                 block.before().end() + out.length() - text.length(),
-                                block.prefix("pt_enter(" + id++ + ")"));
+                                block.prefix(probeCall(probe, id++)));
                     }
                 }
             }
         }
         String name = file.toString().replace("\\", "\\\\").replace("\"", "\\\"");
         return "void pt_enter(unsigned);\n#line 1 \"" + name + "\"\n" + out;
+    }
+
+    private static String probeCall(Probe probe, int id) {
+        String call = "pt_enter(" + id + ")";
+        return id == probe.id() && probe.count() != null
+                ? call + "; if (" + probe.count() + " > 1) pt_enter(" + probe.batchId() + ")"
+                : call;
     }
 
     /** Records that a block has run; any thread may. */
@@ -158,8 +188,28 @@ final class SourceCoverage {
                 .sorted()
                 .forEach(notes::add);
         notes.addAll(line("never called: ", uncalledProbes().map(Probe::label)));
+        notes.addAll(line(NO_BATCH, probesWithoutBatch().map(Probe::label)));
         notes.addAll(line("lines that never ran: ", linesNotRun(/* onlyChanged= */ false)));
         return notes;
+    }
+
+    /** For the verdict: the exported functions that were never called, or never with a count above 1. */
+    List<String> reservations() {
+        List<String> parts = new ArrayList<>(namesOf(
+                "never called: ",
+                uncalledProbes().filter(probe -> !probe.function().local())));
+        parts.addAll(namesOf(NO_BATCH, probesWithoutBatch()));
+        return parts;
+    }
+
+    private static List<String> namesOf(String title, Stream<Probe> functions) {
+        return line(title, functions.map(probe -> probe.function().name()));
+    }
+
+    private Stream<Probe> probesWithoutBatch() {
+        return allProbes()
+                .filter(probe ->
+                        probe.count() != null && called.contains(probe.id()) && !called.contains(probe.batchId()));
     }
 
     /** Why the patch is not fully tested; empty if every block that it changes ran. */

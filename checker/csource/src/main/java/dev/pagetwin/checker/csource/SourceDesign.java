@@ -213,6 +213,11 @@ public final class SourceDesign implements Design {
     }
 
     @Override
+    public boolean triesLocks() {
+        return allCompilers.stream().anyMatch(SourceCompiler::triesLocks);
+    }
+
+    @Override
     public int stepCost() {
         return 10;
     }
@@ -246,14 +251,14 @@ public final class SourceDesign implements Design {
     public Kernel boot(Bounds bounds) {
         SourceCompiler c = tables;
         if (c == null) {
-            return Reference.boot(bounds, hooks(bounds), Paths.REFERENCE);
+            return Reference.bootWithStaleTags(bounds, hooks(bounds), Paths.REFERENCE);
         }
         Paths paths = Paths.REFERENCE.with(
                 PageTables.class,
                 k -> k.geometry.cont() > 1
                         ? new TablesInC(c, coverage, k.geometry, k.frames, k.arch)
                         : new PageTables(k.geometry));
-        return Reference.boot(bounds, hooks(bounds), paths);
+        return Reference.bootWithStaleTags(bounds, hooks(bounds), paths);
     }
 
     private ArchHooks hooks(Bounds bounds) {
@@ -283,6 +288,11 @@ public final class SourceDesign implements Design {
     @Override
     public List<String> notes() {
         return coverage.notes();
+    }
+
+    @Override
+    public List<String> reservations() {
+        return coverage.reservations();
     }
 
     /** Why the runs so far leave the patch untested; empty if every branch that it changes ran. */

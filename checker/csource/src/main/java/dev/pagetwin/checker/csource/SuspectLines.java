@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.csource;
 
+import dev.pagetwin.checker.model.random.generate.Generator;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.Divergence;
@@ -7,12 +8,12 @@ import dev.pagetwin.checker.model.twin.Observer;
 import dev.pagetwin.checker.model.twin.Twin;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.op.Op;
-import dev.pagetwin.spec.op.catalog.Ops;
 import dev.pagetwin.spec.op.compound.Raced;
+import dev.pagetwin.spec.preset.Preset;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
-import java.util.Random;
+import java.util.Set;
 
 /** Locates a bug by comparing the C lines run by the failing step with those run by passing steps of the same kind. */
 final class SuspectLines {
@@ -91,12 +92,12 @@ final class SuspectLines {
 
     /** Collects coverage of passing steps from short random tests. */
     private void runRandomTests() {
-        Random random = new Random(1);
-        for (int runRandomTests = 0; runRandomTests < RANDOM_RUNS; runRandomTests++) {
+        Generator generator = new Generator(new Preset("any", "all operations", bounds, Preset.MORE, Set.of()));
+        for (int seed = 0; seed < RANDOM_RUNS; seed++) {
             Twin twin = new Twin(bounds, design, compare, Observer.NONE);
+            Generator.RandomRun steps = generator.randomRun(seed);
             for (int i = 0; i < STEPS_PER_RUN; i++) {
-                List<Op> enabled = Ops.enabled(twin.machine());
-                Op op = enabled.get(random.nextInt(enabled.size()));
+                Op op = steps.next(twin.machine());
                 if (!passes(twin, op)) {
                     break;
                 }

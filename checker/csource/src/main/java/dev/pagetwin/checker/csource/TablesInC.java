@@ -47,6 +47,8 @@ final class TablesInC extends ContpteTables implements TableMemory.Entries {
     private final WasmInstance.Export access;
     private final WasmInstance.Export clean;
     private final WasmInstance.Export age;
+    private final WasmInstance.Export startProtect;
+    private final WasmInstance.Export commitProtect;
 
     /** The imports that the Java host implements. */
     static Set<String> knownImports() {
@@ -94,7 +96,9 @@ final class TablesInC extends ContpteTables implements TableMemory.Entries {
         wrprotect = instance.export("wrprotect_ptes");
         access = instance.export("set_access_flags");
         clean = instance.export("clear_young_dirty_ptes");
-        age = instance.export("clear_flush_young");
+        age = instance.export("clear_flush_young_ptes");
+        startProtect = instance.export("modify_prot_start_ptes");
+        commitProtect = instance.export("modify_prot_commit_ptes");
     }
 
     private Map<String, WasmInstance.ImportHandler> kernelImports(Frames frames, ArchHooks arch) {
@@ -268,7 +272,20 @@ final class TablesInC extends ContpteTables implements TableMemory.Entries {
     }
 
     @Override
-    public void clearFlushYoung(int mm, @VpnNo int va) {
-        age.call(mm, va);
+    public void clearFlushYoungAll(int mm, @VpnNo int va, int count) {
+        checkingYoung(mm, va, count, () -> age.call(mm, va, count) != 0);
+    }
+
+    @Override
+    public long modifyProtStart(int mm, @VpnNo int va, int count) {
+        long pte = startProtect.call(mm, va, count);
+        flushed(mm, va, count);
+        return PteCodec.canonical(PteCodec.withoutCont(pte));
+    }
+
+    @Override
+    public void modifyProtCommit(int mm, @VpnNo int va, long oldPte, long newPte, int count) {
+        commitProtect.call(mm, va, oldPte, PteCodec.withoutCont(newPte), count);
+        flushed(mm, va, count);
     }
 }

@@ -100,6 +100,8 @@ class ErrorPathsInCTest {
             return -ENOMEM;           | { spin_lock(&stats_lock); return -ENOMEM; }       | HooksReleaseTheirLocks | held: stats_lock at store.c:14
             xa_lock(&by_slot);        |                                                   | HooksReturn            | not held: by_slot at store.c:41
             kfree(replaced);          | WARN_ON(!replaced); kfree(replaced);              | HooksReturn            | WARN(!replaced)
+            xa_lock(&by_slot);        | if (!spin_trylock(&stats_lock)) return; spin_unlock(&stats_lock); xa_lock(&by_slot); | NoLeakedTagStorage |
+            kfree(replaced);          | kfree(replaced); replaced = kmalloc(4, GFP_KERNEL); if (replaced) WARN_ON(*(int *)replaced); kfree(replaced); | HooksReturn | WARN
             __xa_erase                | xa_erase                                          | HooksReturn            | which it holds already
             xa_unlock(&by_slot);      | spin_lock(&stats_lock); spin_unlock(&stats_lock); xa_unlock(&by_slot); | LocksHaveOneOrder | by_slot at store.c:17 under stats_lock at store.c:16
             """)
@@ -119,6 +121,56 @@ class ErrorPathsInCTest {
         assertThat(search(design)).isNull();
         assertThat(design.untested()).isEmpty();
         assertThat(design.notes()).noneMatch(note -> note.contains("lines that never ran"));
+    }
+
+    @Test
+    @Tag("slow")
+    void aConstructorAndKzallocInitialiseMemory() throws Exception {
+        SourceDesign design = patched("void mte_invalidate_tags_area(int type)", """
+                static void construct(void *object)
+                {
+                    *(int *)object = 7;
+                }
+                static struct kmem_cache cache = { sizeof(int), construct };
+                int arch_prepare_to_swap(struct folio *folio)
+                {
+                    int *zeroed = kzalloc(sizeof(int), GFP_KERNEL), *constructed = kmem_cache_alloc(&cache, GFP_KERNEL);
+                    WARN_ON(zeroed && constructed && (*zeroed || *constructed != 7));
+                    kfree(zeroed);
+                    kfree(constructed);
+                    return mte_save_tags(folio_page(folio, 0));
+                }
+                void mte_invalidate_tags_area(int type)""");
+
+        assertThat(search(design)).isNull();
+    }
+
+    @Test
+    @Tag("slow")
+    void theVerdictNamesExportedFunctionsThatGotNoCallOrNoBatch() throws Exception {
+        SourceDesign design = patched("void mte_invalidate_tags(int type, pgoff_t offset)\n{", """
+                static void unusedHelper(void)
+                {
+                }
+                void unused(void (*visit)(void *tags, int nr))
+                {
+                    unusedHelper();
+                }
+                void single(int type, unsigned int nr)
+                {
+                }
+                void batched(long nr_pages)
+                {
+                }
+                void mte_invalidate_tags(int type, pgoff_t offset)
+                {
+                    single(2, 1);
+                    batched(2);""");
+
+        assertThat(search(design)).isNull();
+        assertThat(design.reservations())
+                .containsExactly(
+                        "never called: unused, mte_invalidate_tags_area", "never called with a count above 1: single");
     }
 
     @Test

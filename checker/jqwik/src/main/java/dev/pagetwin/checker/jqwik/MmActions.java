@@ -13,7 +13,7 @@ import dev.pagetwin.spec.core.TaggedSwap.Address;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.SavesTags;
 import dev.pagetwin.spec.op.catalog.Ops;
-import dev.pagetwin.spec.op.compound.PteRace;
+import dev.pagetwin.spec.op.compound.Race;
 import dev.pagetwin.spec.op.compound.Raced;
 import dev.pagetwin.spec.preset.Preset;
 import dev.pagetwin.spec.state.Pfn;
@@ -105,6 +105,13 @@ final class MmActions {
     private Action.Dependent<Twin> racingCall() {
         return twin -> orNothing(
                 draw.racedOps(twin.machine()),
+                raced -> transformer(OpText.of(raced), () -> withRace(whole(raced.alone()), raced.race())));
+    }
+
+    /** For a design with a trylock: another CPU holds that lock in each step of a call. */
+    Action.Dependent<Twin> callWithBusyLock() {
+        return twin -> orNothing(
+                draw.opsWithBusyLock(twin.machine()),
                 raced -> transformer(OpText.of(raced), () -> withRace(whole(raced.alone()), raced.race())));
     }
 
@@ -206,7 +213,7 @@ final class MmActions {
         return always.once();
     }
 
-    private static Goal withRace(Goal goal, PteRace race) {
+    private static Goal withRace(Goal goal, Race race) {
         return m -> {
             Op op = goal.next(m);
             return op != null && race.isPossible(m) ? new Raced(op, race) : op;

@@ -12,6 +12,7 @@ import dev.pagetwin.spec.op.access.Stg;
 import dev.pagetwin.spec.op.access.Store;
 import dev.pagetwin.spec.op.access.TagHeap;
 import dev.pagetwin.spec.op.catalog.Ops;
+import dev.pagetwin.spec.op.compound.LockRace;
 import dev.pagetwin.spec.op.compound.PteRace;
 import dev.pagetwin.spec.op.compound.Raced;
 import dev.pagetwin.spec.preset.Preset;
@@ -138,6 +139,13 @@ final class MmArbitraries {
                         .as((at, isWrite, number) -> new PteRace(accessTo(m, at), at.mm(), at.va(), isWrite, number)))
                 .flatMap(races ->
                         enabledOps(m).map(ops -> Combinators.combine(ops, races).as(Raced::new)));
+    }
+
+    /** An enabled operation, in which the first or the second trylock fails. */
+    Optional<Arbitrary<Raced>> opsWithBusyLock(Machine m) {
+        return enabledOps(m)
+                .map(ops -> Combinators.combine(ops, Arbitraries.of(1, 2))
+                        .as((op, number) -> new Raced(op, new LockRace(number))));
     }
 
     /** Hardware makes a clean PTE dirty, and an old one young. Any other PTE can only be read, by GUP-fast. */

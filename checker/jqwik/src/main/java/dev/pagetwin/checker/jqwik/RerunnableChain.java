@@ -44,7 +44,8 @@ final class RerunnableChain implements Shrinkable<ActionChain<Twin>> {
      * later actions anew, which seldom fail, and last those without one action.
      */
     private Stream<Shrinkable<LockstepChain>> candidates() {
-        List<Shrinkable<LockstepChain>> candidates = new ArrayList<>(chain.shrink().toList());
+        List<Shrinkable<LockstepChain>> candidates =
+                new ArrayList<>(chain.shrink().toList());
         Collections.reverse(candidates);
         Collections.rotate(candidates, 1);
         return candidates.stream();

@@ -56,6 +56,9 @@ record TestSetup(LockstepChains settings) {
                 settings.design,
                 settings.compare,
                 boots.incrementAndGet() == 1 ? statistics.start("chain", settings.design, machine) : Observer.NONE));
+        if (settings.design.triesLocks()) {
+            chains = chains.withAction(16, actions.callWithBusyLock());
+        }
         for (Tuple2<Integer, Action<Twin>> own : settings.ownActions) {
             chains = chains.withAction(own.get1(), own.get2());
         }

@@ -250,7 +250,7 @@ class LockstepChainsTest {
                 .anyMatch(op -> op instanceof SavesTags save && save.tagalloc().injects());
         assertThat(taken.stream()
                         .filter(Raced.class::isInstance)
-                        .map(op -> ((Raced) op).race().access()))
+                        .map(op -> Raced.accessDuring(op).access()))
                 .contains(RacingAccess.values());
     }
 

@@ -9,6 +9,8 @@ import dev.pagetwin.impl.mm.PteCodec;
 import dev.pagetwin.impl.page.Frames;
 import dev.pagetwin.spec.id.PfnNo;
 import dev.pagetwin.spec.id.VpnNo;
+import java.util.Arrays;
+import java.util.function.BooleanSupplier;
 
 /**
  * arm64's contpte layer, transparent to core mm. An aligned block of PTEs that maps one folio contiguously has
@@ -347,13 +349,37 @@ public class ContpteTables extends PageTables {
     }
 
     @Override
-    public void clearFlushYoung(int mm, @VpnNo int va) {
+    protected void clearFlushYoung(int mm, @VpnNo int va) {
         if (!PteCodec.isCont(word(mm, va))) {
             super.clearFlushYoung(mm, va);
             return;
         }
         clearYoungOfBlock(mm, va);
         flushed(mm, first(va), block);
+    }
+
+    /**
+     * Runs another implementation of {@code clear_flush_young_ptes}, and checks its result. Reclaim would evict a folio by that, and the model does not.
+     *
+     * @throws WrongYoungBit if the result is not whether one of the PTEs, or of their blocks, was young
+     */
+    protected final void checkingYoung(int mm, int va, int count, BooleanSupplier clearYoung) {
+        int last = va + count - 1;
+        int from = PteCodec.isCont(words()[at(mm, va)]) ? first(va) : va;
+        int to = PteCodec.isCont(words()[at(mm, last)]) ? first(last) + block : last + 1;
+        boolean mustBeYoung = hasYoungWord(mm, va, last + 1);
+        boolean mayBeYoung = isRacing() || hasYoungWord(mm, from, to);
+        int youngWrites = racedYoungWrites();
+        boolean answer = clearYoung.getAsBoolean();
+        // Hardware may have made a PTE young just before it was aged.
+        mustBeYoung |= racedYoungWrites() > youngWrites && !hasYoungWord(mm, from, to);
+        if (answer ? !mayBeYoung : mustBeYoung) {
+            throw new WrongYoungBit(answer);
+        }
+    }
+
+    private boolean hasYoungWord(int mm, int from, int to) {
+        return Arrays.stream(words(), at(mm, from), at(mm, to)).anyMatch(PteCodec::isYoung);
     }
 
     /** {@code contpte_ptep_test_and_clear_young}: clears young in the whole block without unfolding it. */

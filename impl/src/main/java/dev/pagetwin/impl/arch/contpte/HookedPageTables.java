@@ -84,9 +84,31 @@ public final class HookedPageTables extends ContpteTables {
     }
 
     @Override
-    public void clearFlushYoung(int mm, @VpnNo int va) {
-        design.clearYoung(mm, va);
-        flushed(mm, va, 1);
+    public void clearFlushYoungAll(int mm, @VpnNo int va, int count) {
+        checkingYoung(mm, va, count, () -> design.clearYoungAll(mm, va, count));
+        flushed(mm, va, count);
+    }
+
+    @Override
+    public void clearYoungDirtyAll(int mm, @VpnNo int va, int count, int flags) {
+        if (design.clearYoungDirtyAll(mm, va, count, hasFlag(flags, DIRTY))) {
+            flushed(mm, va, count);
+        } else {
+            super.clearYoungDirtyAll(mm, va, count, flags);
+        }
+    }
+
+    @Override
+    public long modifyProtStart(int mm, @VpnNo int va, int count) {
+        long pte = design.modifyProtStart(mm, va, count);
+        flushed(mm, va, count);
+        return PteCodec.canonical(PteCodec.withoutCont(pte));
+    }
+
+    @Override
+    public void modifyProtCommit(int mm, @VpnNo int va, long oldPte, long newPte, int count) {
+        design.modifyProtCommit(mm, va, oldPte, newPte, count);
+        flushed(mm, va, count);
     }
 
     private final class Env implements PageTableEnv {

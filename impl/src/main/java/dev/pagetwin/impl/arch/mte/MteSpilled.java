@@ -5,6 +5,7 @@ import dev.pagetwin.impl.arch.mte.store.SlabTagStore;
 import dev.pagetwin.impl.arch.mte.store.SpillingTagStore;
 import dev.pagetwin.spec.id.PfnNo;
 import dev.pagetwin.spec.id.SlotNo;
+import java.util.function.Consumer;
 
 /**
  * {@link MteSwapTags} with a memory limit, above which saved tags spill to a file, as suggested in review of the first
@@ -17,6 +18,9 @@ public class MteSpilled extends MteSwapTags {
 
     /** Slot reads until the next scan for unneeded prefetched tags. */
     private int readsLeft = FEW;
+
+    /** The prefetched tags that were still needed at the last scan. */
+    private int needed;
 
     /** Keeps one page's saved tags in memory. */
     public MteSpilled() {
@@ -31,9 +35,23 @@ public class MteSpilled extends MteSwapTags {
     @Override
     public void swapSlotRead(@SlotNo int slot) {
         if (--readsLeft == 0) {
-            readsLeft = FEW + unstage();
+            scan();
         }
         stage(slot);
+    }
+
+    private void scan() {
+        needed = unstage();
+        readsLeft = FEW + needed;
+    }
+
+    /** Prefetched tags do not count towards the limit, so only the scans keep them from piling up. */
+    @Override
+    public void leakedTags(Consumer<String> report) {
+        super.leakedTags(report);
+        if (tagStore().unstage(key -> true) > FEW + 2 * needed) {
+            report.accept("prefetched tags that no swap-in needs");
+        }
     }
 
     @Override
@@ -52,5 +70,6 @@ public class MteSpilled extends MteSwapTags {
                 stage(Ids.slot(slot));
             }
         }
+        scan();
     }
 }

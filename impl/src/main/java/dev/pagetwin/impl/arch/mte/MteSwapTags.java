@@ -3,6 +3,7 @@ package dev.pagetwin.impl.arch.mte;
 import dev.pagetwin.impl.Geometry;
 import dev.pagetwin.impl.Ids;
 import dev.pagetwin.impl.arch.Guarantee;
+import dev.pagetwin.impl.arch.UntaggedSlots;
 import dev.pagetwin.impl.arch.mte.store.MapTagStore;
 import dev.pagetwin.impl.arch.mte.store.SavedTagStore;
 import dev.pagetwin.impl.page.NibbleTags;
@@ -19,7 +20,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * Mainline arm64's saved tags ({@code mteswap.c}), keyed by swap entry. Tags are saved once per folio before writeback,
  * kept after a restore, and freed with the slot. Nothing is saved for a page without {@code PG_mte_tagged}.
  */
-public class MteSwapTags extends Mte {
+public class MteSwapTags extends Mte implements UntaggedSlots {
     private static final int TYPE_SHIFT = 58;
     private static final long[] NOTHING = {};
 
@@ -198,6 +199,9 @@ public class MteSwapTags extends Mte {
         if (allocated > tagStore().size()) {
             report.accept("the tag store, with " + allocated + " allocated and "
                     + tagStore().size() + " indexed records");
+        }
+        if (tagStore().size() == 0 && tagStore().indexNodes() > 0) {
+            report.accept("the tag store, whose index keeps a node though it is empty");
         }
     }
 

@@ -46,6 +46,57 @@ class StoredTagsTest {
     }
 
     @Test
+    void aNodeThatAnEmptyIndexKeepsIsALeak() {
+        MteSwapTags design = new MteSwapTags(tagBytes -> new SlabTagStore(tagBytes) {
+            private int mostNodes;
+
+            @Override
+            public int indexNodes() {
+                mostNodes = Math.max(mostNodes, super.indexNodes());
+                return mostNodes;
+            }
+
+            @Override
+            public void remove(long key) {
+                indexNodes();
+                super.remove(key);
+            }
+        });
+        Kernel kernel = new Kernel(SMALL, TUNINGS.get(0), design);
+        design.store(0, new byte[SMALL.tagBytes()]);
+        design.swapInvalidatePage(0);
+
+        List<String> leaks = new ArrayList<>();
+        kernel.view().leakedTags(leaks::add);
+        assertThat(leaks).containsExactly("the tag store, whose index keeps a node though it is empty");
+    }
+
+    @Test
+    void prefetchedTagsThatPileUpAreALeak() {
+        MteSpilled withoutScans = new MteSpilled() {
+            @Override
+            public void swapSlotRead(int slot) {
+                stage(slot);
+            }
+        };
+
+        assertThat(leaksAfterReadingAllSlots(new MteSpilled())).noneMatch(leak -> leak.startsWith("prefetched"));
+        assertThat(leaksAfterReadingAllSlots(withoutScans)).contains("prefetched tags that no swap-in needs");
+    }
+
+    private static List<String> leaksAfterReadingAllSlots(MteSpilled design) {
+        Geometry geometry = new Geometry(1, 1, 1, 40, 4);
+        Kernel kernel = new Kernel(geometry, TUNINGS.get(0), design);
+        for (int slot = 0; slot < geometry.slots(); slot++) {
+            design.store(slot, new byte[geometry.tagBytes()]);
+            design.swapSlotRead(slot);
+        }
+        List<String> leaks = new ArrayList<>();
+        kernel.view().leakedTags(leaks::add);
+        return leaks;
+    }
+
+    @Test
     void aSlabObjectThatIsNeverFreedIsALeak() {
         MteSwapTags design = new MteSwapTags(tagBytes -> new SlabTagStore(tagBytes) {
             @Override

@@ -2,13 +2,22 @@ package dev.pagetwin.spec.op.compound;
 
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Machine;
+import dev.pagetwin.spec.Outcome;
 import dev.pagetwin.spec.id.RacingAccess;
 import dev.pagetwin.spec.id.ZapReason;
+import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.op.access.Age;
+import dev.pagetwin.spec.op.access.Store;
 import dev.pagetwin.spec.state.Call;
 import dev.pagetwin.spec.state.MmId;
+import dev.pagetwin.spec.state.Pfn;
+import dev.pagetwin.spec.state.Pte;
 import dev.pagetwin.spec.state.Va;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.function.Function;
+import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * An access of another CPU, and its moment within a step. {@link Raced} has the rules.
@@ -21,8 +30,9 @@ import java.util.Locale;
  * @param beforeWrite whether writes are counted, or reads. An exchange is a write
  * @param number from 1
  */
-public record PteRace(RacingAccess access, MmId mm, Va va, boolean beforeWrite, int number) {
+public record PteRace(RacingAccess access, MmId mm, Va va, boolean beforeWrite, int number) implements Race {
     /** Whether a thread can get at the PTE. PMD mappings are changed by core mm alone, and have no races in the model. */
+    @Override
     public boolean isPossible(Machine m) {
         return m.alive(mm)
                 && !m.beingForked(mm)
@@ -38,6 +48,7 @@ public record PteRace(RacingAccess access, MmId mm, Va va, boolean beforeWrite, 
     }
 
     /** The value of {@code race=} in a file, such as {@code store:A:v1:write2}. */
+    @Override
     public String text() {
         return access.name().toLowerCase(Locale.ROOT) + ":" + mm + ":" + va + ":" + (beforeWrite ? "write" : "read")
                 + number;
@@ -47,5 +58,62 @@ public record PteRace(RacingAccess access, MmId mm, Va va, boolean beforeWrite, 
     public static List<Va> blockAround(Bounds bounds, Va va) {
         int first = va.index() & -bounds.contPtes();
         return bounds.vaIds().subList(first, Math.min(bounds.vas(), first + bounds.contPtes()));
+    }
+
+    /**
+     * The allowed outcomes if hardware has updated the PTE: at least one.
+     *
+     * @param contiguous whether the PTE had {@code PTE_CONT} at that moment
+     * @param step takes the step alone, with a design's choices
+     */
+    public List<Outcome> outcomes(Machine before, boolean contiguous, Function<Machine, Outcome> step) {
+        List<Outcome> outcomes = new ArrayList<>();
+        if (isMapped(before)) {
+            outcomes.add(step.apply(accessed(before, contiguous)));
+        }
+        Outcome first = step.apply(before);
+        if (isMapped(first.machine())) {
+            outcomes.add(new Outcome(first.result(), accessed(first.machine(), contiguous)));
+        }
+        return outcomes.isEmpty() ? List.of(first) : outcomes;
+    }
+
+    private boolean isMapped(Machine m) {
+        return m.alive(mm) && m.mm(mm).present(va) != null;
+    }
+
+    private Machine accessed(Machine m, boolean contiguous) {
+        Pfn folio = m.head(m.mm(mm).presentAt(va).page());
+        Machine out = m;
+        for (Va page : contiguous ? blockAround(m.bounds(), va) : List.of(va)) {
+            Pte.Present pte = m.mm(mm).present(page);
+            if (pte != null && m.head(pte.page()).equals(folio)) {
+                Op use = access == RacingAccess.STORE
+                        ? new Store(mm, page, m.page(pte.page()).data())
+                        : new Age.Touch(mm, page);
+                out = use.step(out).machine();
+            }
+        }
+        return out;
+    }
+
+    /** Whether a PTE or folio is clean in an implementation's state, and dirty in an allowed one. */
+    public boolean lacksDirtyBit(Machine actual, Machine allowed) {
+        for (Pfn head : allowed.folios().keys()) {
+            if (allowed.folio(head).dirty()
+                    && (actual.free(head) || !actual.folio(head).dirty())) {
+                return true;
+            }
+        }
+        return allowed.alive(mm)
+                && actual.alive(mm)
+                && allowed.mm(mm).ptes().keys().stream()
+                        .anyMatch(page -> isDirty(allowed.mm(mm).ptes().get(page))
+                                && !isDirty(actual.mm(mm).ptes().get(page)));
+    }
+
+    private static boolean isDirty(@Nullable Pte pte) {
+        return pte instanceof Pte.Present present && present.dirty()
+                || pte instanceof Pte.Migration entry && entry.dirty();
     }
 }

@@ -3,22 +3,12 @@ package dev.pagetwin.spec.op.compound;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.Outcome;
 import dev.pagetwin.spec.id.Cpu;
-import dev.pagetwin.spec.id.RacingAccess;
 import dev.pagetwin.spec.id.Rejection;
 import dev.pagetwin.spec.op.Op;
-import dev.pagetwin.spec.op.access.Age;
-import dev.pagetwin.spec.op.access.Store;
-import dev.pagetwin.spec.state.MmId;
-import dev.pagetwin.spec.state.Pfn;
-import dev.pagetwin.spec.state.Pte;
-import dev.pagetwin.spec.state.Va;
-import java.util.ArrayList;
-import java.util.List;
-import java.util.function.Function;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * A step during which another CPU uses the page table. This is all that the model's hardware does on its own:
+ * A step during which another CPU holds a lock of a design ({@link LockRace}), or uses the page table. This is all that the model's hardware does on its own:
  *
  * <ul>
  *   <li>A load or store may come between any two page table accesses. It is translated by the page table, or by a TLB entry that
@@ -37,9 +27,19 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * @param alone the step without the race
  */
-public record Raced(Op alone, PteRace race) implements Op {
+public record Raced(Op alone, Race race) implements Op {
     /** The name of the argument in files. */
     public static final String ARGUMENT = "race";
+
+    /** The access of another CPU to a PTE during any step, or null. */
+    public static @Nullable PteRace accessDuring(Op op) {
+        return op instanceof Raced raced && raced.race instanceof PteRace access ? access : null;
+    }
+
+    /** Whether another CPU holds a lock of the design during any step. */
+    public static boolean hasLockRace(Op op) {
+        return op instanceof Raced raced && raced.race instanceof LockRace;
+    }
 
     /** Any step without its race. */
     public static Op without(Op op) {
@@ -54,64 +54,5 @@ public record Raced(Op alone, PteRace race) implements Op {
     @Override
     public Outcome step(Machine m) {
         return alone.step(m);
-    }
-
-    /**
-     * The allowed outcomes if hardware has updated the PTE: at least one.
-     *
-     * @param contiguous whether the PTE had {@code PTE_CONT} at that moment
-     * @param step takes the step alone, with a design's choices
-     */
-    public List<Outcome> outcomes(Machine before, boolean contiguous, Function<Machine, Outcome> step) {
-        List<Outcome> outcomes = new ArrayList<>();
-        if (isMapped(before)) {
-            outcomes.add(step.apply(accessed(before, contiguous)));
-        }
-        Outcome first = step.apply(before);
-        if (isMapped(first.machine())) {
-            outcomes.add(new Outcome(first.result(), accessed(first.machine(), contiguous)));
-        }
-        return outcomes.isEmpty() ? List.of(first) : outcomes;
-    }
-
-    private boolean isMapped(Machine m) {
-        return m.alive(race.mm()) && m.mm(race.mm()).present(race.va()) != null;
-    }
-
-    private Machine accessed(Machine m, boolean contiguous) {
-        MmId mm = race.mm();
-        Pfn folio = m.head(m.mm(mm).presentAt(race.va()).page());
-        Machine out = m;
-        for (Va va : contiguous ? PteRace.blockAround(m.bounds(), race.va()) : List.of(race.va())) {
-            Pte.Present pte = m.mm(mm).present(va);
-            if (pte != null && m.head(pte.page()).equals(folio)) {
-                Op access = race.access() == RacingAccess.STORE
-                        ? new Store(mm, va, m.page(pte.page()).data())
-                        : new Age.Touch(mm, va);
-                out = access.step(out).machine();
-            }
-        }
-        return out;
-    }
-
-    /** Whether a PTE or folio is clean in an implementation's state, and dirty in an allowed one. */
-    public boolean lacksDirtyBit(Machine actual, Machine allowed) {
-        for (Pfn head : allowed.folios().keys()) {
-            if (allowed.folio(head).dirty()
-                    && (actual.free(head) || !actual.folio(head).dirty())) {
-                return true;
-            }
-        }
-        MmId mm = race.mm();
-        return allowed.alive(mm)
-                && actual.alive(mm)
-                && allowed.mm(mm).ptes().keys().stream()
-                        .anyMatch(va -> isDirty(allowed.mm(mm).ptes().get(va))
-                                && !isDirty(actual.mm(mm).ptes().get(va)));
-    }
-
-    private static boolean isDirty(@Nullable Pte pte) {
-        return pte instanceof Pte.Present present && present.dirty()
-                || pte instanceof Pte.Migration entry && entry.dirty();
     }
 }

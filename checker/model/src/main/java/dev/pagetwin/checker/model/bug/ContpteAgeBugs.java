@@ -65,7 +65,7 @@ final class ContpteAgeBugs {
             contpte("reference-forgets-flush", "contpte+aging", "AgedPteIsFlushed")
                     .inTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
                         @Override
-                        public void clearFlushYoung(int mm, int va) {
+                        protected void clearFlushYoung(int mm, int va) {
                             if (PteCodec.isCont(word(mm, va))) {
                                 clearYoungOfBlock(mm, va);
                             } else {

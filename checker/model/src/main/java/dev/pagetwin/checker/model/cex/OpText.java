@@ -4,6 +4,7 @@ import dev.pagetwin.checker.model.twin.ValueText;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.catalog.OpKind;
 import dev.pagetwin.spec.op.catalog.Ops;
+import dev.pagetwin.spec.op.compound.PteRace;
 import dev.pagetwin.spec.op.compound.Raced;
 import java.util.Objects;
 import java.util.stream.Collectors;
@@ -44,14 +45,15 @@ public final class OpText {
         for (OpKind.Arg arg : kind.args()) {
             text = text.replace("{" + arg.name() + "}", ValueText.text(arg.of(op)));
         }
-        if (op instanceof Raced raced) {
-            text += switch (raced.race().access()) {
+        PteRace access = Raced.accessDuring(op);
+        if (access != null) {
+            text += switch (access.access()) {
                         case LOAD -> " while a load marks ";
                         case STORE -> " while a store marks ";
                         case GUP -> " while GUP-fast reads ";
                     }
-                    + raced.race().va();
+                    + access.va();
         }
-        return text;
+        return Raced.hasLockRace(op) ? text + " while another CPU holds a lock of the design" : text;
     }
 }

@@ -2,7 +2,9 @@ package dev.pagetwin.checker.model.cex;
 
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.id.RacingAccess;
+import dev.pagetwin.spec.op.compound.LockRace;
 import dev.pagetwin.spec.op.compound.PteRace;
+import dev.pagetwin.spec.op.compound.Race;
 import dev.pagetwin.spec.state.MmId;
 import dev.pagetwin.spec.state.Va;
 import java.util.Locale;
@@ -14,13 +16,19 @@ public final class RaceReader {
     private static final Pattern FORMAT =
             Pattern.compile("(load|store|gup):([A-Z]):v?(0|[1-9][0-9]{0,5}):(read|write)([1-9][0-9]{0,6})");
 
+    private static final Pattern LOCK = Pattern.compile("lock:([1-9][0-9]{0,6})");
+
     private RaceReader() {}
 
     /** @throws CexException if the word is no race within the bounds */
-    public static PteRace read(Word word, Bounds bounds) throws CexException {
+    public static Race read(Word word, Bounds bounds) throws CexException {
+        Matcher lock = LOCK.matcher(word.text());
+        if (lock.matches()) {
+            return new LockRace(Integer.parseInt(group(lock, 1)));
+        }
         Matcher parts = FORMAT.matcher(word.text());
         if (!parts.matches()) {
-            throw word.unexpected("load, store or gup, a PTE and a moment, as in store:A:v1:write2");
+            throw word.unexpected("load, store or gup, a PTE and a moment, as in store:A:v1:write2; or lock:1");
         }
         if (bounds.cont() <= 1) {
             throw word.unexpected("race= without contpte", "cont= in the bounds");

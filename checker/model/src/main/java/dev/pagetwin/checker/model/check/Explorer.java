@@ -111,6 +111,9 @@ public record Explorer(Options options) {
         if (cex.ops().stream().map(Raced::without).anyMatch(Bulk.class::isInstance)) {
             throw new BadInput(file.name() + ": found a bulk step, expected none: --exhaustive does not search those");
         }
+        if (cex.ops().stream().anyMatch(Raced::hasLockRace)) {
+            throw new BadInput(file.name() + ": found race=lock, expected none: --exhaustive does not search those");
+        }
         Proof proof = new Proof(cex, design);
         Question question = proof.question(!(design instanceof UserDesign));
         checkSaves(design, question.preset());

@@ -5,6 +5,7 @@ import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.result.RunContext;
 import dev.pagetwin.checker.common.result.RunResult;
 import dev.pagetwin.checker.common.result.TestResult;
+import dev.pagetwin.checker.common.result.Verdict;
 import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.model.bug.input.CexFiles;
 import dev.pagetwin.checker.model.cex.Counterexample;
@@ -190,9 +191,17 @@ public final class RandomCheck {
                 tests,
                 summary,
                 // The conclusion does not mention known failures; the counts do.
-                tests.stream().anyMatch(TestResult::known) ? "" : report.conclusion(),
+                tests.stream().anyMatch(TestResult::known) ? "" : conclusion(report),
                 CheckJson.of(report),
                 last -> RunPages.of(report, links, throughput).html(last));
+    }
+
+    private String conclusion(CheckReport report) {
+        List<String> parts = new ArrayList<>(List.of(report.conclusion()));
+        if (report.verdict() == Verdict.PASS) {
+            parts.addAll(design.reservations());
+        }
+        return String.join("; ", parts);
     }
 
     /** Replays the user's files. Without a design, the committed ones must reproduce their seeded bugs. */

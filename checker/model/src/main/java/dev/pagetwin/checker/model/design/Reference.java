@@ -69,6 +69,13 @@ public record Reference(String name, Function<Profile, ArchHooks> hooks, Paths p
         return new Kernel(geometry, tuning, hooks, paths);
     }
 
+    /** Like {@link #boot(Bounds, ArchHooks, Paths)}, for code that we have not written. That must not count on zero tags in a frame's first use. */
+    public static Kernel bootWithStaleTags(Bounds bounds, ArchHooks hooks, Paths paths) {
+        Kernel kernel = boot(bounds, hooks, paths);
+        kernel.leaveStaleTags(bounds.tags() - 1);
+        return kernel;
+    }
+
     /** The region in the implementation's type. */
     public static TagRegion region(Region r) {
         return new TagRegion(r.memStart(), r.memPages(), r.tagStart(), r.tagPages(), r.blockPages(), r.ratio());

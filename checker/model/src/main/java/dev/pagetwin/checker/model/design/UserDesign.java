@@ -50,6 +50,8 @@ public final class UserDesign implements Design {
     private final Inspector inspector;
     private final boolean savesAtUnmap;
     private final boolean scrubs;
+    private final boolean triesLocks;
+    private final boolean asksForBbmLevel;
     private final LineCoverage lineCoverage;
 
     /** An instance that never runs. It says which hooks the design has, and how they are configured. */
@@ -68,7 +70,9 @@ public final class UserDesign implements Design {
         this.loader = loader;
         this.savesAtUnmap = sample instanceof ArchHooks hooks && hooks.savesAtUnmap();
         this.scrubs = sample instanceof ArchHooks hooks && hooks.scrubs();
-        this.inspector = new Inspector(() -> makeAgain(call), loader.loaded, learnsLeaks);
+        this.triesLocks = loader.lineCoverage().mayCall("try(Read|Write)?Lock\\(.*");
+        this.asksForBbmLevel = loader.lineCoverage().mayCall("bbmLevel\\(\\)I");
+        this.inspector = new Inspector(() -> makeAgain(call), loader.loaded, learnsLeaks, triesLocks);
         this.testStatics = test == null
                 ? TestStatics.NONE
                 : TestStatics.of(
@@ -318,7 +322,12 @@ public final class UserDesign implements Design {
         if (!(sample instanceof PageTableHooks)) {
             return Design.super.cpus();
         }
-        return lineCoverage.mayCall("bbmLevel()I") ? Cpu.ALL : Cpu.STRICTEST;
+        return asksForBbmLevel ? Cpu.ALL : Cpu.STRICTEST;
+    }
+
+    @Override
+    public boolean triesLocks() {
+        return triesLocks;
     }
 
     @Override
@@ -394,7 +403,7 @@ public final class UserDesign implements Design {
         List<Object> services = new ArrayList<>();
         DesignHooks called = recorder == null ? design : recorder.wrap(design, services::add);
         Paths paths = Wiring.paths(called, design.getClass(), services::add);
-        Kernel kernel = Reference.boot(
+        Kernel kernel = Reference.bootWithStaleTags(
                 bounds, called instanceof ArchHooks hooks ? hooks : Reference.hooks(bounds.profile()), paths);
         services.add(kernel.tagAccess());
         services.add(kernel.geometry());

@@ -294,7 +294,7 @@ final class PairExpander extends MachineExpander {
                 readers.add(race);
             } else if (race.isPossible(machine) && (race.access() == RacingAccess.STORE || loadsSetFlags)) {
                 Set<List<Object>> endings = new HashSet<>();
-                atEachMoment(action, race, (op, run) -> judgeAccess(action, op, run, endings, sink));
+                atEachMoment(action, race, (op, run) -> judgeAccess(action, op, race, run, endings, sink));
             }
         }
         change.add(Ops.KINDS.size() * readers.size() + moves.kind(action));
@@ -319,13 +319,14 @@ final class PairExpander extends MachineExpander {
     }
 
     /** Many moments end alike. Each ending is one transition. */
-    private void judgeAccess(int action, Raced op, QuickChecks.Race run, Set<List<Object>> endings, Sink sink) {
+    private void judgeAccess(
+            int action, Raced op, PteRace race, QuickChecks.Race run, Set<List<Object>> endings, Sink sink) {
         HardwareEvent.Marked mark = run.mark();
         if (run.monitorsMet() != QuickChecks.WRONG) {
             if (mark == null || !endings.add(List.of(run.result(), mark, kernel.snapshot(snapshot)))) {
                 return;
             }
-            for (Outcome allowed : op.outcomes(machine, mark.contiguous(), op::apply)) {
+            for (Outcome allowed : race.outcomes(machine, mark.contiguous(), op::apply)) {
                 if (allowed.result().equals(run.result()) && arrives(action, allowed, sink)) {
                     countMonitors(run.monitorsMet(), sink);
                     return;

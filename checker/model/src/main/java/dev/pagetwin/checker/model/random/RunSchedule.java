@@ -13,13 +13,18 @@ import dev.pagetwin.checker.model.random.generate.Wave;
 import dev.pagetwin.checker.model.random.generate.WaveSize;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
+import dev.pagetwin.checker.model.twin.LiveRun;
 import dev.pagetwin.checker.model.twin.ModelSize;
 import dev.pagetwin.checker.model.twin.RaceSweep;
 import dev.pagetwin.checker.model.twin.ending.RunEnding;
 import dev.pagetwin.spec.id.Cpu;
 import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.op.SavesTags;
+import dev.pagetwin.spec.op.compound.LockRace;
+import dev.pagetwin.spec.op.compound.Raced;
 import dev.pagetwin.spec.preset.Preset;
 import dev.pagetwin.spec.preset.Presets;
+import dev.pagetwin.spec.state.MmId;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -60,13 +65,13 @@ public final class RunSchedule {
     private static final int TURNS_WITH_EXHAUSTIVE_RUNS = 600;
 
     /** The default budget is so many steps for each preset that applies, but at least {@link #MIN_STEPS}. */
-    private static final long STEPS_PER_PRESET = 1_400;
+    private static final long STEPS_PER_PRESET = 1_100;
 
     private static final long MIN_STEPS = 120_000;
     private static final long STEPS_FOR_C = 100_000;
 
     /** A design that changes core mm has far more code to test than hooks have, and gets every wave. */
-    private static final long STEPS_FOR_CORE_MM = 400_000;
+    private static final long STEPS_FOR_CORE_MM = 600_000;
 
     private static final long PRIME = 100_003;
 
@@ -351,11 +356,23 @@ public final class RunSchedule {
     }
 
     private PlannedRun replay(Start start) {
-        return new PlannedRun(
-                PlannedRun.Origin.REPLAY, design, compare, start.preset, start.ops.size() + MAX_SHORT_STEPS, run -> {
-                    start.ops.forEach(run::take);
-                    RunEnding.end(run);
-                });
+        int maxSteps = (design.triesLocks() ? 2 : 1) * (start.ops.size() + MAX_SHORT_STEPS);
+        return new PlannedRun(PlannedRun.Origin.REPLAY, design, compare, start.preset, maxSteps, run -> {
+            start.ops.forEach(run::take);
+            if (design.triesLocks()) {
+                replayWithBusyLocks(run, start.ops);
+            }
+            RunEnding.end(run);
+        });
+    }
+
+    /** Frees everything, and takes the steps again while trylocks fail. Not those of a save, which would then leave nothing to test. */
+    private static void replayWithBusyLocks(LiveRun run, List<Op> ops) {
+        MmId first = MmId.of(0);
+        RunEnding.of(run).appendKeeping(run.machine().alive(first) ? first : null);
+        run.withRaces(
+                (op, before) -> op instanceof Raced || op instanceof SavesTags ? op : new Raced(op, new LockRace(1)));
+        ops.forEach(run::takeIfEnabled);
     }
 
     private PlannedRun shortRun(PlannedRun.Origin origin, List<Start> starts, long turn, long seed) {

@@ -277,6 +277,16 @@ final class Abstraction {
         return agreesOnFile(spec) && agreesOnSlots(spec) && agreesOnCounts(counted);
     }
 
+    /** A block that holds data and tags at once counts as leaked, and may do so for only a few steps. */
+    boolean matchesTagStorage(Machine spec, ReferenceCounts counted) {
+        for (Pfn id : spec.bounds().pfns()) {
+            if (spec.page(id).reserved() != view.reserved(id.index())) {
+                return false;
+            }
+        }
+        return agreesOnBlocks(counted) && leakedTags().isEmpty();
+    }
+
     /** The specification's state with the tags that each allocated page really has. */
     Machine withActualTags(Machine spec) {
         Machine out = spec;
@@ -365,6 +375,10 @@ final class Abstraction {
                 return false;
             }
         }
+        return agreesOnBlocks(counted);
+    }
+
+    private boolean agreesOnBlocks(ReferenceCounts counted) {
         for (Pfn page : counted.managed()) {
             boolean begins = counted.beginsBlock(page);
             int frame = page.index();

@@ -5,6 +5,7 @@ import dev.pagetwin.spec.Outcome;
 import dev.pagetwin.spec.Result;
 import dev.pagetwin.spec.monitor.HardwareEvent;
 import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.op.compound.PteRace;
 import dev.pagetwin.spec.op.compound.Raced;
 import dev.pagetwin.spec.refinement.Refinement;
 import java.util.List;
@@ -20,18 +21,18 @@ record Allowed(Outcome outcome, boolean byChoice, boolean lostDirtyBit) {
     /** Takes the step in the specification. {@code answer} is the implementation's result. */
     static Allowed of(Op op, Machine before, Result answer, Implementation impl, Compare compare) {
         HardwareEvent.Marked mark = impl.log().mark();
-        if (op instanceof Raced raced && mark != null) {
+        PteRace access = Raced.accessDuring(op);
+        if (access != null && mark != null) {
             return ofRace(
-                    raced,
+                    access,
                     answer,
                     impl,
-                    raced.outcomes(
+                    access.outcomes(
                             before,
                             mark.contiguous(),
-                            state -> withoutRace(raced.alone(), state, answer, compare)
-                                    .outcome()));
+                            state -> withoutRace(op, state, answer, compare).outcome()));
         }
-        return withoutRace(Raced.without(op), before, answer, compare);
+        return withoutRace(op, before, answer, compare);
     }
 
     /** The only outcome of a step. */
@@ -48,14 +49,14 @@ record Allowed(Outcome outcome, boolean byChoice, boolean lostDirtyBit) {
     }
 
     /** The order of step and access that the implementation has taken, or else the one that shows best what it lacks. */
-    private static Allowed ofRace(Raced op, Result answer, Implementation impl, List<Outcome> orders) {
+    private static Allowed ofRace(PteRace access, Result answer, Implementation impl, List<Outcome> orders) {
         Outcome dirtier = null;
         for (Outcome order : orders) {
             Machine actual = impl.machine(order.machine());
             if (order.result().equals(answer) && Refinement.brokenBy(order.machine(), actual) == null) {
                 return exactly(order);
             }
-            if (dirtier == null && op.lacksDirtyBit(actual, order.machine())) {
+            if (dirtier == null && access.lacksDirtyBit(actual, order.machine())) {
                 dirtier = order;
             }
         }

@@ -45,6 +45,11 @@ public interface Design {
         return false;
     }
 
+    /** Whether the design's code has a trylock. Some steps then get a {@code LockRace}. */
+    default boolean triesLocks() {
+        return false;
+    }
+
     /** Why these bounds do not apply to the design; null if they do. */
     default @Nullable String skipReason(Bounds bounds) {
         return null;
@@ -60,6 +65,11 @@ public interface Design {
 
     /** The notes that a PASS of this design adds on what was judged. */
     default List<String> notes() {
+        return List.of();
+    }
+
+    /** What the runs so far have left out, where that is too important for a note. The verdict of a PASS ends with it. */
+    default List<String> reservations() {
         return List.of();
     }
 

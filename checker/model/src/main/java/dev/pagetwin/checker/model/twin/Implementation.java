@@ -11,6 +11,7 @@ import dev.pagetwin.spec.Result;
 import dev.pagetwin.spec.monitor.HardwareEvent;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.compound.Bulk;
+import dev.pagetwin.spec.op.compound.LockRace;
 import dev.pagetwin.spec.op.compound.PteRace;
 import dev.pagetwin.spec.op.compound.Raced;
 import dev.pagetwin.spec.refinement.Refinement;
@@ -66,17 +67,7 @@ public final class Implementation {
     /** Runs a step, and returns its {@code ResultCode}. The events stay in the log as numbers. */
     long call(Binding binding, Op op) {
         JavaLocks locks = ownProperties.locks();
-        if (locks == null) {
-            return callWithRace(binding, op);
-        }
-        locks.beginStep();
-        try {
-            long resultCode = callWithRace(binding, op);
-            locks.requireNoneHeld();
-            return resultCode;
-        } finally {
-            JavaLocks.endStep();
-        }
+        return locks == null ? callWithRace(binding, op) : locks.inStep(() -> callWithRace(binding, op));
     }
 
     private long callWithRace(Binding binding, Op op) {
@@ -84,7 +75,10 @@ public final class Implementation {
         if (!(op instanceof Raced raced)) {
             return binding.ask(kernel, op);
         }
-        PteRace race = raced.race();
+        if (raced.race() instanceof LockRace busy) {
+            return BusyLock.during(busy, log.stepListener, () -> binding.ask(kernel, op));
+        }
+        PteRace race = (PteRace) raced.race();
         OtherCpu other =
                 kernel.otherCpu(race.access(), race.mm().index(), race.va().index(), race.beforeWrite(), race.number());
         HangDetector.begin(kernel.geometry());
@@ -171,6 +165,12 @@ public final class Implementation {
     boolean matchesExactly(Machine spec) {
         count(spec);
         return abstraction.matchesExactly(spec, counted);
+    }
+
+    /** Compares only which pages have dynamic tag storage, and which blocks hold it. */
+    boolean matchesTagStorage(Machine spec) {
+        count(spec);
+        return abstraction.matchesTagStorage(spec, counted);
     }
 
     /** The reference counts that follow from the mappings of a state. */

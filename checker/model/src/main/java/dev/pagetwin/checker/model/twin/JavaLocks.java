@@ -3,6 +3,7 @@ package dev.pagetwin.checker.model.twin;
 import dev.pagetwin.checker.model.twin.LockRules.Taken;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
 import java.util.function.Function;
+import java.util.function.LongSupplier;
 import java.util.function.UnaryOperator;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
@@ -46,24 +47,22 @@ public final class JavaLocks {
         return rules;
     }
 
-    /** From now on, the locks that this thread takes belong to this design. */
-    void beginStep() {
+    /**
+     * Runs a step, in which the locks that this thread takes belong to this design. Returns its result.
+     *
+     * @throws LockRules.Violation if a lock is held afterwards. A hook of pagetwin's own base class can leave one, through a method that the design overrides
+     */
+    public long inStep(LongSupplier step) {
         rules.releaseIf(taken -> true);
         IN_STEP.set(this);
-    }
-
-    /**
-     * Catches a lock that a hook of pagetwin's own base class has left held, through a method that the design overrides.
-     *
-     * @throws LockRules.Violation if a lock is held
-     */
-    void requireNoneHeld() {
-        dropExitedMonitors();
-        rules.requireNoneHeld();
-    }
-
-    static void endStep() {
-        IN_STEP.set(null);
+        try {
+            long result = step.getAsLong();
+            dropExitedMonitors();
+            rules.requireNoneHeld();
+            return result;
+        } finally {
+            IN_STEP.set(null);
+        }
     }
 
     /** A monitor is also left by an exception, and the JVM knows whether it is still held. */
@@ -82,6 +81,17 @@ public final class JavaLocks {
 
     // ---- for the design's rewritten classes
 
+    /** Called before the design tries a lock of the JDK. Returns whether the try must fail. */
+    public static boolean isBusy(Object lock, String place) {
+        JavaLocks locks = IN_STEP.get();
+        if (locks == null) {
+            return false;
+        }
+        locks.dropExitedMonitors();
+        Key key = new Key(locks.wholeLock.apply(lock), /* monitor= */ false);
+        return locks.rules.isBusy(new Taken(key, place, /* shared= */ false));
+    }
+
     /** Called when the design has taken a lock of the JDK. */
     public static void locked(Object lock, String place, boolean shared, boolean waits) {
         JavaLocks locks = IN_STEP.get();
@@ -95,6 +105,7 @@ public final class JavaLocks {
     public static void unlocked(Object lock) {
         JavaLocks locks = IN_STEP.get();
         if (locks != null) {
+            locks.dropExitedMonitors();
             locks.rules.release(new Key(locks.wholeLock.apply(lock), /* monitor= */ false));
         }
     }

@@ -211,6 +211,12 @@ public final class LiveRun {
         return twin;
     }
 
+    /** Whether a {@code LockRace} can matter to the design. */
+    public boolean triesLocks() {
+        Design design = twin.design();
+        return design != null && design.triesLocks();
+    }
+
     /** The specification's current state. */
     public Machine machine() {
         return twin.machine();

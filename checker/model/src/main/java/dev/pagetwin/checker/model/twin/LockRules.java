@@ -2,7 +2,11 @@ package dev.pagetwin.checker.model.twin;
 
 import dev.pagetwin.spec.refinement.DesignPromise;
 import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
+import java.util.Set;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import org.checkerframework.checker.nullness.qual.Nullable;
@@ -17,6 +21,11 @@ public final class LockRules {
     private final List<Taken> held = new ArrayList<>();
     private final List<Order> orders = new ArrayList<>();
     private final Function<Taken, String> describe;
+
+    private boolean hasBeenBusy;
+
+    /** For each lock, the others that were held whenever it was. */
+    private final Map<Object, Set<Object>> outerLocks = new HashMap<>();
 
     /**
      * One acquisition of a lock.
@@ -109,7 +118,30 @@ public final class LockRules {
             }
             orders.add(cycle.get(0));
         }
+        Set<Object> outer = new HashSet<>();
+        held.forEach(taken -> outer.add(taken.lock()));
+        outerLocks.computeIfAbsent(next.lock(), lock -> outer).retainAll(outer);
+        BusyLock.taken(next.lock());
         held.add(next);
+    }
+
+    /**
+     * Whether a trylock finds that another CPU holds the lock. None can if no hook has taken it yet, since it may be new. Nor can one if this
+     * task holds it already, or has exclusively a lock that has always been held around it.
+     */
+    public boolean isBusy(Taken wanted) {
+        Set<Object> outer = outerLocks.get(wanted.lock());
+        boolean isBusy = outer != null
+                && !holdsAny(
+                        taken -> taken.lock().equals(wanted.lock()) || !taken.shared() && outer.contains(taken.lock()))
+                && BusyLock.failsTry(wanted.lock(), () -> describe.apply(wanted));
+        hasBeenBusy |= isBusy;
+        return isBusy;
+    }
+
+    /** Whether a trylock has failed since boot. The design may have put work off since then. */
+    public boolean hasBeenBusy() {
+        return hasBeenBusy;
     }
 
     private boolean isNew(Taken next) {
@@ -154,6 +186,7 @@ public final class LockRules {
         for (int i = held.size() - 1; i >= 0; i--) {
             if (held.get(i).lock().equals(lock)) {
                 held.remove(i);
+                forgetOuterLocksThatAreGone();
                 return true;
             }
         }
@@ -162,7 +195,15 @@ public final class LockRules {
 
     /** Notes that these locks are no longer held. */
     public void releaseIf(Predicate<Taken> isReleased) {
-        held.removeIf(isReleased);
+        if (held.removeIf(isReleased)) {
+            forgetOuterLocksThatAreGone();
+        }
+    }
+
+    /** With locking hand over hand, the outer lock is released first. */
+    private void forgetOuterLocksThatAreGone() {
+        held.forEach(
+                inner -> outerLocks.getOrDefault(inner.lock(), new HashSet<>()).removeIf(outer -> !holds(outer)));
     }
 
     public boolean holds(Object lock) {
@@ -208,11 +249,13 @@ public final class LockRules {
     public void load(List<Order> saved) {
         held.clear();
         orders.clear();
+        outerLocks.clear();
         orders.addAll(saved);
     }
 
     /** Forgets the orders of locks whose memory is freed. */
     public void forget(Predicate<Object> isFreed) {
+        outerLocks.keySet().removeIf(isFreed);
         orders.removeIf(order -> isFreed.test(order.next().lock())
                 || order.held().stream().anyMatch(taken -> isFreed.test(taken.lock())));
     }

@@ -28,23 +28,15 @@ public final class ModelSize {
         return entries(bounds) > SMALL;
     }
 
-    /** Whether a step can do without comparing the PTEs. With tag storage, the next step depends on a design's choices there. */
-    public static boolean hasBriefSteps(Bounds bounds) {
-        return bounds.regions().isEmpty();
-    }
-
     /** The distance at which comparisons of the whole states cost about as much as the steps between them. */
     public static int stepsPerComparison(Bounds bounds) {
-        return bounds.cont() == 0 && bounds.regions().isEmpty()
+        return bounds.cont() == 0
                 ? ENTRIES_PER_STEP + entries(bounds) / ENTRIES_PER_STEP
                 : 1 + entries(bounds) / ENTRIES_PER_BATCHED_STEP;
     }
 
     /** Whether a replay of {@code length} steps compares the whole states after the step with this number. */
     static boolean comparesInReplay(Bounds bounds, long step, int length) {
-        return length <= SHORT_REPLAY
-                || step == length
-                || step % stepsPerComparison(bounds) == 0
-                || !hasBriefSteps(bounds);
+        return length <= SHORT_REPLAY || step == length || step % stepsPerComparison(bounds) == 0;
     }
 }

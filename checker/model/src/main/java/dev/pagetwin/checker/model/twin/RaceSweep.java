@@ -55,7 +55,7 @@ public final class RaceSweep {
             Raced raced = new Raced(op, race);
             QuickChecks quick = new QuickChecks(after(earlier), monitors);
             QuickChecks.Race run = quick.race(raced, before);
-            if (!isPlainlyRight(raced, before, run, quick)
+            if (!isPlainlyRight(op, race, before, run, quick)
                     && new StepChecker(after(earlier), compare, new Oracle())
                                     .step(raced, before, 1)
                                     .divergence()
@@ -68,11 +68,12 @@ public final class RaceSweep {
         }
     }
 
-    private static boolean isPlainlyRight(Raced op, Machine before, QuickChecks.Race run, QuickChecks quick) {
+    private static boolean isPlainlyRight(
+            Op op, PteRace race, Machine before, QuickChecks.Race run, QuickChecks quick) {
         HardwareEvent.Marked mark = run.mark();
         return run.monitorsMet() != QuickChecks.WRONG
                 && (mark == null
-                        || op.outcomes(before, mark.contiguous(), op::apply).stream()
+                        || race.outcomes(before, mark.contiguous(), op::apply).stream()
                                 .anyMatch(allowed -> allowed.result().equals(run.result())
                                         && quick.isConsistent(allowed.machine())));
     }

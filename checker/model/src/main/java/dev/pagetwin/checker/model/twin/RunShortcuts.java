@@ -21,7 +21,7 @@ record RunShortcuts(Implementation impl, Compare compare, Oracle oracle, StepChe
     }
 
     /**
-     * Checks only the result, the hardware events and the tags of the pages that the step maps. This is no verdict on the rest of
+     * Checks only the result, the hardware events, the use of tag storage, and the tags of the pages that the step maps. This is no verdict on the rest of
      * the state: the caller must have that judged later.
      */
     JudgedStep stepBriefly(Op op, Machine before, int number) {
@@ -62,6 +62,9 @@ record RunShortcuts(Implementation impl, Compare compare, Oracle oracle, StepChe
     }
 
     private @Nullable Machine stateWithActualTags(Machine spec) {
+        if (spec.managed() && !impl.matchesTagStorage(spec)) {
+            return null;
+        }
         Machine chosen = impl.abstraction().withActualTags(spec);
         return (chosen == spec || compare.refines()) && mapsStoredTags(chosen) ? chosen : null;
     }

@@ -5,6 +5,7 @@ import dev.pagetwin.checker.model.twin.Implementation.Observed;
 import dev.pagetwin.impl.Kernel;
 import dev.pagetwin.impl.RepError;
 import dev.pagetwin.impl.Snapshot;
+import dev.pagetwin.impl.arch.contpte.WrongYoungBit;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.Outcome;
 import dev.pagetwin.spec.Result;
@@ -182,6 +183,9 @@ public final class StepChecker {
         for (Throwable cause = thrown; cause != null; cause = cause.getCause()) {
             if (cause instanceof LostMemory) {
                 return "NoLeakedTagStorage";
+            }
+            if (cause instanceof WrongYoungBit) {
+                return DesignPromise.PAGE_TABLES.property();
             }
             if (cause instanceof LockRules.Violation violation) {
                 return violation.promise().property();

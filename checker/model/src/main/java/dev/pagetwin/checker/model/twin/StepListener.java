@@ -2,6 +2,7 @@ package dev.pagetwin.checker.model.twin;
 
 import dev.pagetwin.spec.state.MmId;
 import dev.pagetwin.spec.state.Va;
+import java.util.function.Supplier;
 
 /** Tells the implementation's work in a step from the checker's reading of its state. Both call a design's hooks. */
 public interface StepListener {
@@ -16,4 +17,7 @@ public interface StepListener {
 
     /** Hardware has made a PTE young, and perhaps dirty, for another CPU. */
     default void hardwareMarks(MmId mm, Va va, boolean dirty) {}
+
+    /** A trylock fails, since another CPU holds the lock. {@code lock} names it, with the line that has tried it. */
+    default void lockIsBusy(Supplier<String> lock) {}
 }

@@ -185,10 +185,10 @@ public final class Twin {
         return reportState(advance(taken, shortcuts.stepQuickly(taken, machine, ops.size())));
     }
 
-    /** See {@link RunShortcuts#stepBriefly}. A bulk call, the order of a race, and a design's use of tag storage, show only in the whole state. */
+    /** See {@link RunShortcuts#stepBriefly}. A bulk call and the order of a race show only in the whole state. */
     @Nullable
     Divergence stepBriefly(Op op) {
-        if (op instanceof Raced || op instanceof Bulk || !ModelSize.hasBriefSteps(machine.bounds())) {
+        if (Raced.accessDuring(op) != null || Raced.without(op) instanceof Bulk) {
             return stepQuickly(op);
         }
         Op taken = begin(op);

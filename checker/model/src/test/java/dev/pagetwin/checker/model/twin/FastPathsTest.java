@@ -73,7 +73,9 @@ class FastPathsTest {
         QuickChecks.Race race = checks.race(raced, before);
         return race.monitorsMet() != QuickChecks.WRONG
                 && (race.mark() == null
-                        || raced.outcomes(before, race.mark().contiguous(), raced::apply).stream()
+                        || Raced.accessDuring(raced)
+                                .outcomes(before, race.mark().contiguous(), raced::apply)
+                                .stream()
                                 .filter(outcome -> outcome.result().equals(race.result()))
                                 .anyMatch(isInState));
     }

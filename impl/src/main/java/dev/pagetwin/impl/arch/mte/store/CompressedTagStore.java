@@ -127,6 +127,11 @@ public final class CompressedTagStore implements SavedTagStore {
     }
 
     @Override
+    public int indexNodes() {
+        return index.nodes();
+    }
+
+    @Override
     public int allocated() {
         int count = inlined + raw.allocated();
         for (Slab slab : classes) {

@@ -47,6 +47,11 @@ public interface SavedTagStore {
     /** The number of keys with saved tags. */
     int size();
 
+    /** The number of nodes in the store's index. An empty store must have freed them all. */
+    default int indexNodes() {
+        return 0;
+    }
+
     /** The number of records that take up space, by the allocator's account. Any beyond {@link #size} have leaked. */
     default int allocated() {
         return size();

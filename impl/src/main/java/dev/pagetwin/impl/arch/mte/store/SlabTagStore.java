@@ -71,6 +71,11 @@ public class SlabTagStore implements SavedTagStore {
     }
 
     @Override
+    public int indexNodes() {
+        return index.nodes();
+    }
+
+    @Override
     public int allocated() {
         return slab.allocated();
     }

@@ -24,6 +24,7 @@ final class SlotIndex {
 
     private @Nullable Table[] tables = new Table[DEVICES];
     private int size;
+    private int nodes;
 
     /** The nodes of one swap device, with their presence bitmaps. */
     private static final class Table {
@@ -75,6 +76,7 @@ final class SlotIndex {
         if (node == null) {
             node = new long[MASK + 1];
             table.nodes[i] = node;
+            nodes++;
         }
         table.present[i] |= 1L << key;
         long old = node[(int) key & MASK];
@@ -105,6 +107,7 @@ final class SlotIndex {
         table.present[i] &= ~(1L << key);
         if (table.present[i] == 0) {
             table.nodes[i] = null;
+            nodes--;
         } else if (node != null) {
             node[(int) key & MASK] = 0;
         }
@@ -115,6 +118,12 @@ final class SlotIndex {
         tables = new Table[DEVICES];
 
         size = 0;
+        nodes = 0;
+    }
+
+    /** The number of nodes that take up memory. */
+    int nodes() {
+        return nodes;
     }
 
     /** The number of keys present. */

@@ -219,6 +219,11 @@ public final class SpillingTagStore implements SavedTagStore {
         return index.size();
     }
 
+    @Override
+    public int indexNodes() {
+        return index.nodes() + inner.indexNodes();
+    }
+
     /** A record that is both in the file and staged counts once. */
     @Override
     public int allocated() {

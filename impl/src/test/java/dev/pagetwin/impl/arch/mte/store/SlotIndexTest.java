@@ -55,5 +55,6 @@ class SlotIndexTest {
             index.remove(key);
         }
         assertThat(index.size()).isZero();
+        assertThat(index.nodes()).isZero();
     }
 }

@@ -21,7 +21,9 @@ final class Edit {
     /** Applies a function to every argument of an operation. */
     static Op map(Op op, BiFunction<OpKind.Arg, @Nullable Object, @Nullable Object> change) {
         if (op instanceof Raced raced) {
-            PteRace race = raced.race();
+            if (!(raced.race() instanceof PteRace race)) {
+                return new Raced(map(raced.alone(), change), raced.race());
+            }
             Load place = (Load) map(new Load(race.mm(), race.va()), change);
             return new Raced(
                     map(raced.alone(), change),
@@ -79,8 +81,9 @@ final class Edit {
                     ids.add(id);
                 }
             }
-            if (op instanceof Raced raced) {
-                ids.addAll(List.of(raced.race().mm(), raced.race().va()));
+            PteRace access = Raced.accessDuring(op);
+            if (access != null) {
+                ids.addAll(List.of(access.mm(), access.va()));
             }
         }
         return List.copyOf(ids);

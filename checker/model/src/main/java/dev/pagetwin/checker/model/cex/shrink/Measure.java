@@ -3,6 +3,7 @@ package dev.pagetwin.checker.model.cex.shrink;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.catalog.OpKind;
 import dev.pagetwin.spec.op.catalog.Ops;
+import dev.pagetwin.spec.op.compound.LockRace;
 import dev.pagetwin.spec.op.compound.PteRace;
 import dev.pagetwin.spec.op.compound.Raced;
 import java.util.ArrayList;
@@ -35,8 +36,9 @@ record Measure(int length, int ids, long weight, List<Integer> order) implements
                     ids.add(value);
                 }
             }
-            if (op instanceof Raced raced) {
-                PteRace race = raced.race();
+            if (op instanceof Raced raced && raced.race() instanceof LockRace race) {
+                weight += race.number();
+            } else if (op instanceof Raced raced && raced.race() instanceof PteRace race) {
                 weight += 2L * race.number()
                         + (race.beforeWrite() ? 0 : 1)
                         + race.va().index();

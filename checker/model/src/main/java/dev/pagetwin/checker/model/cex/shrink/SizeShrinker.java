@@ -9,6 +9,7 @@ import dev.pagetwin.checker.model.twin.ModelSize;
 import dev.pagetwin.checker.model.twin.Run;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Machine;
+import dev.pagetwin.spec.id.SlotState;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.access.Fault;
 import dev.pagetwin.spec.op.access.Stg;
@@ -35,6 +36,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.BiFunction;
+import java.util.function.BiPredicate;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.function.ToIntFunction;
@@ -45,15 +47,18 @@ import org.eclipse.collections.api.bag.Bag;
 import org.eclipse.collections.api.factory.Bags;
 
 /**
- * The first stage of shrinking, for a run at a real size: drops whole pages, calls and kinds of step, and lowers each bound as
+ * The first stage of shrinking, for a run at a real size: drops whole rounds, pages, calls and kinds of step, and lowers each bound as
  * far as the failure stays. What remains shows the size that the bug needs. The {@link Minimiser} is too slow for this.
  */
 public final class SizeShrinker {
     /** Beyond so many steps, changing single steps and arguments takes minutes, and makes the run no easier to read. */
     public static final int LONG_RUN = 150;
 
-    /** The work of one stage of shrinking, in entries compared: some seconds. */
+    /** The work that shrinking may do without getting clearly smaller, in entries compared: some seconds. */
     private static final long WORK = 80_000_000;
+
+    /** A run is clearly smaller once its steps times its entries have fallen by one in so many. So the whole work grows only with their logarithm. */
+    private static final int PROGRESS_ONE_IN = 5;
 
     /** The cost of a step itself, in entries compared. */
     private static final int STEP_WORK = 100;
@@ -99,11 +104,13 @@ public final class SizeShrinker {
     private final Stop stop;
     private SizedRun best;
     private long workLeft = WORK;
+    private long sizeAtLastProgress;
 
     /** @param allowed the operations that the result may use */
     public SizeShrinker(
             SizedRun failing, Design design, Compare compare, FailureIdentity keep, Predicate<Op> allowed, Stop stop) {
         this.best = failing;
+        this.sizeAtLastProgress = sizeOf(failing);
         this.design = design;
         this.compare = compare;
         this.keep = keep;
@@ -146,15 +153,23 @@ public final class SizeShrinker {
             offer(best.onSynchronousDevice());
         }
         SizedRun before = null;
+        boolean isFirstTurn = true;
         while (best != before) {
             before = best;
             // Where single pages cannot go, trying each takes the whole budget. So the cheap passes come first.
+            dropGroups(this::groupByRound, 16);
             dropGroups(this::groupByTags, 8);
             dropGroups(this::groupByAddress, 8);
             dropGroups(this::groupByKind, Integer.MAX_VALUE);
             dropGroups(this::groupByPage, 16);
+            dropRaces();
             if (best.bounds().order() > 0 && best.bounds().cont() == 0) {
                 offer(best.withFoliosAsPages());
+            }
+            if (isFirstTurn) {
+                // On a huge machine the passes above have had only a few trials, and a smaller one makes theirs cheap.
+                workLeft = WORK;
+                isFirstTurn = false;
             }
             renumber();
             BOUNDS.forEach(this::lower);
@@ -179,7 +194,7 @@ public final class SizeShrinker {
         int[] groupOfStep = new int[best.ops().size()];
         int group = 0;
         for (int i = 0; i < groupOfStep.length; i++) {
-            Op op = best.ops().get(i);
+            Op op = Raced.without(best.ops().get(i));
             for (OpKind.Arg arg : Ops.kindOf(op).args()) {
                 if (arg.of(op) instanceof Va va) {
                     group = groups.computeIfAbsent(va, key -> 1 + groups.size());
@@ -201,7 +216,7 @@ public final class SizeShrinker {
         int[] groupOfStep = new int[addressOfStep.length];
         int pages = 0;
         for (int i = 0; i < groupOfStep.length; i++) {
-            Op op = best.ops().get(i);
+            Op op = Raced.without(best.ops().get(i));
             boolean allocates = op instanceof Fault || op instanceof Large.Fault || op instanceof Shmem.Add;
             if (addressOfStep[i] > 0 && (allocates || pageAtAddress[addressOfStep[i]] == 0)) {
                 pageAtAddress[addressOfStep[i]] = ++pages;
@@ -211,16 +226,32 @@ public final class SizeShrinker {
         return groupOfStep;
     }
 
-    /** Numbers the stretches between two states in which nothing is in progress. A part of one would leave a lock held. */
+    /** A round of a wave, or a case of an exhaustive run, ends when it has freed all its pages. */
+    private int[] groupByRound() {
+        return groupUntil((before, after) -> holdsPages(before) && !holdsPages(after));
+    }
+
+    private static boolean holdsPages(Machine m) {
+        return !m.folios().isEmpty() || m.slots().any(slot -> slot.state() != SlotState.FREE);
+    }
+
+    /** A call ends when nothing is in progress. A part of one would leave a lock held. */
     private int[] groupByCall() {
+        return groupUntil((before, after) ->
+                !after.mms().any(mm -> mm.call() != null) && !after.folios().any(Finishing::isBusy));
+    }
+
+    /** Numbers stretches of steps. Each ends with a step whose states before and after match. */
+    private int[] groupUntil(BiPredicate<Machine, Machine> ends) {
         int[] groupOfStep = new int[best.ops().size()];
         Machine m = Machine.boot(best.bounds());
-        int calls = 0;
+        int group = 0;
         for (int i = 0; i < groupOfStep.length; i++) {
-            groupOfStep[i] = calls;
+            groupOfStep[i] = group;
+            Machine before = m;
             m = best.ops().get(i).apply(m).machine();
-            if (!m.mms().any(mm -> mm.call() != null) && !m.folios().any(Finishing::isBusy)) {
-                calls++;
+            if (ends.test(before, m)) {
+                group++;
             }
         }
         return groupOfStep;
@@ -233,7 +264,7 @@ public final class SizeShrinker {
                 .limit(count(addressOfStep))
                 .toList();
         for (int i = 0; i < addressOfStep.length; i++) {
-            Op op = best.ops().get(i);
+            Op op = Raced.without(best.ops().get(i));
             if (op instanceof Stg || op instanceof TagRange || op instanceof TagHeap) {
                 stores.get(addressOfStep[i]).add(Edit.map(op, (arg, old) -> old instanceof Va ? Va.of(0) : old));
             }
@@ -271,6 +302,18 @@ public final class SizeShrinker {
                 if (offer(new SizedRun(best.bounds(), rest))) {
                     groups = grouping.get();
                 }
+            }
+        }
+    }
+
+    /** Takes the races out of each half of the run, then of each quarter, and of each eighth. */
+    private void dropRaces() {
+        for (int parts = 2; parts <= 8; parts *= 2) {
+            for (int part = 0; part < parts; part++) {
+                List<Op> ops = new ArrayList<>(best.ops());
+                ops.subList(part * ops.size() / parts, (part + 1) * ops.size() / parts)
+                        .replaceAll(Raced::without);
+                offer(new SizedRun(best.bounds(), ops));
             }
         }
     }
@@ -337,7 +380,15 @@ public final class SizeShrinker {
         Run stripped =
                 effective.size() < run.ops().size() ? attempt(new SizedRun(candidate.bounds(), effective)) : null;
         best = new SizedRun(candidate.bounds(), stripped == null ? run.ops() : stripped.ops());
+        if (sizeOf(best) < sizeAtLastProgress - sizeAtLastProgress / PROGRESS_ONE_IN) {
+            sizeAtLastProgress = sizeOf(best);
+            workLeft = WORK;
+        }
         return true;
+    }
+
+    private static long sizeOf(SizedRun run) {
+        return (long) run.ops().size() * ModelSize.entries(run.bounds());
     }
 
     private void charge(Bounds bounds, int steps, int briefSteps) {
@@ -359,7 +410,7 @@ public final class SizeShrinker {
             return null;
         }
 
-        int briefSteps = ModelSize.hasBriefSteps(candidate.bounds()) ? Math.max(0, ops.size() - THOROUGH_STEPS) : 0;
+        int briefSteps = Math.max(0, ops.size() - THOROUGH_STEPS);
         charge(candidate.bounds(), ops.size(), briefSteps);
         try {
             Run run = Run.of(candidate.bounds(), design, compare, ops, briefSteps);

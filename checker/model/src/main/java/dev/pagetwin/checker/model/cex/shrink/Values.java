@@ -3,6 +3,7 @@ package dev.pagetwin.checker.model.cex.shrink;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.catalog.OpKind;
 import dev.pagetwin.spec.op.catalog.Ops;
+import dev.pagetwin.spec.op.compound.LockRace;
 import dev.pagetwin.spec.op.compound.PteRace;
 import dev.pagetwin.spec.op.compound.Raced;
 import dev.pagetwin.spec.state.Id;
@@ -85,7 +86,9 @@ final class Values {
     }
 
     private static List<Op> simpler(Raced raced) {
-        PteRace race = raced.race();
+        if (!(raced.race() instanceof PteRace race)) {
+            return List.of(raced.alone(), new Raced(raced.alone(), new LockRace(1)));
+        }
         List<Op> simpler = new ArrayList<>(List.of(raced.alone()));
         for (int number = 1; number <= Math.min(FEW, race.number()); number++) {
             for (int va : List.of(0, race.va().index() / 2, race.va().index())) {

@@ -19,6 +19,9 @@ final class Locks {
     private Locks() {}
 
     private static @Nullable Object lock(GuardedCall call) throws Throwable {
+        if (!waits(call) && JavaLocks.isBusy(call.receiver(), call.place())) {
+            return Boolean.FALSE;
+        }
         Object acquired = Waits.lock(call);
         if (!Boolean.FALSE.equals(acquired)) {
             JavaLocks.locked(call.receiver(), call.place(), /* shared= */ false, waits(call));
@@ -35,6 +38,9 @@ final class Locks {
     /** A stamped lock has many methods, so its state before and after the call says what that has done. */
     private static @Nullable Object changeStamped(GuardedCall call) throws Throwable {
         StampedLock lock = (StampedLock) call.receiver();
+        if (call.method().getName().matches("try(Read|Write)Lock") && JavaLocks.isBusy(lock, call.place())) {
+            return 0L;
+        }
         int holdsBefore = holds(lock);
         Object stamp = Waits.blocks(lock, call) ? Waits.block(call) : call.proceed();
         if (holds(lock) > holdsBefore) {

@@ -200,7 +200,8 @@ public final class TrackingHooks extends MteSwapTags {
             for (Va va : spec.bounds().vaIds()) {
                 Pte pte = mm == null ? null : mm.ptes().get(va);
                 int at = index(id.index(), va.index());
-                // The child's copy of a pinned page is a new mapping, and not a copied PTE. It may go to swap before the fork ends.
+                // The child's copy of a pinned page is a new mapping, and not a copied PTE. It may go to swap before
+                // the fork ends.
                 if (pte instanceof Pte.Present entry && spec.page(entry.page()).exclusive()) {
                     copied.set(at);
                 }

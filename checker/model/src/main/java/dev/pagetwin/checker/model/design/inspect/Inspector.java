@@ -53,10 +53,15 @@ public final class Inspector {
      * @param designs creates an instance
      * @param loadedClasses a live view of the user's classes that are loaded
      * @param learnsLeaks whether to run the workloads that show where the design keeps tags
+     * @param triesLocks whether one of those needs trylocks that fail
      * @throws Unsupported if the design has static state
      * @throws BadInput if one of its properties is malformed
      */
-    public Inspector(Supplier<DesignHooks> designs, Collection<Class<?>> loadedClasses, boolean learnsLeaks) {
+    public Inspector(
+            Supplier<DesignHooks> designs,
+            Collection<Class<?>> loadedClasses,
+            boolean learnsLeaks,
+            boolean triesLocks) {
         this.designs = designs;
         this.statics = new StaticState(loadedClasses);
         statics.check();
@@ -65,7 +70,7 @@ public final class Inspector {
         this.sometimes = new PropertyMethods(sample.getClass(), Sometimes.class);
         this.copiedFields = copiedFields(sample);
         this.leaks = learnsLeaks && sample instanceof ArchHooks
-                ? LeakRule.learn(() -> (ArchHooks) designs.get(), workloadFailures::add)
+                ? LeakRule.learn(() -> (ArchHooks) designs.get(), triesLocks, workloadFailures::add)
                 : null;
         statics.check();
         this.classes = loadedClasses.stream()
@@ -119,7 +124,8 @@ public final class Inspector {
         try {
             SwapWorkload workload = new SwapWorkload(
                     design,
-                    new SwapWorkload.Variant(/* shmem= */ false, /* swapsIn= */ true, SwapWorkload.TagKind.RANDOM, 4),
+                    new SwapWorkload.Variant(
+                            /* shmem= */ false, SwapWorkload.Way.FAULT, SwapWorkload.TagKind.RANDOM, 4, 0),
                     1,
                     0);
             for (int round = 0; round < ROUNDS; round++) {
@@ -190,7 +196,7 @@ public final class Inspector {
             statics.check();
             parts.forEach(part -> part.leakedTags(report));
             if (leaks != null) {
-                leaks.check(design, kernel, report);
+                leaks.check(design, kernel, locks().rules().hasBeenBusy(), report);
             }
         }
 

@@ -58,8 +58,9 @@ final class LeakRule {
      * The number of objects that a place may hold while swap is empty.
      *
      * @param whileResident whether a page may also keep its object while it is in memory
+     * @param afterBusyLock whether the limit also holds once a trylock has failed. A design may then have put frees off, unless the workloads show that it gives them up
      */
-    private record Limit(int objects, boolean whileResident) {}
+    private record Limit(int objects, boolean whileResident, boolean afterBusyLock) {}
 
     /**
      * The rounds of one workload.
@@ -96,6 +97,10 @@ final class LeakRule {
             return new Trial(variant, boot, singles, first, newSlots, oldSlots, repeats, workload.hasAllocated());
         }
 
+        boolean hasBusyLocks() {
+            return variant.busyLock() > 0;
+        }
+
         /** The growth of a place in each repeat of the last round. */
         IntSummaryStatistics growth(Place place) {
             return IntStream.range(1, repeats.size())
@@ -120,10 +125,10 @@ final class LeakRule {
     private LeakRule() {}
 
     /** Runs the workloads on new instances of a design. If it throws, {@code failures} gets a line on that. */
-    static LeakRule learn(Supplier<ArchHooks> designs, Consumer<String> failures) {
+    static LeakRule learn(Supplier<ArchHooks> designs, boolean triesLocks, Consumer<String> failures) {
         LeakRule rule = new LeakRule();
         try {
-            List<Trial> trials = Variant.all().stream()
+            List<Trial> trials = Variant.all(triesLocks).stream()
                     .map(variant -> Trial.run(designs.get(), variant, 0))
                     .toList();
             boolean allocates = trials.stream().anyMatch(Trial::allocated);
@@ -219,6 +224,9 @@ final class LeakRule {
     }
 
     private void add(Place place, Map<Use, List<Trial>> uses) {
+        // With busy locks, only a leak says anything about a place.
+        uses.forEach((use, trials) -> trials.removeIf(trial -> trial.hasBusyLocks() && use != Use.LEAKED));
+        uses.values().removeIf(List::isEmpty);
         List<Trial> freeing = uses.getOrDefault(Use.FREED, List.of());
         if (freeing.isEmpty() && !uses.containsKey(Use.LEAKED)) {
             if (uses.containsKey(Use.REUSED)) {
@@ -241,7 +249,8 @@ final class LeakRule {
         boolean whileResident = freeing.stream()
                 .anyMatch(trial -> trial.first().resident().at(place)
                         > trial.first().released().at(place));
-        limits.put(place, new Limit(left, whileResident));
+        boolean leaksWhenBusy = allTrials.stream().anyMatch(Trial::hasBusyLocks);
+        limits.put(place, new Limit(left, whileResident, leaksWhenBusy));
         judged.add(place.field());
         if (left > boot) {
             reused.add(place.field().getName());
@@ -249,7 +258,7 @@ final class LeakRule {
     }
 
     /** Reports each field of the design that holds leaked objects now. */
-    void check(Object design, Kernel kernel, Consumer<String> report) {
+    void check(Object design, Kernel kernel, boolean hasBeenBusy, Consumer<String> report) {
         if (judged.isEmpty() || kernel.tagAccess().anyNonPresent()) {
             return;
         }
@@ -262,7 +271,8 @@ final class LeakRule {
             List<Place> leaking = new ArrayList<>();
             limits.forEach((place, limit) -> {
                 if (objects.getOrDefault(place, 0) > pools * limit.objects()
-                        && !(anyResident && limit.whileResident())) {
+                        && !(anyResident && limit.whileResident())
+                        && (!hasBeenBusy || limit.afterBusyLock())) {
                     leaking.add(place);
                 }
             });

@@ -1,6 +1,9 @@
 package dev.pagetwin.checker.model.design.inspect;
 
+import dev.pagetwin.checker.model.twin.BusyLock;
 import dev.pagetwin.checker.model.twin.HangDetector;
+import dev.pagetwin.checker.model.twin.JavaLocks;
+import dev.pagetwin.checker.model.twin.StepListener;
 import dev.pagetwin.impl.Geometry;
 import dev.pagetwin.impl.Kernel;
 import dev.pagetwin.impl.ResultCode;
@@ -9,13 +12,17 @@ import dev.pagetwin.impl.arch.ArchHooks;
 import dev.pagetwin.impl.path.FailNth;
 import dev.pagetwin.spec.id.Prot;
 import dev.pagetwin.spec.id.TagSpan;
+import dev.pagetwin.spec.op.compound.LockRace;
 import java.lang.reflect.Field;
-import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.SplittableRandom;
+import java.util.function.LongSupplier;
+import java.util.stream.Stream;
 
 /** Swaps many tagged pages out and releases them, on one instance of a design, and counts its objects meanwhile. */
 final class SwapWorkload {
@@ -23,7 +30,9 @@ final class SwapWorkload {
     static final int PAGES = 256;
 
     private static final int MM = 0;
+    private static final int CHILD = 1;
     private static final int FRAME = 0;
+    private static final int SPARE_FRAME = 1;
 
     /** The tags of a page. A design may store each kind in another place. */
     enum TagKind {
@@ -33,19 +42,50 @@ final class SwapWorkload {
         ZERO
     }
 
-    /** @param swapsIn whether a page is read back before it is unmapped; if not, its swap entry is zapped */
-    record Variant(boolean shmem, boolean swapsIn, TagKind tags, int granules) {
-        static List<Variant> all() {
-            List<Variant> variants = new ArrayList<>();
+    /** What happens to a page between its swap-out and its munmap. A design may keep an object for the page on any of these ways. */
+    enum Way {
+        /** Nothing: the swap entry is zapped. */
+        ZAP,
+        FAULT,
+        FAULT_BYPASSING_SWAP_CACHE,
+        /** The page is read into the swap cache, and never mapped. */
+        READAHEAD,
+        /** The same, and reclaim drops it again. */
+        READAHEAD_AND_DROP,
+        SWAPOFF,
+        /** The page is read back, and migrates. */
+        MIGRATION,
+        MREMAP,
+        /** A child inherits the swap entry, and exits. */
+        FORK;
+
+        boolean swapsIn() {
+            return this == FAULT || this == FAULT_BYPASSING_SWAP_CACHE || this == SWAPOFF || this == MIGRATION;
+        }
+    }
+
+    /** @param busyLock which trylock fails on the way of every second page, from 1; or 0 for none */
+    record Variant(boolean shmem, Way way, TagKind tags, int granules, int busyLock) {
+        /** The two usual ways meet every kind of page, and busy locks. The others get private pages with tags that no store can compress. */
+        static List<Variant> all(boolean triesLocks) {
+            Set<Variant> variants = new LinkedHashSet<>();
             for (TagKind tags : TagKind.values()) {
                 for (int granules : List.of(4, 256)) {
                     for (boolean shmem : List.of(false, true)) {
-                        variants.add(new Variant(shmem, /* swapsIn= */ false, tags, granules));
-                        variants.add(new Variant(shmem, /* swapsIn= */ true, tags, granules));
+                        variants.add(new Variant(shmem, Way.ZAP, tags, granules, 0));
+                        variants.add(new Variant(shmem, Way.FAULT, tags, granules, 0));
                     }
                 }
             }
-            return variants;
+            Stream.of(Way.values()).forEach(way -> variants.add(dense(way, 0)));
+            for (int number = 1; triesLocks && number <= BusyLock.MOST_TRYLOCKS; number++) {
+                variants.addAll(List.of(dense(Way.ZAP, number), dense(Way.FAULT, number)));
+            }
+            return List.copyOf(variants);
+        }
+
+        private static Variant dense(Way way, int busyLock) {
+            return new Variant(/* shmem= */ false, way, TagKind.RANDOM, 256, busyLock);
         }
     }
 
@@ -85,14 +125,25 @@ final class SwapWorkload {
     private final Variant variant;
     private SplittableRandom random;
     private final Kernel kernel;
+    private final JavaLocks locks;
 
     /** @param pages the largest round. The machine has slots for two such rounds, and addresses for three */
     SwapWorkload(ArchHooks design, Variant variant, int pages, long seed) {
         this.design = design;
         this.variant = variant;
+        this.locks = new DesignLocks(design, List.of()).locks();
         this.random = new SplittableRandom(seed);
         Geometry geometry = new Geometry(
-                1, 3 * pages, 1, 2 * pages, variant.granules(), variant.shmem() ? 3 * pages : 0, 0, 1, 1, List.of());
+                2,
+                3 * pages + 1,
+                2,
+                2 * pages,
+                variant.granules(),
+                variant.shmem() ? 3 * pages : 0,
+                0,
+                1,
+                1,
+                List.of());
         HangDetector.begin(geometry);
         this.kernel = new Kernel(
                 geometry,
@@ -118,25 +169,38 @@ final class SwapWorkload {
     Round round(int firstVa, int firstSlot, int pages) {
         int saved = 0;
         for (int i = 0; i < pages; i++) {
-            saved += swapOut(firstVa + i, firstSlot + i) ? 1 : 0;
+            int va = firstVa + i;
+            int slot = firstSlot + i;
+            LongSupplier swapOut = () -> swapOut(va, slot) ? 1 : 0;
+            // A save that meets a busy lock may fail, and its page would test nothing.
+            saved += (int) (variant.busyLock() == 0 ? swapOut.getAsLong() : locks.inStep(swapOut));
         }
         Census swapped = census();
         Census resident = swapped;
+        if (variant.way() == Way.FORK) {
+            forkAndExit();
+        } else if (variant.way() == Way.SWAPOFF) {
+            kernel.swapoff.swapoff(0);
+        }
         for (int i = 0; i < pages; i++) {
             HangDetector.begin(kernel.geometry());
-            if (variant.swapsIn()) {
-                swapIn(firstVa + i);
-            }
+            int first = firstVa + i;
+            int slot = firstSlot + i;
+            int va = (int) work(first, () -> takeWay(first, slot));
             if (i == pages - 1) {
                 resident = census();
             }
-            unmap(firstVa + i);
+            work(first, () -> unmap(va));
+        }
+        if (variant.way() == Way.SWAPOFF) {
+            kernel.swapoff.finish(0);
+            kernel.swapon.swapon(0);
         }
         if (kernel.tagAccess().anyNonPresent()) {
             throw new IllegalStateException("a slot is still in use");
         }
         Census released = census();
-        return new Round(saved, swapped, variant.swapsIn() ? resident : released, released);
+        return new Round(saved, swapped, variant.way().swapsIn() ? resident : released, released);
     }
 
     /** If the design refuses to save, the kernel rejects the later steps, and the page is freed. */
@@ -158,7 +222,7 @@ final class SwapWorkload {
             kernel.reclaim.unmap(MM, va, /* dupFails= */ false, FailNth.NEVER);
         }
         kernel.reclaim.writeback(FRAME, FailNth.NEVER);
-        if (variant.swapsIn() && !variant.shmem()) {
+        if (variant.way() == Way.FAULT && !variant.shmem()) {
             // A fault that finds the page in the swap cache restores tags that it still has.
             kernel.reclaim.putback(FRAME);
             kernel.swapIn.lookup(MM, va);
@@ -188,6 +252,69 @@ final class SwapWorkload {
         }
     }
 
+    /** Returns the page's address afterwards. */
+    private int takeWay(int va, int slot) {
+        switch (variant.way()) {
+            case FAULT, FAULT_BYPASSING_SWAP_CACHE -> swapIn(va);
+            case READAHEAD -> kernel.readahead.readahead(slot, FRAME);
+            case READAHEAD_AND_DROP -> {
+                kernel.readahead.readahead(slot, FRAME);
+                kernel.reclaim.isolate(FRAME);
+                kernel.reclaim.drop(FRAME, /* busy= */ false);
+            }
+            case SWAPOFF -> {
+                kernel.readahead.readahead(slot, FRAME);
+                kernel.unuse.unuse(MM, va);
+                kernel.freeSwap.freeSwap(FRAME);
+            }
+            case MIGRATION -> {
+                swapIn(va);
+                migrate(va);
+            }
+            case MREMAP -> {
+                int spare = kernel.geometry().vas() - 1;
+                kernel.mremap.mremap(MM, va, 1, 1, spare);
+                kernel.mremap.movePte(MM, /* tableFails= */ false);
+                return spare;
+            }
+            case ZAP, FORK -> {}
+        }
+        return va;
+    }
+
+    private void migrate(int va) {
+        kernel.migrate.isolate(FRAME);
+        kernel.migrate.unmap(MM, va);
+        kernel.migrate.copy(FRAME, SPARE_FRAME);
+        kernel.migrate.move(FRAME, /* busy= */ false);
+        kernel.migrate.remap(MM, va);
+        kernel.migrate.finish(FRAME);
+        kernel.migrate.finish(SPARE_FRAME);
+    }
+
+    private void forkAndExit() {
+        kernel.fork.fork(MM, CHILD);
+        repeat(() -> kernel.fork.copyPte(MM, /* dupFails= */ false));
+        kernel.exit.exit(CHILD);
+        repeat(() -> kernel.zap.zap(CHILD));
+    }
+
+    /** Takes the steps of a call until it is over. */
+    private void repeat(LongSupplier step) {
+        do {
+            HangDetector.begin(kernel.geometry());
+        } while (step.getAsLong() == ResultCode.OK);
+    }
+
+    /** Does one part of the work on a page, with its busy lock if it has one. Returns the result. */
+    private long work(int va, LongSupplier part) {
+        if (variant.busyLock() == 0) {
+            return part.getAsLong();
+        }
+        LockRace race = new LockRace(variant.busyLock());
+        return locks.inStep(va % 2 == 0 ? () -> BusyLock.during(race, StepListener.NONE, part) : part);
+    }
+
     private void swapIn(int va) {
         if (variant.shmem()) {
             kernel.shmem.lookup(MM, va);
@@ -195,18 +322,18 @@ final class SwapWorkload {
             kernel.shmem.swapIn(MM);
         } else {
             kernel.swapIn.lookup(MM, va);
-            kernel.swapIn.read(MM, FRAME, /* bypass= */ false);
+            kernel.swapIn.read(MM, FRAME, /* bypass= */ variant.way() == Way.FAULT_BYPASSING_SWAP_CACHE);
             kernel.swapIn.map(MM);
             kernel.freeSwap.freeSwap(FRAME);
         }
     }
 
-    private void unmap(int va) {
+    private long unmap(int va) {
         kernel.munmap.munmap(MM, va, 1);
         kernel.zap.zap(MM);
         if (variant.shmem()) {
             kernel.punch.punch(va);
         }
-        kernel.freeSwap.freeSwap(FRAME);
+        return kernel.freeSwap.freeSwap(FRAME);
     }
 }

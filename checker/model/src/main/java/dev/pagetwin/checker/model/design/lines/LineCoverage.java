@@ -12,6 +12,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.function.Function;
+import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
@@ -108,9 +109,9 @@ public final class LineCoverage {
         return instrumented.getOrDefault(className, classFile);
     }
 
-    /** Whether the design's code calls a method of this name and descriptor, or could not be read. */
+    /** Whether the design's code calls a method whose name and descriptor match a regular expression, or could not be read. */
     public synchronized boolean mayCall(String signature) {
-        return called.contains(signature) || !problems.isEmpty();
+        return called.stream().anyMatch(Pattern.compile(signature).asMatchPredicate()) || !problems.isEmpty();
     }
 
     /** Forgets what has run so far, because its results were not checked. */

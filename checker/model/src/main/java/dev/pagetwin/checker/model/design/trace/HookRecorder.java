@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
@@ -95,6 +96,13 @@ public final class HookRecorder implements StepListener {
         if (level != Level.NOTHING) {
             String event = "hardware makes " + mm + " " + va + (dirty ? " young and dirty" : " young");
             (inHook ? services : hooks).add(TracedCall.ofOtherCpu(event));
+        }
+    }
+
+    @Override
+    public void lockIsBusy(Supplier<String> lock) {
+        if (level != Level.NOTHING) {
+            (inHook ? services : hooks).add(TracedCall.ofOtherCpu("holds " + lock.get()));
         }
     }
 

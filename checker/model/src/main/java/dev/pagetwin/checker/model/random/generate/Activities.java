@@ -18,9 +18,12 @@ import dev.pagetwin.spec.op.access.Stg;
 import dev.pagetwin.spec.op.access.Store;
 import dev.pagetwin.spec.op.catalog.Finishing;
 import dev.pagetwin.spec.op.fork.Fork;
+import dev.pagetwin.spec.op.fork.Pin;
 import dev.pagetwin.spec.op.large.Large;
+import dev.pagetwin.spec.op.large.LargeSwapIn;
 import dev.pagetwin.spec.op.large.Split;
 import dev.pagetwin.spec.op.migrate.Migrate;
+import dev.pagetwin.spec.op.migrate.MigrateAlloc;
 import dev.pagetwin.spec.op.shmem.Pageout;
 import dev.pagetwin.spec.op.shmem.Punch;
 import dev.pagetwin.spec.op.shmem.Shmem;
@@ -57,6 +60,8 @@ final class Activities extends KernelGoals {
         READ_BYPASSING_SWAP_CACHE,
         /** The fault frees the slot before it sets the PTE. */
         READ_FREEING_SLOT,
+        /** The fault reads and maps a whole large folio. */
+        READ_WHOLE_FOLIO,
         WRITE,
         /** The kernel writes to a page that is writable already. That marks the folio dirty, and not the PTE. */
         GUP_WRITE,
@@ -71,6 +76,10 @@ final class Activities extends KernelGoals {
         FREE_SWAP,
         SWAPOFF,
         MIGRATE,
+        /** The migration allocates its destination while the folio is still mapped. */
+        MIGRATE_ALLOCATING_FIRST,
+        /** The migration gives up after the copy. */
+        MIGRATE_AND_UNDO,
         SPLIT;
 
         boolean isOfProcess() {
@@ -152,6 +161,7 @@ final class Activities extends KernelGoals {
                         /* write= */ false,
                         now -> withFrames(now, 0, page -> new SwapIn.Read(mm, page, /* bypass= */ true)));
             case READ_FREEING_SLOT -> faults(mm, va, /* write= */ false, now -> first(now, new SwapInFree.Slot(mm)));
+            case READ_WHOLE_FOLIO -> faults(mm, va, /* write= */ false, now -> largeSwapInStep(now, mm));
             case WRITE -> write(mm, va);
             case GUP_WRITE -> step(new GupWrite(mm, va, 1));
             case FORK ->
@@ -160,18 +170,34 @@ final class Activities extends KernelGoals {
                         m.bounds().mmIds().stream()
                                 .map(child -> new Fork(mm, child))
                                 .toArray(Op[]::new));
-            case MOVE ->
-                call(mm, new Mremap(mm, start, rangePages, rangePages, Va.of(start.index() == 0 ? rangePages : 0)));
-            case PROTECT -> protect(m.mm(mm).vmas().at(va), mm, start, rangePages);
+            case MOVE -> move(mm, start, va);
+            case PROTECT -> protect(m.mm(mm).vmas().at(va), mm, start, va);
             case DISCARD -> call(mm, offset == null ? new Madvise(mm, va, 1, Advice.DONTNEED) : new Punch(offset));
             default -> Goal.REACHED;
         };
     }
 
-    /** Write-protects a writable VMA with tags, and gives any other both. */
-    private Goal protect(Vma vma, MmId mm, Va start, int pages) {
+    /** Moves the range to the other half of the addresses; or one page, if the range has several VMAs. */
+    private Goal move(MmId mm, Va start, Va va) {
+        return call(
+                mm,
+                new Mremap(mm, start, rangePages, rangePages, Va.of(start.index() < rangePages ? rangePages : 0)),
+                new Mremap(mm, va, 1, 1, Va.of((va.index() + rangePages) % (2 * rangePages))));
+    }
+
+    private @Nullable Op largeSwapInStep(Machine m, MmId mm) {
+        int order = m.bounds().order();
+        Op read = order == 0
+                ? null
+                : withFrames(m, order, page -> new LargeSwapIn.Read(mm, page, order, /* bypass= */ false));
+        return read != null ? read : first(m, new LargeSwapIn.Map(mm));
+    }
+
+    /** Write-protects a writable VMA with tags, and gives any other both. A page that gets tags also stores one, so that it has one to lose. */
+    private Goal protect(Vma vma, MmId mm, Va start, Va va) {
         Prot prot = vma.mte() && vma.prot().writable() ? Prot.RO : Prot.RW;
-        return call(mm, new Mprotect(mm, start, pages, prot, /* mte= */ true));
+        Goal protect = call(mm, new Mprotect(mm, start, rangePages, prot, /* mte= */ true));
+        return vma.mte() ? protect : protect.then(write(mm, va));
     }
 
     private Goal ofKernel(Kind kind, Machine m, MmId mm, Va va) {
@@ -192,8 +218,9 @@ final class Activities extends KernelGoals {
             case SWAP_OUT -> reclaim(head);
             case WRITE_BACK -> writeBack(head);
             case FREE_SWAP -> step(new FreeSwap(head));
-            case MIGRATE ->
-                whileFrozen(head, now -> withFrames(now, m.folio(head).order(), to -> new Migrate.Copy(head, to)));
+            case MIGRATE -> whileFrozen(head, copy(m, head));
+            case MIGRATE_ALLOCATING_FIRST -> migrateAllocatingFirst(m, head);
+            case MIGRATE_AND_UNDO -> whileFrozen(head, copy(m, head).then(step(new Migrate.Undo(head))));
             case SPLIT ->
                 m.folio(head).large()
                         ? whileFrozen(head, step(new Split(head, /* busy= */ false, 0, /* uneven= */ false)))
@@ -242,6 +269,16 @@ final class Activities extends KernelGoals {
     /** An mprotect of one page. */
     Goal enableTags(MmId mm, Va va) {
         return call(mm, new Mprotect(mm, va, 1, Prot.RW, /* mte= */ true));
+    }
+
+    /** Gives a page {@code PROT_NONE}. */
+    Goal forbidAccess(Machine m, MmId mm, Va va) {
+        return call(
+                mm, new Mprotect(mm, va, 1, Prot.NONE, m.mm(mm).vmas().at(va).mte()));
+    }
+
+    Goal pin(MmId mm, Va va) {
+        return step(new Pin(mm, va, /* write= */ true), new Pin(mm, va, /* write= */ false));
     }
 
     /** Stores a tag that no page and no slot has yet, so that stale tags show. */
@@ -319,11 +356,24 @@ final class Activities extends KernelGoals {
                 .then(step(new Swapon(device)));
     }
 
-    /** Replaces a folio's PTEs by migration entries, takes one step, and maps it again. */
+    private Goal migrateAllocatingFirst(Machine m, Pfn head) {
+        Goal allocate = now -> withFrames(now, m.folio(head).order(), to -> new MigrateAlloc(head, to));
+        Goal copy = now -> now.free(head) || !now.folio(head).awaitsCopy()
+                ? null
+                : first(now, new Migrate.Copy(head, now.folio(head).destination()));
+        return step(new Migrate.Isolate(head)).then(allocate.once()).then(whileFrozen(head, copy));
+    }
+
+    private Goal copy(Machine m, Pfn head) {
+        Goal copy = now -> withFrames(now, m.folio(head).order(), to -> new Migrate.Copy(head, to));
+        return copy.once();
+    }
+
+    /** Replaces a folio's PTEs by migration entries, does some work, and maps it again. */
     private Goal whileFrozen(Pfn head, Goal work) {
         return step(new Migrate.Isolate(head))
                 .then(m -> atMapping(m, head, Migrate.Unmap::new))
-                .then(work.once())
+                .then(work)
                 .then(this::endMigration);
     }
 

@@ -71,6 +71,7 @@ public final class ActivityRun {
 
     /** Takes all steps, with the ending. */
     public void run() {
+        RandomRaces.enableIn(run, random);
         MmId first = MmId.of(0);
         // In a VMA without tags, mprotect enables them for some pages.
         run.take(activities.mmap(first, /* mte= */ !random.oneIn(bounds.order() > 0 ? 2 : 8)));

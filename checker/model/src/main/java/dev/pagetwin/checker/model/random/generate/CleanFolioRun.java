@@ -81,11 +81,22 @@ public record CleanFolioRun(Preset preset, List<Op> calls) {
                         new MadviseFork(MM, START, 1, ForkAdvice.DONTFORK),
                         new MadviseFork(MM, last, 1, ForkAdvice.DONTFORK),
                         fork),
+                protectPartlyShared(last, pages),
                 List.of(new Smmu.Touch(MM, second), new Age.Reference(MM, START)),
                 List.of(new Age.Touch(MM, second), new Age.Cold(MM, START, /* races= */ false)),
                 List.of(new Munmap(MM, START, 1), new Smmu.Touch(MM, second), new Age.Reference(MM, second)),
                 List.of(new Batch.Discard(MM, START, /* busy= */ false)),
                 List.of(new ReplaceFolio(MM, START, order(block), Pfn.of(pages))));
+    }
+
+    /** Only the page that the child lacks may become writable again, so one start of mprotect has several commits. */
+    private static List<Op> protectPartlyShared(Va exclusive, int pages) {
+        List<Op> calls = new ArrayList<>(List.of(
+                new MadviseFork(MM, exclusive, 1, ForkAdvice.DONTFORK),
+                new Fork(MM, MmId.of(1)),
+                new MadviseFork(MM, exclusive, 1, ForkAdvice.DOFORK)));
+        calls.addAll(protectAndRestore(START, pages));
+        return calls;
     }
 
     private static List<Op> protectAndRestore(Va va, int pages) {

@@ -23,7 +23,7 @@ public sealed interface ExhaustiveRun permits InterruptedRun, FailingSaves, Page
         return "each failing allocation of a save; every sequence of " + PageHistories.CALLS
                 + " calls on a page; every interruption of " + calls
                 + " calls, between any two steps, by one other call"
-                + (inPairs ? " (by two, if the page is private)" : "");
+                + (inPairs ? " (by two, for a plain private page)" : "");
     }
 
     Preset preset();

@@ -3,28 +3,26 @@ package dev.pagetwin.checker.model.random.generate;
 import static dev.pagetwin.checker.model.random.generate.Activities.MOST_STEPS;
 import static dev.pagetwin.checker.model.random.generate.Activities.follow;
 
+import dev.pagetwin.checker.common.result.Output;
 import dev.pagetwin.checker.model.design.DesignPresets;
 import dev.pagetwin.checker.model.random.generate.Activities.Activity;
 import dev.pagetwin.checker.model.random.generate.Activities.Kind;
+import dev.pagetwin.checker.model.random.generate.Situation.Start;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.Goal;
 import dev.pagetwin.checker.model.twin.LiveRun;
+import dev.pagetwin.checker.model.twin.ending.KernelGoals;
 import dev.pagetwin.checker.model.twin.ending.RunEnding;
-import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Machine;
+import dev.pagetwin.spec.Profile.Device;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.preset.Preset;
 import dev.pagetwin.spec.state.MmId;
-import dev.pagetwin.spec.state.Va;
-import dev.pagetwin.spec.tagstorage.Region;
 import java.util.ArrayList;
 import java.util.HashSet;
-import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
-import java.util.function.Predicate;
 
 /**
  * A run that tries every short interruption of one activity on one folio, as CHESS does with a bound of one preemption. A race window
@@ -33,16 +31,14 @@ import java.util.function.Predicate;
  *
  * <p>Each case starts from an empty machine and frees everything again, so one run holds them all.
  *
- * @param setUp the steps from boot to the start state
  * @param inPairs whether two activities in a row interrupt too
  */
-record InterruptedRun(Preset preset, List<Op> setUp, Activity victim, boolean inPairs) implements ExhaustiveRun {
+record InterruptedRun(Preset preset, Situation situation, Start start, Activity victim, boolean inPairs)
+        implements ExhaustiveRun {
     private static final MmId FIRST = MmId.of(0);
 
-    /** A start state lies so many of these activities from a page that was just written. */
-    private static final int SET_UP_DEPTH = 3;
-
-    private static final List<Kind> SET_UPS = List.of(Kind.READ, Kind.FORK, Kind.SWAP_OUT);
+    /** A start state lies up to so many activities from a folio that was just written. */
+    private static final int HISTORY = 3;
 
     /** The second of two interruptions reuses or changes what the first has freed or mapped. */
     private static final Set<Kind> SECOND = Set.of(Kind.WRITE, Kind.GUP_WRITE, Kind.SWAP_OUT, Kind.DISCARD);
@@ -50,43 +46,55 @@ record InterruptedRun(Preset preset, List<Op> setUp, Activity victim, boolean in
     /** The steps of one interleaving, after the set-up. The first {@code window} of them are the victim's alone. */
     private record Case(List<Op> steps, int window) {}
 
-    /** The runs for a design: one for each machine that applies, each start state and each activity with a race window. */
+    /**
+     * The runs for a design. They have each pair of values of the {@link Situation}, and of two further dimensions: the history of the folio, and
+     * the victim, an activity that has a race window.
+     */
     static List<InterruptedRun> all(Design design) {
+        List<InterruptedRun> candidates = Situation.covering(bounds -> design.skipReason(bounds) == null).stream()
+                .flatMap(row -> in(row, design).stream())
+                .toList();
+        return Pairs.choose(candidates, InterruptedRun::pairs);
+    }
+
+    private static List<InterruptedRun> in(Situation row, Design design) {
+        String name = "races-" + Output.lower(row.memory()).replace('_', '-');
+        Preset preset = DesignPresets.fitting(
+                new Preset(name, "short interruptions", row.bounds(), Preset.MORE, Set.of()), design);
+        Activities activities = new Activities(preset.bounds());
+        // A design that has only hooks for tag storage cannot see what a page has done in swap.
+        boolean savesTags = design.skipReason(row.bounds().withRegions(List.of())) == null;
         List<InterruptedRun> runs = new ArrayList<>();
-        Bounds small = new Bounds(2, 2, 3, 2, 1, 16, 2, Activities.SYNC_DEVICE);
-        addRuns(runs, design, "private", small, victim -> true);
-        addRuns(runs, design, "async", small.withProfile(Activities.ASYNC_DEVICE), victim -> victim == Kind.SWAP_OUT);
-        addRuns(runs, design, "shmem", small.withOffsets(1), victim -> false);
-        addRuns(runs, design, "folio", small.withPages(6).withSizes(2, 4, 4).withOrder(1), victim -> false);
-        // The other page can take over a slot or a frame that has just been freed.
-        addRuns(runs, design, "two-pages", small.withSizes(1, 4, 2), victim -> false);
-        if (!design.isStore()) {
-            Bounds storage = small.withPages(6).withRegions(List.of(new Region(0, 4, 4, 2, 1, 2)));
-            addRuns(runs, design, "tag-storage", storage, victim -> false);
+        for (Start start : row.starts(preset.bounds(), activities, savesTags ? HISTORY : 1)) {
+            Set<List<Op>> known = new HashSet<>();
+            for (Activity victim : activities.in(start.state())) {
+                List<Op> alone = new ArrayList<>();
+                if (victim.page() == 0 && !isMirrored(victim, start.state())) {
+                    follow(activities.begin(victim, start.state()), start.state(), MOST_STEPS, alone);
+                }
+                if (alone.size() > 1 && known.add(alone)) {
+                    runs.add(new InterruptedRun(preset, row, start, victim, getsTwoInterruptions(row, victim, design)));
+                }
+            }
         }
         return runs;
     }
 
-    /** @param inPairs the victims that two activities interrupt. A step of C costs too much for that */
-    private static void addRuns(
-            List<InterruptedRun> runs, Design design, String name, Bounds bounds, Predicate<Kind> inPairs) {
-        if (design.skipReason(bounds) != null) {
-            return;
+    /** Two make three times as many cases. A step of C costs too much for that, and an asynchronous device adds windows only to a swap-out. */
+    private static boolean getsTwoInterruptions(Situation row, Activity victim, Design design) {
+        return row.isPlain()
+                && design.stepCost() == 1
+                && (row.device() == Device.SYNC || victim.kind() == Kind.SWAP_OUT);
+    }
+
+    /** The pairs of values that this run tests. The history and the victim together also count as one value, with those that change its steps. */
+    List<List<Object>> pairs() {
+        List<List<Object>> pairs = new ArrayList<>(situation.pairs(List.of(start.history(), victim)));
+        situation.paths().forEach(value -> pairs.add(List.of(start.history(), victim, value)));
+        if (inPairs) {
+            pairs.add(List.of(start.history(), victim, situation.device(), "two interruptions"));
         }
-        Preset preset = DesignPresets.fitting(
-                new Preset("races-" + name, "short interruptions", bounds, Preset.MORE, Set.of()), design);
-        Activities activities = new Activities(preset.bounds());
-        startStates(preset.bounds(), activities).forEach((start, setUp) -> {
-            Set<List<Op>> known = new HashSet<>();
-            for (Activity victim : activities.in(start)) {
-                List<Op> alone = new ArrayList<>();
-                follow(activities.begin(victim, start), start, MOST_STEPS, alone);
-                if (alone.size() > 1 && known.add(alone) && !isMirrored(victim, start)) {
-                    runs.add(new InterruptedRun(
-                            preset, setUp, victim, design.stepCost() == 1 && inPairs.test(victim.kind())));
-                }
-            }
-        });
+        return pairs;
     }
 
     /** Whether the first process does the same in this state, since it has the same page table as the victim's. */
@@ -95,36 +103,10 @@ record InterruptedRun(Preset preset, List<Op> setUp, Activity victim, boolean in
                 && start.mm(victim.mm()).ptes().equals(start.mm(FIRST).ptes());
     }
 
-    /** The states that a few activities reach, with the steps to each. */
-    private static Map<Machine, List<Op>> startStates(Bounds bounds, Activities activities) {
-        // Tag storage is reserved when mprotect enables tags.
-        boolean mte = bounds.regions().isEmpty();
-        List<Op> written = new ArrayList<>(List.of(activities.mmap(FIRST, mte)));
-        Machine m = written.get(0).step(Machine.boot(bounds)).machine();
-        for (int page = (1 << bounds.order()) - 1; page < bounds.vas() / 2; page++) {
-            m = follow(activities.write(FIRST, Va.of(page)), m, MOST_STEPS, written);
-        }
-        Map<Machine, List<Op>> states = new LinkedHashMap<>(Map.of(m, written));
-        for (int depth = 0; depth < SET_UP_DEPTH; depth++) {
-            new LinkedHashMap<>(states).forEach((state, steps) -> {
-                for (Kind kind : SET_UPS) {
-                    List<Op> longer = new ArrayList<>(steps);
-                    states.putIfAbsent(
-                            follow(activities.begin(new Activity(kind, FIRST), state), state, MOST_STEPS, longer),
-                            longer);
-                }
-            });
-        }
-        return states;
-    }
-
     /** Plans on the specification. Interruptions that take the same steps are one case. */
     private Set<Case> cases() {
         Activities activities = new Activities(preset.bounds());
-        Machine start = Machine.boot(preset.bounds());
-        for (Op op : setUp) {
-            start = op.step(start).machine();
-        }
+        Machine start = this.start.state();
         List<Op> alone = new ArrayList<>();
         follow(activities.begin(victim, start), start, MOST_STEPS, alone);
         Set<Case> cases = new LinkedHashSet<>();
@@ -170,19 +152,24 @@ record InterruptedRun(Preset preset, List<Op> setUp, Activity victim, boolean in
 
     @Override
     public int expectedSteps() {
-        return inPairs ? 1_200 : 450;
+        return inPairs ? 2_400 : 1_100;
     }
 
     /** A step that a design's choices have made impossible is left out. */
     @Override
     public void run(LiveRun run) {
-        RunEnding ending = RunEnding.of(run);
+        RunEnding ending = new RunEnding(run, new KernelGoals(preset.bounds(), run::allows) {
+            @Override
+            protected List<Integer> framesForData(int blockPages) {
+                return situation.tagStorage().framesWithData;
+            }
+        });
         int windowsChecked = 0;
         for (Case interleaving : cases()) {
             // The steps up to a window get every check once. The ending reads all tags back, and compares at its end.
             run.compareEvery(interleaving.window() > windowsChecked ? 1 : Integer.MAX_VALUE);
             windowsChecked = interleaving.window();
-            setUp.forEach(run::takeIfEnabled);
+            start.steps().forEach(run::takeIfEnabled);
             interleaving.steps().subList(0, interleaving.window()).forEach(run::takeIfEnabled);
             run.compareEvery(1);
             interleaving.steps().stream().skip(interleaving.window()).forEach(run::takeIfEnabled);

@@ -15,12 +15,15 @@ import dev.pagetwin.spec.state.Va;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.Stream;
 
 /**
  * A run that takes one page through every short sequence of whole calls, without a race. A design that remembers something about a frame
  * or a slot must forget it on each path by which these part. Each case starts from an empty machine.
+ *
+ * @param hasBusyLocks whether trylocks fail in some steps after all, which are the same with every seed
  */
-record PageHistories(Preset preset) implements ExhaustiveRun {
+record PageHistories(Preset preset, boolean hasBusyLocks) implements ExhaustiveRun {
     static final int CALLS = 5;
 
     private static final MmId MM = MmId.of(0);
@@ -29,13 +32,14 @@ record PageHistories(Preset preset) implements ExhaustiveRun {
     private static final List<Kind> KINDS =
             List.of(Kind.SWAP_OUT, Kind.WRITE_BACK, Kind.READ, Kind.WRITE, Kind.MIGRATE, Kind.FREE_SWAP);
 
-    /** The run for a design, if its machine applies. */
+    /** The runs for a design, if its machine applies. */
     static List<PageHistories> all(Design design) {
         Bounds bounds = new Bounds(1, 2, 2, 2, 1, 16, 2, Activities.SYNC_DEVICE);
         Preset preset = new Preset("page-histories", "sequences of whole calls", bounds, Preset.MORE, Set.of());
-        return design.skipReason(bounds) == null
-                ? List.of(new PageHistories(DesignPresets.fitting(preset, design)))
-                : List.of();
+        return Stream.of(false, true)
+                .filter(busy -> design.skipReason(bounds) == null && (!busy || design.triesLocks()))
+                .map(busy -> new PageHistories(DesignPresets.fitting(preset, design), busy))
+                .toList();
     }
 
     @Override
@@ -49,6 +53,9 @@ record PageHistories(Preset preset) implements ExhaustiveRun {
         List<Op> setUp = new ArrayList<>(List.of(activities.mmap(MM, /* mte= */ true)));
         Machine mapped = setUp.get(0).step(run.machine()).machine();
         Machine written = Activities.follow(activities.write(MM, Va.of(0)), mapped, Activities.MOST_STEPS, setUp);
+        if (hasBusyLocks) {
+            RandomRaces.enableIn(run, RandomNumbers.of(0), /* hasBusyLocks= */ true);
+        }
         run.compareEvery(Integer.MAX_VALUE);
         extend(run, activities, written, setUp, CALLS);
     }

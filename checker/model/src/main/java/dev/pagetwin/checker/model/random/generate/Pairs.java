@@ -3,7 +3,13 @@ package dev.pagetwin.checker.model.random.generate;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.BitSet;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.function.Function;
+import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** Chooses few combinations of values, such that each pair of values of two dimensions occurs in one of them. */
 final class Pairs {
@@ -26,6 +32,29 @@ final class Pairs {
      */
     static List<int[]> covering(RandomNumbers random, int... sizes) {
         return new Pairs(sizes).build(random);
+    }
+
+    /**
+     * Chooses among given cases, where not all combinations are possible. Each pair of values that some case has, a chosen one has too.
+     *
+     * @param pairsOf the pairs that a case tests, each as a value with {@code equals}
+     */
+    static <T> List<T> choose(List<T> cases, Function<T, List<?>> pairsOf) {
+        Map<@Nullable Object, Integer> numbers = new HashMap<>();
+        List<BitSet> uncovered = new ArrayList<>();
+        for (T candidate : cases) {
+            BitSet pairs = new BitSet();
+            pairsOf.apply(candidate).forEach(pair -> pairs.set(numbers.computeIfAbsent(pair, key -> numbers.size())));
+            uncovered.add(pairs);
+        }
+        List<T> chosen = new ArrayList<>();
+        while (uncovered.stream().anyMatch(pairs -> !pairs.isEmpty())) {
+            int best = uncovered.indexOf(Collections.max(uncovered, Comparator.comparingInt(BitSet::cardinality)));
+            BitSet gained = (BitSet) uncovered.get(best).clone();
+            uncovered.forEach(pairs -> pairs.andNot(gained));
+            chosen.add(cases.get(best));
+        }
+        return chosen;
     }
 
     private List<int[]> build(RandomNumbers random) {

@@ -35,6 +35,7 @@ import dev.pagetwin.spec.tagstorage.Region;
 import java.util.List;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** The goals of one random run: what its programs do, and the kernel's work with random choices. */
@@ -97,7 +98,8 @@ final class RandomGoals extends KernelGoals {
                     .then(write(mm, va));
         }
         if (page != null && m.folio(page).large() && preset.isOn("split") && random.oneIn(3)) {
-            return split(m.head(page), m.folio(page).order());
+            // A split must keep the pages' own tags and flags apart, so they had better differ.
+            return tagOnePage(m, mm, va).then(split(m.head(page), m.folio(page).order()));
         }
         if (page != null && m.bounds().cont() > 1 && random.oneIn(3)) {
             return perhapsClean(
@@ -118,6 +120,14 @@ final class RandomGoals extends KernelGoals {
     /** Faults a page in, and stores to it. */
     Goal write(MmId mm, Va va) {
         return access(mm, va, /* write= */ true).then(store(mm, va));
+    }
+
+    private Goal tagOnePage(Machine m, MmId mm, Va va) {
+        return m.mm(mm).vmas().at(va).mte() || random.nextBoolean()
+                ? Goal.REACHED
+                : step(new Mprotect(mm, va, 1, Prot.RW, /* mte= */ true))
+                        .then(finish())
+                        .then(write(mm, va));
     }
 
     /** The way to the reuse of a PMD mapping. Single steps nearly always split the mapping on the way. */
@@ -246,6 +256,14 @@ final class RandomGoals extends KernelGoals {
     @Override
     protected boolean bypassesSwapCache() {
         return random.oneIn(4);
+    }
+
+    @Override
+    protected List<Integer> framesForData(int blockPages) {
+        return Stream.generate(() -> random.nextInt(blockPages))
+                .limit(random.oneIn(3) ? 2 : 1)
+                .distinct()
+                .toList();
     }
 
     @Override

@@ -1,11 +1,13 @@
 package dev.pagetwin.checker.model.random.generate;
 
+import dev.pagetwin.checker.model.twin.BusyLock;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.LiveRun;
 import dev.pagetwin.checker.model.twin.ModelSize;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.id.RacingAccess;
 import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.op.compound.LockRace;
 import dev.pagetwin.spec.op.compound.PteRace;
 import dev.pagetwin.spec.op.compound.Raced;
 import dev.pagetwin.spec.state.AccessFlag;
@@ -17,8 +19,11 @@ import java.util.Objects;
 import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** Gives some steps a race, in a contpte block that they change. */
+/** Gives some steps a race: in a contpte block that they change, or for a lock of the design. */
 record RandomRaces(RandomNumbers random) {
+    /** In a run with busy locks, one step in so many has one. Some bugs need several in a row. */
+    private static final List<Integer> LOCK_RACE_ONE_IN = List.of(1, 2, 4);
+
     private static final int READER_ONE_IN = 4;
 
     /** An unfold and the change after it write a PTE about so often. */
@@ -84,10 +89,29 @@ record RandomRaces(RandomNumbers random) {
         return new PteRace(access, mm, va, beforeWrite, random.ofAnyScale(beforeWrite ? WRITES : READS));
     }
 
-    /** From now on, another CPU may race with the steps of a run, if its machine has contpte. */
+    /** Most steps try only one lock. */
+    private Op addLockRaceTo(Op op, int oneIn) {
+        return op instanceof Raced || !random.oneIn(oneIn)
+                ? op
+                : new Raced(op, new LockRace(random.nextBoolean() ? 1 : random.ofAnyScale(BusyLock.MOST_TRYLOCKS)));
+    }
+
+    /** From now on, another CPU may race with the steps of a run, if its machine has contpte or its design tries locks. */
     static void enableIn(LiveRun run, RandomNumbers random) {
-        if (run.machine().bounds().cont() > 1 && run.twin().comparison() != Compare.RESULTS) {
-            run.withRaces(new RandomRaces(random)::addTo);
+        // After a busy lock, a design may have put frees off. So half of the runs have none, and judge every leak.
+        enableIn(run, random, run.triesLocks() && random.nextBoolean());
+    }
+
+    static void enableIn(LiveRun run, RandomNumbers random, boolean hasBusyLocks) {
+        if (run.twin().comparison() == Compare.RESULTS) {
+            return;
         }
+        RandomRaces races = new RandomRaces(random);
+        boolean hasBlocks = run.machine().bounds().cont() > 1;
+        int lockRaceOneIn = hasBusyLocks ? random.pick(LOCK_RACE_ONE_IN) : 0;
+        run.withRaces((op, before) -> {
+            Op step = hasBusyLocks ? races.addLockRaceTo(op, lockRaceOneIn) : op;
+            return hasBlocks ? races.addTo(step, before) : step;
+        });
     }
 }

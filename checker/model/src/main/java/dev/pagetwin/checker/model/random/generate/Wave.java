@@ -38,6 +38,10 @@ import java.util.List;
 public final class Wave {
     private static final int RANDOM_STEPS = 20;
     private static final int FEWEST_STEPS_PER_ROUND = 20;
+
+    /** The second round reuses the frames, slots and blocks of the first. */
+    private static final int FEWEST_ROUNDS = 2;
+
     private static final int ROUNDS_PER_CHANGE_OF_USE = 4;
 
     /** Each failed save of a folio starts over, so the cost of trying each allocation is quadratic. */
@@ -123,18 +127,20 @@ public final class Wave {
         }
         ending.call(mmap(Va.of(start), size.pages()));
         // The limit on the rounds ends a wave whose steps the user has ruled out.
-        for (int round = 0;
-                round < size.steps() / FEWEST_STEPS_PER_ROUND && run.ops().size() < size.steps() && !run.isOver();
-                round++) {
+        for (int round = 0; round < size.steps() / FEWEST_STEPS_PER_ROUND && needs(round) && !run.isOver(); round++) {
             fill(round);
             run.checkState();
             disturb();
             run.checkState();
-            drain(random.pick(List.of(Drain.values())));
+            drain(random.pick(List.of(Drain.values())), /* isLast= */ !needs(round + 1));
             giveTagStorageToData(round);
             run.checkState();
         }
         ending.append();
+    }
+
+    private boolean needs(int round) {
+        return round < FEWEST_ROUNDS || run.ops().size() < size.steps();
     }
 
     private Op mmap(Va va, int pages) {
@@ -266,11 +272,11 @@ public final class Wave {
 
     // ---- draining
 
-    private void drain(Drain drain) {
+    private void drain(Drain drain, boolean isLast) {
         SwapDeviceId device = random.pick(bounds.deviceIds());
         boolean swapoff = drain == Drain.SWAPOFF && size.fillsSwap() && ending.call(new Swapoff(device));
         // The ending reads swap back page by page, but would unmap memory in one call.
-        boolean emptiesMemory = !size.fillsSwap() && run.ops().size() >= size.steps();
+        boolean emptiesMemory = !size.fillsSwap() && isLast;
         boolean leavesPagesToRead = size.fillsSwap() && drain == Drain.DISCARD;
         int unit = size.fillsSwap() ? 1 : bounds.contPtes();
         for (Va va : addressesToDrain(
@@ -302,7 +308,7 @@ public final class Wave {
      * address. So some rounds free everything first.
      */
     private void giveTagStorageToData(int round) {
-        if (run.machine().managed() && (round + 1) % ROUNDS_PER_CHANGE_OF_USE == 0) {
+        if (run.machine().managed() && round % ROUNDS_PER_CHANGE_OF_USE == 0) {
             freeEverything();
             ending.reuseTagStorage(block -> true);
             ending.call(mmap(Va.of(start), size.pages()));

@@ -17,7 +17,7 @@ import java.util.function.ToIntFunction;
  * The machine of a {@link Wave}.
  *
  * @param pages the pages that the wave fills
- * @param steps the number of steps after which no further round begins
+ * @param steps the number of steps after which no further round begins, once there have been two
  */
 public record WaveSize(Preset preset, int pages, int steps) {
     /** The start of the name of each wave's preset. */
@@ -106,9 +106,9 @@ public record WaveSize(Preset preset, int pages, int steps) {
                         100),
                 of(
                         "full-tag-blocks",
-                        tagStorage(base.withSizes(1, 320, 4), 2, 9, anyStart(random))
+                        tagStorage(base.withSizes(1, 544, 4), 2, 9, anyStart(random))
                                 .withOrder(5),
-                        320,
+                        544,
                         200),
                 of(
                         "tag-block-history",
@@ -170,7 +170,7 @@ public record WaveSize(Preset preset, int pages, int steps) {
             int start = row[4] == 0 ? 0 : random.pick(REGION_STARTS.subList(1, REGION_STARTS.size()));
             Bounds bounds = tagStorage(
                     machine, List.of(8, 18).get(row[0]), List.of(1, 3).get(row[1]), start);
-            sizes.add(of("tag-blocks-" + ++number, bounds.withOrder(order), pages, 200));
+            sizes.add(of("tag-blocks-" + ++number, bounds.withOrder(order), pages, 2000));
         }
     }
 

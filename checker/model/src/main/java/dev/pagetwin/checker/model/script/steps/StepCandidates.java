@@ -17,7 +17,7 @@ import dev.pagetwin.spec.id.Rejection;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.catalog.OpKind;
 import dev.pagetwin.spec.op.catalog.Ops;
-import dev.pagetwin.spec.op.compound.PteRace;
+import dev.pagetwin.spec.op.compound.Race;
 import dev.pagetwin.spec.op.compound.Raced;
 import dev.pagetwin.spec.op.fork.Pin;
 import dev.pagetwin.spec.state.Id;
@@ -54,9 +54,9 @@ public final class StepCandidates {
     /** The positions of the arguments, by how fast they vary among the candidates. */
     private final List<Integer> fastestFirst = new ArrayList<>();
 
-    private final @Nullable PteRace race;
+    private final @Nullable Race race;
 
-    private StepCandidates(OpKind kind, List<List<@Nullable Object>> domains, @Nullable PteRace race) {
+    private StepCandidates(OpKind kind, List<List<@Nullable Object>> domains, @Nullable Race race) {
         this.race = race;
         this.kind = kind;
         this.domains = domains;

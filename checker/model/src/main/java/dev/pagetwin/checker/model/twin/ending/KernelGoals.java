@@ -88,6 +88,11 @@ public class KernelGoals {
         return 0;
     }
 
+    /** The indices of the frames that data takes in an idle block of tag storage with so many frames. */
+    protected List<Integer> framesForData(int blockPages) {
+        return List.of(0);
+    }
+
     /** The step that populates an anonymous address, or null if no frame is free. */
     protected @Nullable Op anonymousFault(Machine m, MmId mm, Va va, boolean write) {
         return withFrames(m, 0, page -> new Fault(mm, va, write, page));

@@ -32,10 +32,10 @@ import dev.pagetwin.spec.state.SharedFile;
 import dev.pagetwin.spec.state.SwapDeviceId;
 import dev.pagetwin.spec.state.Va;
 import dev.pagetwin.spec.state.Vma;
+import dev.pagetwin.spec.tagstorage.Region;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Objects;
 import java.util.function.Predicate;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
@@ -318,22 +318,40 @@ public final class RunEnding {
             return;
         }
         MmId mm = run.machine().mms().keys().get(0);
-        Va va = run.machine().bounds().vaIds().stream()
+        List<Va> addresses = run.machine().bounds().vaIds().stream()
                 .filter(address -> !run.machine().mm(mm).vmas().has(address))
-                .findFirst()
-                .orElse(null);
-        if (va == null || !call(new Mmap(mm, va, 1, Prot.RW, /* mte= */ false))) {
-            return;
-        }
-        for (Pfn frame : run.machine().bounds().pfns()) {
-            if (Objects.equals(frame, run.machine().blockAround(frame))
-                    && blocks.test(frame)
-                    && call(new Fault(mm, va, /* write= */ true, frame))) {
-                // The store dirties the block again if the design has cleaned it at the allocation.
-                run.takeIfEnabled(new Store(mm, va, 0));
-                discard(mm, va, 1);
+                .toList();
+        List<Va> mapped = new ArrayList<>();
+        for (Region region : run.machine().bounds().regions()) {
+            for (int first = 0; first < region.tagPages(); first += region.blockPages()) {
+                Pfn block = Pfn.of(region.tagStart() + first);
+                if (blocks.test(block)) {
+                    List<Pfn> frames = goals.framesForData(region.blockPages()).stream()
+                            .limit(addresses.size())
+                            .map(block::plus)
+                            .toList();
+                    while (mapped.size() < frames.size()) {
+                        mapped.add(addresses.get(mapped.size()));
+                        call(new Mmap(mm, mapped.get(mapped.size() - 1), 1, Prot.RW, /* mte= */ false));
+                    }
+                    storeData(mm, mapped, frames);
+                }
             }
         }
-        call(new Munmap(mm, va, 1));
+        mapped.forEach(va -> call(new Munmap(mm, va, 1)));
+    }
+
+    /** Each store dirties the block again, if the design has cleaned it at an allocation or at the free of another frame. */
+    private void storeData(MmId mm, List<Va> addresses, List<Pfn> frames) {
+        List<Va> populated = new ArrayList<>();
+        for (int i = 0; i < frames.size(); i++) {
+            if (call(new Fault(mm, addresses.get(i), /* write= */ true, frames.get(i)))) {
+                populated.add(addresses.get(i));
+            }
+        }
+        for (Va va : populated) {
+            run.takeIfEnabled(new Store(mm, va, 0));
+            discard(mm, va, 1);
+        }
     }
 }
