@@ -459,7 +459,7 @@ public final class UnkindDesigns {
 
     // ---- page table accessors
 
-    /** Correct: ages and cleans in place, and writes only the PTEs that change. */
+    /** Correct: ages and cleans in place, whole blocks at a time. */
     public static class InPlace extends SizeDesigns.Folding {
         @Override
         public boolean clearYoungAll(int mm, int va, int count) {
@@ -486,8 +486,7 @@ public final class UnkindDesigns {
             long was;
             do {
                 was = env.read(mm, va);
-            } while (change.applyAsLong(was) != was
-                    && env.compareAndExchange(mm, va, was, change.applyAsLong(was)) != was);
+            } while (env.compareAndExchange(mm, va, was, change.applyAsLong(was)) != was);
             return was;
         }
     }
@@ -589,8 +588,14 @@ public final class UnkindDesigns {
         }
     }
 
-    /** Correct: the same, but the commit adds the flags that hardware has set meanwhile. */
+    /** Correct: the same, but the commit adds the flags that hardware has set meanwhile. It also ages only the PTEs that change. */
     public static class CommitGathersFlags extends StartOnlyReads {
+        @Override
+        long update(int mm, int va, LongUnaryOperator change) {
+            long pte = env.read(mm, va);
+            return change.applyAsLong(pte) == pte ? pte : super.update(mm, va, change);
+        }
+
         @Override
         public void modifyProtCommit(int mm, int va, long oldPte, long newPte, int count) {
             long pte = PteCodec.withFlagsOf(newPte, getAndClearAll(mm, va, count));

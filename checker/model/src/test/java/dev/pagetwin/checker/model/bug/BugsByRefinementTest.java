@@ -44,7 +44,7 @@ class BugsByRefinementTest {
         RunSchedule schedule =
                 new RunSchedule(bug.design(), Compare.REFINEMENT, Presets.forRandomTests(), KnownScenario.committed());
         RandomSearch.Found found =
-                new RandomSearch(schedule, BatchWorkers.threads(1)).run(1, Limit.ofSteps(400_000), Progress.NONE);
+                new RandomSearch(schedule, BatchWorkers.threads(1)).run(1, Limit.ofSteps(schedule.defaultSteps()), Progress.NONE);
         assertThat(found).as(bug.id()).isNotNull();
         return found.divergence();
     }

@@ -126,7 +126,7 @@ class RefinementOfDesignsTest {
         assertThat(explore(design("Plain"), "tiny-swap-in-free", Compare.REFINEMENT)
                         .outcome()
                         .distinct())
-                .isEqualTo(explore(Designs.reference(), "tiny-swap-in-free", Compare.STATE)
+                .isEqualTo(explore(new StaleReference(), "tiny-swap-in-free", Compare.STATE)
                         .outcome()
                         .distinct());
     }

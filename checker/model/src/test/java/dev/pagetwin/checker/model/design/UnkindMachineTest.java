@@ -62,7 +62,7 @@ class UnkindMachineTest {
         "Logs(mremap), NoLeakedTagStorage",
         "Logs(migration), NoLeakedTagStorage",
         "AgesOnlyTheFirst, PtesReadAsWritten",
-        "FoldsEachCommit, ContpteBlockIsWhole",
+        "FoldsEachCommit, ContpteBlockIsUniform",
         "NeverReportsYoung, PtesReadAsWritten",
         "AlwaysReportsYoung, PtesReadAsWritten",
         "AlwaysCleans, PtesReadAsWritten",

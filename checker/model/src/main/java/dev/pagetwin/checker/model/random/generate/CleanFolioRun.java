@@ -82,6 +82,7 @@ public record CleanFolioRun(Preset preset, List<Op> calls) {
                         new MadviseFork(MM, last, 1, ForkAdvice.DONTFORK),
                         fork),
                 protectPartlyShared(last, pages),
+                List.of(new Age.Reference(MM, START)),
                 List.of(new Smmu.Touch(MM, second), new Age.Reference(MM, START)),
                 List.of(new Age.Touch(MM, second), new Age.Cold(MM, START, /* races= */ false)),
                 List.of(new Munmap(MM, START, 1), new Smmu.Touch(MM, second), new Age.Reference(MM, second)),
