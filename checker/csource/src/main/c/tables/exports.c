@@ -106,13 +106,13 @@ EXPORT(modify_prot_start_ptes) u64 pt_modify_prot_start_ptes(int mm, int va, int
 #ifdef modify_prot_start_ptes
 	return pte_val(modify_prot_start_ptes(&vma, addr, ptep, nr));
 #else
-	return pte_val(nr == 1 ? ptep_modify_prot_start(&vma, addr, ptep) :
-	                         get_and_clear_full_ptes(vma.vm_mm, addr, ptep, nr, 0));
+	return pte_val(nr == 1 ? ptep_modify_prot_start(&vma, addr, ptep)
+	                       : get_and_clear_full_ptes(vma.vm_mm, addr, ptep, nr, 0));
 #endif
 }
 
-EXPORT(modify_prot_commit_ptes) void pt_modify_prot_commit_ptes(int mm, int va, u64 old, u64 pte,
-                                                                int nr)
+EXPORT(modify_prot_commit_ptes)
+void pt_modify_prot_commit_ptes(int mm, int va, u64 old, u64 pte, int nr)
 {
 	ENTRY;
 #ifdef modify_prot_commit_ptes

@@ -11,8 +11,8 @@
 pte_t pt_start_all(PLACE, unsigned int nr) DEFAULT_FOR(modify_prot_start_ptes);
 pte_t pt_start_all(PLACE, unsigned int nr)
 {
-	return nr == 1 ? ptep_get_and_clear(vma->vm_mm, addr, ptep) :
-	                 get_and_clear_full_ptes(vma->vm_mm, addr, ptep, nr, 0);
+	return nr == 1 ? ptep_get_and_clear(vma->vm_mm, addr, ptep)
+	               : get_and_clear_full_ptes(vma->vm_mm, addr, ptep, nr, 0);
 }
 
 pte_t pt_start_one(PLACE) DEFAULT_FOR(ptep_modify_prot_start);
@@ -21,7 +21,8 @@ pte_t pt_start_one(PLACE)
 	return pt_start_all(vma, addr, ptep, 1);
 }
 
-void pt_commit_all(PLACE, pte_t was, pte_t now, unsigned int nr) DEFAULT_FOR(modify_prot_commit_ptes);
+void pt_commit_all(PLACE, pte_t was, pte_t now, unsigned int nr)
+	DEFAULT_FOR(modify_prot_commit_ptes);
 void pt_commit_all(PLACE, pte_t was, pte_t now, unsigned int nr)
 {
 	set_ptes(vma->vm_mm, addr, ptep, now, nr);

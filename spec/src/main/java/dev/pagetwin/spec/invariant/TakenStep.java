@@ -7,6 +7,7 @@ import dev.pagetwin.spec.id.Advice;
 import dev.pagetwin.spec.id.Errno;
 import dev.pagetwin.spec.id.ZapReason;
 import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.op.compound.PteRace;
 import dev.pagetwin.spec.op.compound.Raced;
 import dev.pagetwin.spec.op.fork.Fork;
 import dev.pagetwin.spec.op.vma.Madvise;
@@ -27,7 +28,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  */
 public record TakenStep(Machine before, Op op, boolean hasRace, Result result, Machine after) {
     public TakenStep(Machine before, Op op, Result result, Machine after) {
-        this(before, Raced.without(op), Raced.accessDuring(op) != null, result, after);
+        this(before, Raced.without(op), op instanceof Raced raced && raced.race() instanceof PteRace, result, after);
     }
 
     public TakenStep(Machine before, Op op, Outcome outcome) {

@@ -203,7 +203,7 @@ class DesignErrorsTest {
     void aStepThatFailsOnlyOnceIsNoPass() throws IOException {
         compile(
                 hook(
-                        "hashCode(); if (env().geometry().frames() > 1 && System.clearProperty(\"own.unlucky\") != null) throw new Error();"));
+                        "hashCode(); if (env().geometry().granules() < 4 && System.clearProperty(\"own.unlucky\") != null) throw new Error();"));
         System.setProperty("own.unlucky", "");
         assertEnds(explore(), ExitCode.INCONCLUSIVE, "does not repeat", "Own.java:2");
     }
@@ -218,8 +218,8 @@ class DesignErrorsTest {
     @CsvSource(
             delimiter = '|',
             value = {
-                "set.mutable.UnifiedSet | = new TABLE() | add(buffers.get(slot)) | 3,752",
-                "map.mutable.primitive.ObjectIntHashMap | = null | put(buffers.get(slot), slot) | 5,344"
+                "set.mutable.UnifiedSet | = new TABLE() | add(buffers.get(slot)) | 6,227",
+                "map.mutable.primitive.ObjectIntHashMap | = null | put(buffers.get(slot), slot) | 9,033"
             })
     void exploreCopiesEclipseCollectionsOfBuffers(String type, String initial, String insert, String states)
             throws IOException {
