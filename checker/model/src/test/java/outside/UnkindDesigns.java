@@ -206,7 +206,7 @@ public final class UnkindDesigns {
         }
     }
 
-    /** Its correct deferral must not hide the entry that a failed save leaves. */
+    /** Defers frees correctly, which must not hide the entry that a failed save leaves. */
     public static class DefersAndLeaksOnFailure extends DefersWhenBusy {
         @Override
         boolean keep(int slot, byte[] tags) {

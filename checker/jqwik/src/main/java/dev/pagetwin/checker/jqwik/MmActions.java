@@ -162,7 +162,7 @@ final class MmActions {
     private Action.Dependent<Twin> failingSwapOut() {
         return twin -> orNothing(
                 foliosFor(kernel::swapOut, twin.machine())
-                        .filter(any -> twin.comparison().refines())
+                        .filter(addresses -> twin.comparison().refines())
                         .map(addresses -> Combinators.combine(addresses, MmArbitraries.failingAllocations())
                                 .as(Tuple::of)),
                 drawn -> workAt(

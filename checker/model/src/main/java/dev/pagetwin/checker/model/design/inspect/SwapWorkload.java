@@ -50,7 +50,7 @@ final class SwapWorkload {
         FAULT_BYPASSING_SWAP_CACHE,
         /** The page is read into the swap cache, and never mapped. */
         READAHEAD,
-        /** The same, and reclaim drops it again. */
+        /** The page is read into the swap cache, and reclaim drops it again. */
         READAHEAD_AND_DROP,
         SWAPOFF,
         /** The page is read back, and migrates. */

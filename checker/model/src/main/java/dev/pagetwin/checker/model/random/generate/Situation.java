@@ -103,16 +103,16 @@ record Situation(
 
     /** A few of the rows whose machine applies. They have each pair of values that any of those has. */
     static List<Situation> covering(Predicate<Bounds> applies) {
-        List<Situation> all = new ArrayList<>();
+        List<Situation> rows = new ArrayList<>();
         for (Memory memory : Memory.values()) {
             for (Device device : Device.values()) {
                 for (TagStorage storage : TagStorage.values()) {
-                    all.addAll(rowsOf(memory, device, storage));
+                    rows.addAll(rowsOf(memory, device, storage));
                 }
             }
         }
-        all.removeIf(row -> !applies.test(row.bounds()));
-        return Pairs.choose(all, row -> row.pairs(List.of()));
+        rows.removeIf(row -> !applies.test(row.bounds()));
+        return Pairs.choose(rows, row -> row.pairs(List.of()));
     }
 
     private static List<Situation> rowsOf(Memory memory, Device device, TagStorage storage) {
