@@ -203,7 +203,7 @@ class DesignErrorsTest {
     void aStepThatFailsOnlyOnceIsNoPass() throws IOException {
         compile(
                 hook(
-                        "hashCode(); if (env().geometry().granules() < 4 && System.clearProperty(\"own.unlucky\") != null) throw new Error();"));
+                        "hashCode(); if (env().geometry().vas() < 4 && System.clearProperty(\"own.unlucky\") != null) throw new Error();"));
         System.setProperty("own.unlucky", "");
         assertEnds(explore(), ExitCode.INCONCLUSIVE, "does not repeat", "Own.java:2");
     }
