@@ -248,8 +248,7 @@ public class Batch extends KernelPath {
         boolean cached = k.frames.cached(pfn);
         boolean needsLock = cached || k.frames.dirty(pfn);
         boolean stays = cached && !k.release.canFreeSwap(pfn);
-        boolean mayGo =
-                k.frames.folioMapcount(pfn) == n || !k.mms.leaf(mm, va) && lazyFree.sparesOtherProcesses(mm, pfn);
+        boolean mayGo = k.frames.folioMapcount(pfn) == n || lazyFree.sparesOtherProcesses(mm, pfn);
         if (mayGo && !stays && !(needsLock && k.frames.locked(pfn))) {
             if (cached) {
                 k.release.deleteFromSwapCache(pfn);

@@ -127,6 +127,9 @@ public class Pageout extends KernelPath {
         if (k.frames.mapcount(pfn) > 0) {
             return Rejection.STILL_MAPPED;
         }
+        if (k.frames.pincount(pfn) > 0) {
+            return Rejection.PINNED;
+        }
         rejection = canAllocSlot(slot);
         if (rejection != null) {
             return rejection;

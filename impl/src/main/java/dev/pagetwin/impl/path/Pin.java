@@ -40,6 +40,10 @@ public class Pin extends KernelPath {
         k.frames.get(pfn);
         k.frames.addPin(pfn, 1);
         k.mms.setPin(mm, va, pfn, write);
+        if (k.cache.holds(pfn)) {
+            // Reclaim may unmap a shmem page, so its pin does not promise a PTE.
+            k.mms.displacePin(mm, va);
+        }
         return ResultCode.OK;
     }
 
@@ -66,6 +70,6 @@ public class Pin extends KernelPath {
 
     /** {@code gup_must_unshare}: the page may be shared, so a later COW could replace it. */
     protected boolean mustUnshare(@PfnNo int pfn) {
-        return !k.frames.anonExclusive(pfn);
+        return !k.frames.anonExclusive(pfn) && !k.cache.holds(pfn);
     }
 }

@@ -108,8 +108,10 @@ final class ContentChanges {
         if (!content.equals(before.file().ghost().at(offset))) {
             MemoryAccess at = access;
             boolean isStored = at != null && at.isStore() && Objects.equals(offset, before.offset(at.mm(), at.va()));
-            checks.expect(
-                    isStored || step.op() instanceof Punch punch && punch.off().equals(offset), offset);
+            Pfn page = before.file().resident(offset);
+            boolean isDmaTarget = step.op() instanceof Dma dma && page != null && page.equals(pinnedPage(dma));
+            boolean isPunched = step.op() instanceof Punch punch && punch.off().equals(offset);
+            checks.expect(isStored || isDmaTarget || isPunched, offset);
         }
     }
 

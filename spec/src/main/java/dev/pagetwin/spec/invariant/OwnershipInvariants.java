@@ -71,13 +71,13 @@ final class OwnershipInvariants {
 
             // COW of a pinned page would leave the device with a page that the process no longer maps.
             Invariant.named("PinnedPageIsExclusive")
-                    .says("A pinned page that is mapped is exclusive.")
+                    .says("A pinned private page that is mapped is exclusive.")
                     .risk("DMA to the page that {0} pinned at {1} is invisible to {0} after its next store")
                     .with(Trait.COUNTS_HOLDERS)
                     .onKernels(KernelCheck.PAGES)
                     .checkedBy((m, accounting, checks) -> {
                         PteWalker.present(m, (mm, va, entry, stored) -> {
-                            if (m.pins(entry.page()) > 0) {
+                            if (m.pins(entry.page()) > 0 && !m.file().holds(entry.page())) {
                                 checks.expect(m.page(entry.page()).exclusive(), mm, va);
                             }
                         });
@@ -85,7 +85,7 @@ final class OwnershipInvariants {
 
             // The device and the process must see each other's writes to a pinned page.
             Invariant.named("PinnedPageStays")
-                    .says("A pinned page stays mapped at its address until the process unmaps or moves it.")
+                    .says("A pinned private page stays mapped at its address until the process unmaps or moves it.")
                     .harm("DMA to the page that {0} pinned at {1} is invisible to {0}")
                     .onKernels(KernelCheck.READS)
                     .checkedBy((m, accounting, checks) -> {

@@ -8,7 +8,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 @API(status = API.Status.EXPERIMENTAL, since = "2.1")
 public record Pfn(int index) implements Id {
     /** The most page frames. */
-    public static final int MAX = 4096;
+    public static final int MAX = 8192;
 
     private static final Universe<Pfn> ALL = new Universe<>(MAX, Pfn::new);
 

@@ -10,6 +10,7 @@ import dev.pagetwin.spec.id.Rejection;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.Operation;
 import dev.pagetwin.spec.state.MmId;
+import dev.pagetwin.spec.state.Offset;
 import dev.pagetwin.spec.state.Pfn;
 import dev.pagetwin.spec.state.PinnedPage;
 import dev.pagetwin.spec.state.Va;
@@ -39,6 +40,11 @@ public record Dma(MmId mm, Va va, int data) implements Op {
         Pfn page = m.mm(mm).pins().at(va).page();
         Machine out = m.withPage(page, m.page(page).withData(data))
                 .withFolio(page, m.folio(page).withDirty(true));
+        Offset offset = m.file().offsetOf(page);
+        if (offset != null) {
+            return Outcome.ok(out.withFile(
+                    out.file().withGhost(offset, out.file().ghost().at(offset).withData(data))));
+        }
         for (MmId id : m.mms().keys()) {
             for (Va at : m.mm(id).ptes().keys()) {
                 var entry = m.mm(id).present(at);

@@ -19,8 +19,9 @@ import dev.pagetwin.spec.state.Va;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Takes a long-term pin on a private page ({@code pin_user_pages_fast}, {@code FOLL_LONGTERM}). The page must be
- * exclusive, so that COW cannot replace it; otherwise a write fault or {@code unshare} comes first. Locks: none
+ * Takes a long-term pin ({@code pin_user_pages_fast}, {@code FOLL_LONGTERM}). A private page must be exclusive, so that
+ * COW cannot replace it; otherwise a write fault or {@code unshare} comes first. Reclaim may still unmap a pinned shmem
+ * page, which then stays in the file. Locks: none
  * (GUP-fast); while fork runs and at exit it waits ({@code write_protect_seq}).
  *
  * @param write whether the device may write, for which the PTE has to be writable
@@ -47,8 +48,11 @@ public record Pin(MmId mm, Va va, boolean write) implements Op {
             return rejection;
         }
         Pte.Present entry = space.present(va);
-        if (entry == null || !m.page(entry.page()).exclusive()) {
-            return entry == null ? NOT_PRESENT : NOT_EXCLUSIVE;
+        if (entry == null) {
+            return NOT_PRESENT;
+        }
+        if (!m.page(entry.page()).exclusive() && !m.file().holds(entry.page())) {
+            return NOT_EXCLUSIVE;
         }
         return space.pins().has(va) ? PINNED : null;
     }
@@ -57,7 +61,7 @@ public record Pin(MmId mm, Va va, boolean write) implements Op {
     public Outcome step(Machine m) {
         Mm space = m.mm(mm);
         Pfn page = space.presentAt(va).page();
-        return Outcome.ok(m.withMm(
-                mm, space.withPins(space.pins().with(va, new PinnedPage(page, write, /* placed= */ true)))));
+        PinnedPage pin = new PinnedPage(page, write, /* placed= */ !m.file().holds(page));
+        return Outcome.ok(m.withMm(mm, space.withPins(space.pins().with(va, pin))));
     }
 }

@@ -183,8 +183,7 @@ public final class Batch {
             Folio folio = m.folio(page);
             boolean held = folio.cached() && (folio.locked() || !Release.canFreeSwap(m, page));
             boolean once = Folios.mappings(m, page) + m.mappingsWithoutRef(page) == folio.pages();
-            // madvise_free_huge_pmd() always checks the map count.
-            boolean mayGo = once || !m.mm(mm).pmdMapped(va) && LazyFree.sparesOtherProcesses(m, mm, page);
+            boolean mayGo = once || LazyFree.sparesOtherProcesses(m, mm, page);
             return mayGo && !held && !(folio.dirty() && folio.locked());
         }
 

@@ -51,7 +51,10 @@ public final class AccessFlags {
     public static Machine markYoung(Machine m, MmId mm, Va va) {
         Machine out = m;
         for (Va address : m.mm(mm).pagesAt(va)) {
-            out = out.withPte(mm, address, m.mm(mm).presentAt(address).withAge(YOUNG));
+            Pte.Present pte = m.mm(mm).presentAt(address);
+            if (pte.age() != YOUNG) {
+                out = out.withPte(mm, address, pte.withAge(YOUNG));
+            }
         }
         return makeOldPtesUnknown(out, mm, va);
     }

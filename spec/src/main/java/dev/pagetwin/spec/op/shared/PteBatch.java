@@ -77,7 +77,10 @@ public final class PteBatch {
     public static Machine withDirty(Machine m, MmId mm, List<Va> batch, boolean dirty) {
         Machine out = m;
         for (Va va : batch) {
-            out = out.withPte(mm, va, m.mm(mm).presentAt(va).withDirty(dirty));
+            Pte.Present pte = m.mm(mm).presentAt(va);
+            if (pte.dirty() != dirty) {
+                out = out.withPte(mm, va, pte.withDirty(dirty));
+            }
         }
         return out;
     }

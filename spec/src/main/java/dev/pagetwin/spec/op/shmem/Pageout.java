@@ -83,7 +83,7 @@ public final class Pageout {
     /**
      * The unmapped page gets a slot, moves to the swap cache, and leaves a swap entry in the shmem file;
      * {@code reclaim.writeback} then writes it. On ENOSPC it stays in the page cache. Where tags are saved at unmap,
-     * shmem tags are saved here, which may fail with ENOMEM. Locks: folio lock.
+     * shmem tags are saved here, which may fail with ENOMEM. A pinned page is never written. Locks: folio lock.
      *
      * @param slot the slot to use, or null if none is found
      * @param tagalloc the failing allocations, if the design saves tags in this step; Linux makes one
@@ -100,6 +100,9 @@ public final class Pageout {
             Rejection rejection = isolatedAndUnmapped(m, page);
             if (rejection != null) {
                 return rejection;
+            }
+            if (m.pinsOfFolio(page) > 0) {
+                return PINNED;
             }
             rejection = Guards.canAllocSlot(m, slot);
             if (rejection != null) {

@@ -291,7 +291,9 @@ final class Abstraction {
     Machine withActualTags(Machine spec) {
         Machine out = spec;
         for (Pfn head : spec.folios().keys()) {
-            for (Pfn id : spec.pagesOf(head)) {
+            int pages = spec.folios().at(head).pages();
+            for (int i = 0; i < pages; i++) {
+                Pfn id = head.plus(i);
                 if (!agreesOnFrame(id, spec)) {
                     out = out.withPage(id, Refinement.withTagsOf(content(id.index()), spec.page(id)));
                 }
