@@ -117,7 +117,7 @@ public final class AnyCalls {
         return calls.stream().filter(memory::defines).toList();
     }
 
-    /** Each stretch of mapped pages, its first and its last page, and the ranges that the test names. */
+    /** Each stretch of mapped pages, its first and its last page, and the ranges of the test's calls. An {@code observe} must not add cases. */
     private Set<Range> ranges(Memory memory) {
         Set<Range> ranges = new LinkedHashSet<>();
         for (Range mapped : mappedRanges(memory)) {
@@ -125,7 +125,7 @@ public final class AnyCalls {
         }
         for (int mm = 0; mm < Memory.PROCESSES; mm++) {
             for (Call call : written.calls()) {
-                if (memory.alive(mm)) {
+                if (memory.alive(mm) && call.type() != CallType.OBSERVE) {
                     ranges.add(new Range(mm, call.va(), call.len()));
                 }
             }

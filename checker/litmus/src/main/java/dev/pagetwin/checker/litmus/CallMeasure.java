@@ -16,6 +16,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 /** The costs and counters of a call. They would split the rows of a table, so only a test that names one has it as a fact. */
 public enum CallMeasure {
     FAULTS("faults"),
+    COPIES("copies"),
     TLBI("tlbi"),
     LOCAL_TLBI("tlbi\\.local"),
     BROADCAST_TLBI("tlbi\\.broadcast"),
@@ -26,11 +27,26 @@ public enum CallMeasure {
 
     /** All measures, for an error message. */
     static final String NAMES =
-            "faults, tlbi, tlbi.local, tlbi.broadcast, instructions, vmstat.NAME, smaps.NAME, hugepages-SIZE.NAME";
+            "faults, copies, tlbi, tlbi.local, tlbi.broadcast, instructions, vmstat.NAME, smaps.NAME, hugepages-SIZE.NAME";
 
     /** The accesses that are instructions of the process. The kernel handles the faults of others without an abort. */
     private static final Set<CallType> ABORTING =
             EnumSet.of(CallType.READ, CallType.LOAD, CallType.LDG, CallType.CHECKED_LOAD, CallType.STORE, CallType.STG);
+
+    /** The calls that can break COW in their range, and have no other way to give a page another frame. */
+    private static final Set<CallType> BREAKING_COW = EnumSet.of(
+            CallType.STORE,
+            CallType.STG,
+            CallType.VM_READ,
+            CallType.VM_WRITE,
+            CallType.MEM_WRITE,
+            CallType.DIRECT_READ,
+            CallType.DIRECT_WRITE,
+            CallType.PTRACE_POKE,
+            CallType.POPULATE_WRITE,
+            CallType.MLOCK,
+            CallType.MPROTECT,
+            CallType.PIN);
 
     private final Pattern names;
 
@@ -60,6 +76,7 @@ public enum CallMeasure {
         word.expect(
                 this != FAULTS || ABORTING.contains(type),
                 "a load or store of the process; vmstat.pgfault counts the faults of " + type.text());
+        word.expect(this != COPIES || BREAKING_COW.contains(type), "a call that can copy on write, such as store");
         word.expect(this != SMAPS || type != CallType.EXIT, "a call after which the process exists");
     }
 

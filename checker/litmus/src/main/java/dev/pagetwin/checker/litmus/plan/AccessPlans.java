@@ -29,6 +29,7 @@ import dev.pagetwin.spec.op.access.Ptrace;
 import dev.pagetwin.spec.op.access.Stg;
 import dev.pagetwin.spec.op.access.Store;
 import dev.pagetwin.spec.state.AccessFlag;
+import dev.pagetwin.spec.state.Offset;
 import dev.pagetwin.spec.state.Pfn;
 import dev.pagetwin.spec.state.Pte;
 import dev.pagetwin.spec.state.Va;
@@ -221,6 +222,18 @@ record AccessPlans(Call call, Span at, FolioSizes sizes) {
                     ? byRelease(returns("EIO"), returns("ENOTRECOVERABLE"))
                     : MigrationPlans.softOffline(page);
         });
-        return faults(at.va(), false).then(offline, name -> returns("EFAULT"));
+        // The fault marks a cached page accessed. If it was referenced before, it then waits in a batch to be
+        // activated, and cannot move.
+        return given(m -> faults(at.va(), false)
+                .then(isCachedAndUnmapped(m) ? either(offline, returns("EBUSY")) : offline, name -> returns("EFAULT")));
+    }
+
+    private boolean isCachedAndUnmapped(Machine m) {
+        Offset offset = m.offset(at.mm(), at.va());
+        Pte.Swap entry = m.mm(at.mm()).swap(at.va());
+        if (offset != null) {
+            return m.mm(at.mm()).mapped(at.va()) == null && m.file().resident(offset) != null;
+        }
+        return entry != null && m.cachedAt(entry.slot()) != null;
     }
 }

@@ -3,6 +3,7 @@ package dev.pagetwin.checker.litmus.plan;
 import static dev.pagetwin.checker.litmus.plan.Plans.DONE;
 import static dev.pagetwin.checker.litmus.plan.Plans.NEVER;
 import static dev.pagetwin.checker.litmus.plan.Plans.attempt;
+import static dev.pagetwin.checker.litmus.plan.Plans.byRelease;
 import static dev.pagetwin.checker.litmus.plan.Plans.first;
 import static dev.pagetwin.checker.litmus.plan.Plans.forEach;
 import static dev.pagetwin.checker.litmus.plan.Plans.given;
@@ -80,18 +81,23 @@ final class AdvicePlans {
     private static Plan freeWholeFolio(Span at, Va va) {
         return given(m -> {
             Pte.Present pte = m.mm(at.mm()).present(va);
-            return pte != null && at.mapsWhole(m, m.head(pte.page())) ? take(new Batch.Free(at.mm(), va)) : NEVER;
+            if (pte == null || !at.mapsWhole(m, m.head(pte.page()))) {
+                return NEVER;
+            }
+            Plan free = take(new Batch.Free(at.mm(), va));
+            // Linux 7.3 passes over every PMD mapping of a shared folio.
+            return m.mm(at.mm()).pmdMapped(va) && Rmap.of(m, pte.page()).isShared(m) ? byRelease(free, DONE) : free;
         });
     }
 
     /** Linux asks who else maps a folio only if that is dirty or in the swap cache. */
     private static boolean isMarkedOnlyByLinux(Machine m, Span at, Pfn head) {
         Folio folio = m.folio(head);
-        boolean isPmdMapped = at.pages().stream()
-                .anyMatch(va ->
-                        head.equals(m.mm(at.mm()).page(va)) && m.mm(at.mm()).pmdMapped(va));
-        boolean isUnchecked = !folio.lazyFree() && !folio.dirty() && !folio.cached() && !isPmdMapped;
-        return isUnchecked && at.mapsWhole(m, head) && Rmap.of(m, head).isShared(m);
+        boolean isUnchecked = !folio.lazyFree() && !folio.dirty() && !folio.cached();
+        return isUnchecked
+                && !LazyFree.sparesOtherProcesses(m, at.mm(), head)
+                && at.mapsWhole(m, head)
+                && Rmap.of(m, head).isShared(m);
     }
 
     private static Plan splitPartlyCovered(Span at) {

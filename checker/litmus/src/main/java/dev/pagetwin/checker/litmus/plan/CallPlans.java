@@ -2,11 +2,9 @@ package dev.pagetwin.checker.litmus.plan;
 
 import static dev.pagetwin.checker.litmus.plan.Plans.DONE;
 import static dev.pagetwin.checker.litmus.plan.Plans.WAIT;
-import static dev.pagetwin.checker.litmus.plan.Plans.byRelease;
 import static dev.pagetwin.checker.litmus.plan.Plans.first;
 import static dev.pagetwin.checker.litmus.plan.Plans.given;
 import static dev.pagetwin.checker.litmus.plan.Plans.lacks;
-import static dev.pagetwin.checker.litmus.plan.Plans.meets;
 import static dev.pagetwin.checker.litmus.plan.Plans.returns;
 import static dev.pagetwin.checker.litmus.plan.Plans.sequence;
 import static dev.pagetwin.checker.litmus.plan.Plans.take;
@@ -14,12 +12,10 @@ import static dev.pagetwin.checker.litmus.plan.Plans.when;
 
 import dev.pagetwin.checker.litmus.syscall.Arg;
 import dev.pagetwin.checker.litmus.syscall.Call;
-import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.id.ForkAdvice;
 import dev.pagetwin.spec.op.vma.Mlock;
 import dev.pagetwin.spec.op.vma.Munlock;
 import dev.pagetwin.spec.state.MmId;
-import dev.pagetwin.spec.state.Pfn;
 import dev.pagetwin.spec.state.Va;
 import dev.pagetwin.spec.state.Vma;
 import java.util.EnumSet;
@@ -181,22 +177,9 @@ public record CallPlans(FolioSizes sizes, List<Integer> shownGranules) {
             case KSM -> at.advise(vma -> false, AdvicePlans::merge);
             case UNMERGEABLE -> at.advise(vma -> false, part -> AdvicePlans.unmerge(part, sizes));
             case HUGEPAGE, NOHUGEPAGE -> at.advise(vma -> false, AdvicePlans::adviseHugePages);
-            case OBSERVE ->
-                when(m -> hasUnevenlySharedPmd(m, at), byRelease(DONE, meets(PlanLimit.EXCLUSIVE_BIT_OF_PMD)));
             // Each call completes its own I/O, and thp only changes the sizes for later calls.
-            case SLEEP, THP -> DONE;
+            case OBSERVE, SLEEP, THP -> DONE;
             default -> lacks(call.type().text());
         };
-    }
-
-    /** Whether the range has a PMD mapping, of whose pages only some have another mapping. */
-    private static boolean hasUnevenlySharedPmd(Machine m, Span at) {
-        for (Va va : at.pages()) {
-            Pfn page = m.mm(at.mm()).page(va);
-            if (page != null && m.mm(at.mm()).pmdMapped(va) && m.mappings(page) != m.mappings(m.head(page))) {
-                return true;
-            }
-        }
-        return false;
     }
 }

@@ -1,6 +1,7 @@
 package dev.pagetwin.checker.litmus.plan;
 
 import dev.pagetwin.spec.op.Op;
+import java.util.List;
 import java.util.function.Predicate;
 
 /** Says which of a plan's choices are open. */
@@ -26,6 +27,20 @@ public interface Choosing {
 
     default ReadaheadMode readahead() {
         return ReadaheadMode.NONE;
+    }
+
+    /** Whether the swap device takes a large folio whole. A swap file does not. */
+    default boolean swapsLargeFolios() {
+        return true;
+    }
+
+    /**
+     * The options that are open where Linux decides by state that the model lacks.
+     *
+     * @param state stands for that state. Within one call, Linux decides alike wherever it is equal
+     */
+    default <T> List<T> hiddenChoice(Object state, List<T> options) {
+        return options;
     }
 
     /** Whether the run may have had a page before, which the machine does not remember. */

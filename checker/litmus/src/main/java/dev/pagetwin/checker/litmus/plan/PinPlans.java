@@ -4,7 +4,6 @@ import static dev.pagetwin.checker.litmus.plan.Plans.DONE;
 import static dev.pagetwin.checker.litmus.plan.Plans.attempt;
 import static dev.pagetwin.checker.litmus.plan.Plans.forEach;
 import static dev.pagetwin.checker.litmus.plan.Plans.given;
-import static dev.pagetwin.checker.litmus.plan.Plans.lacks;
 import static dev.pagetwin.checker.litmus.plan.Plans.returns;
 import static dev.pagetwin.checker.litmus.plan.Plans.sequence;
 import static dev.pagetwin.checker.litmus.plan.Plans.take;
@@ -26,9 +25,6 @@ record PinPlans(Span at, FolioSizes sizes) {
     Plan pin() {
         Plan pin = given(m -> {
             Pfn page = m.mm(at.mm()).presentAt(at.va()).page();
-            if (m.file().holds(page)) {
-                return lacks("pins on shmem");
-            }
             return m.blockAround(page) == null
                     ? take(new Pin(at.mm(), at.va(), /* write= */ true))
                     : sequence(take(new Migrate.Isolate(page)), MigrationPlans.evacuate(page), pin());

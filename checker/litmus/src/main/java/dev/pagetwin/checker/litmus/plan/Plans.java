@@ -130,6 +130,12 @@ final class Plans {
         };
     }
 
+    /** A choice that Linux makes by state that the model lacks. See {@link Choosing#hiddenChoice}. */
+    static Plan hiddenChoice(Object state, List<Plan> plans) {
+        return (m, choosing) ->
+                either(choosing.hiddenChoice(state, plans).toArray(Plan[]::new)).next(m, choosing);
+    }
+
     /** A choice of policy. By default the first plan that is enabled runs. */
     static Plan prefer(Plan... plans) {
         return (m, choosing) -> (choosing.triesEveryPolicy() ? either(plans) : first(plans)).next(m, choosing);

@@ -62,7 +62,7 @@ public final class ReclaimPlans {
     }
 
     /**
-     * {@code memory.reclaim}. A second pass frees what the first has written. A short call may end before it comes to a mapped
+     * {@code memory.reclaim}. A folio needs up to three passes: to stop being lazyfree, to be written, and to be freed. A short call may end before it comes to a mapped
      * folio, since the executor's own pages use up its amount or its time.
      *
      * @param microseconds for how much longer the call may try
@@ -85,14 +85,41 @@ public final class ReclaimPlans {
                             m -> inUse > pages, lacks("the order of the LRU lists, for a reclaim of only some pages")),
                     areMany ? meets(PlanLimit.SHORT_RECLAIM) : DONE,
                     forEach(m -> m.folios().keys(), folio -> shrinkDeferredSplit(folio, isShort)),
+                    first(takeLastSlot(), DONE),
+                    pass,
+                    forEach(m -> m.folios().keys(), ReclaimPlans::shrinkPartlyDiscarded),
                     pass,
                     pass);
         });
     }
 
+    /** If only one slot is free, the order of the LRU lists decides which folio gets it. */
+    private static Plan takeLastSlot() {
+        return given(m -> {
+            if (m.bounds().slots() > 1 || m.anySlotInUse(SwapDeviceId.FIRST)) {
+                return DONE;
+            }
+            return either(m.folios().keys().stream()
+                    .filter(folio -> !Rmap.of(m, folio).isMlocked(m))
+                    .map(folio -> sequence(reclaim(folio), first(reclaim(folio), DONE)))
+                    .toArray(Plan[]::new));
+        });
+    }
+
+    /** A locked VMA can leave a lazyfree folio partly mapped. Whether the shrinker comes to it in the same call depends on its counts. */
+    private static Plan shrinkPartlyDiscarded(Pfn folio) {
+        return when(
+                m -> !m.free(folio) && !m.folio(folio).cached(), shrinkDeferredSplit(folio, /* mayEndBefore= */ true));
+    }
+
+    /** Linux queues no folio for a split while it is in the swap cache, but it may have queued it before. */
     private static Plan shrinkDeferredSplit(Pfn folio, boolean mayEndBefore) {
         Plan split = usuallyIf(m -> Rmap.of(m, folio).isPartlyMapped(m), MigrationPlans.split(folio, 0));
-        return mayEndBefore ? when(m -> Rmap.of(m, folio).isPartlyMapped(m), either(split, DONE), split) : split;
+        return when(
+                m -> Rmap.of(m, folio).isPartlyMapped(m)
+                        && (mayEndBefore || m.folio(folio).cached()),
+                either(split, DONE),
+                split);
     }
 
     /** One turn of a folio in {@code shrink_folio_list}. A lazyfree folio that was written again stays until the next. */
@@ -109,7 +136,9 @@ public final class ReclaimPlans {
             Plan inPieces = sequence(
                     MigrationPlans.split(folio, 0),
                     forEach(now -> m.pagesOf(folio), page -> first(reclaim(page), DONE)));
-            Plan swapOut = rmap.isQueuedForSplit(m) && !m.folio(folio).cached() ? prefer(inPieces, whole) : whole;
+            Plan toDevice = rmap.isQueuedForSplit(m) ? prefer(inPieces, whole) : whole;
+            Plan byDevice = (now, choosing) -> (choosing.swapsLargeFolios() ? toDevice : inPieces).next(now, choosing);
+            Plan swapOut = m.folio(folio).large() && !m.folio(folio).cached() ? byDevice : whole;
             if (!m.folio(folio).lazyFree()) {
                 return swapOut;
             }
@@ -123,8 +152,9 @@ public final class ReclaimPlans {
         });
     }
 
+    /** The first dirty PTE saves the folio, but the clean ones that the walk has cleared before are gone. */
     private static Plan discard(Rmap rmap) {
-        return rmap.walk((mm, va) -> {
+        return rmap.walkUntil(rmap::stopsDiscard, (mm, va) -> {
             Plan single = take(new LazyFree.Discard(mm, va, /* busy= */ false));
             Plan batch = take(new Batch.Discard(mm, va, /* busy= */ false));
             return byRelease(first(single, batch, DONE), first(batch, single, DONE));

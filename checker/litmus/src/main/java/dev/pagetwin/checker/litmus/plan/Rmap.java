@@ -4,16 +4,18 @@ import static dev.pagetwin.checker.litmus.plan.Plans.DONE;
 import static dev.pagetwin.checker.litmus.plan.Plans.first;
 import static dev.pagetwin.checker.litmus.plan.Plans.forEach;
 import static dev.pagetwin.checker.litmus.plan.Plans.given;
+import static dev.pagetwin.checker.litmus.plan.Plans.hiddenChoice;
 
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.state.MmId;
 import dev.pagetwin.spec.state.Pfn;
+import dev.pagetwin.spec.state.Pte;
 import dev.pagetwin.spec.state.Va;
 import dev.pagetwin.spec.state.Vma;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.BiFunction;
-import java.util.function.Function;
+import java.util.function.BiPredicate;
 
 /** The PTEs and migration entries of a folio's pages, as {@code rmap_walk} finds them. The pages stay the same after a split. */
 record Rmap(Pfn head, int pages) {
@@ -84,6 +86,12 @@ record Rmap(Pfn head, int pages) {
         return vma != null && vma.locked();
     }
 
+    /** Whether reclaim gives up at this address on discarding the folio. */
+    boolean stopsDiscard(Machine m, Address at) {
+        Pte.Present pte = m.mm(at.mm()).present(at.va());
+        return pte == null || pte.dirty() || isLocked(m, at) || m.folio(head).dirty() || m.pinsOfFolio(head) > 0;
+    }
+
     boolean hasDirtyPte(Machine m) {
         return m.mms().keys().stream().anyMatch(mm -> m.anyPteDirty(mm, head));
     }
@@ -94,16 +102,32 @@ record Rmap(Pfn head, int pages) {
 
     /** Runs a plan once at each address. */
     Plan walk(BiFunction<MmId, Va, Plan> plan) {
-        return walk(this::addresses, plan);
+        return given(m -> visit(addresses(m), plan));
     }
 
-    /** As {@link #walk(BiFunction)}, but ends at the first locked VMA, as {@code try_to_unmap_one} does. */
+    /** As {@link #walk}, but ends at the first locked VMA, as {@code try_to_unmap_one} does. */
     Plan walkUntilLocked(BiFunction<MmId, Va, Plan> plan) {
-        return walk(m -> addresses(m).stream().takeWhile(at -> !isLocked(m, at)).toList(), plan);
+        return walkUntil(Rmap::isLocked, plan);
     }
 
-    private Plan walk(Function<Machine, List<Address>> addresses, BiFunction<MmId, Va, Plan> plan) {
-        return forEach(addresses, at -> given(m -> isAt(m, at.mm(), at.va()) ? plan.apply(at.mm(), at.va()) : DONE));
+    /** As {@link #walk}, up to and including the first address that ends the walk. Which that is depends on the {@link WalkOrder}. */
+    Plan walkUntil(BiPredicate<Machine, Address> ends, BiFunction<MmId, Va, Plan> plan) {
+        return given(m -> {
+            List<Address> addresses = addresses(m);
+            if (addresses.stream().noneMatch(at -> ends.test(m, at))) {
+                return visit(addresses, plan);
+            }
+            WalkOrder order = WalkOrder.of(m, addresses, at -> ends.test(m, at));
+            List<Plan> walks = order.walks(pages > 1).stream()
+                    .map(walk -> visit(walk, plan))
+                    .toList();
+            return hiddenChoice(List.of(order.vmas(), pages > 1), walks);
+        });
+    }
+
+    private Plan visit(List<Address> addresses, BiFunction<MmId, Va, Plan> plan) {
+        return forEach(
+                now -> addresses, at -> given(m -> isAt(m, at.mm(), at.va()) ? plan.apply(at.mm(), at.va()) : DONE));
     }
 
     /** Runs a plan at the first address where it is enabled. Repeated, this also finds what fork or mremap adds meanwhile. */

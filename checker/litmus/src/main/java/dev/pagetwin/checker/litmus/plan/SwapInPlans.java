@@ -3,6 +3,7 @@ package dev.pagetwin.checker.litmus.plan;
 import static dev.pagetwin.checker.litmus.plan.Plans.DONE;
 import static dev.pagetwin.checker.litmus.plan.Plans.NEVER;
 import static dev.pagetwin.checker.litmus.plan.Plans.WAIT;
+import static dev.pagetwin.checker.litmus.plan.Plans.attempt;
 import static dev.pagetwin.checker.litmus.plan.Plans.byRelease;
 import static dev.pagetwin.checker.litmus.plan.Plans.either;
 import static dev.pagetwin.checker.litmus.plan.Plans.first;
@@ -19,6 +20,7 @@ import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.Profile;
 import dev.pagetwin.spec.Result;
 import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.op.fork.Cow;
 import dev.pagetwin.spec.op.large.LargeSwapIn;
 import dev.pagetwin.spec.op.large.WritableSwapIn;
 import dev.pagetwin.spec.op.shmem.Shmem;
@@ -150,7 +152,27 @@ record SwapInPlans(MmId mm, Va va, boolean write, FolioSizes sizes, Plan outOfMe
                 prefer(slotFirst, pteFirst),
                 given(m -> FaultPlans.dirty(mm, FaultPlans.newCleanPtes(mm, before, m))),
                 given(m -> freeSlot(before, m)),
+                wasCached ? copyIfQueuedForMlock() : DONE,
                 takeover));
+    }
+
+    /**
+     * Linux 7.3 maps a page that is not exclusive read-only, and then handles the write. If the folio has been mapped before, the
+     * first step queues it to be mlocked. That reference makes the second step copy it.
+     */
+    private Plan copyIfQueuedForMlock() {
+        return given(m -> {
+            Pte.Present pte = m.mm(mm).present(va);
+            if (pte == null
+                    || m.page(pte.page()).exclusive()
+                    || !m.mm(mm).vmas().at(va).locked()) {
+                return DONE;
+            }
+            Plan copy = sequence(
+                    Allocation.page(page -> new Cow.Copy(mm, va, page, /* busy= */ true), outOfMemory),
+                    attempt(new Cow.Map(mm)));
+            return byRelease(DONE, either(DONE, copy));
+        });
     }
 
     private boolean dropsFolio(Machine m) {
@@ -179,9 +201,16 @@ record SwapInPlans(MmId mm, Va va, boolean write, FolioSizes sizes, Plan outOfMe
         }
         Rmap rmap = Rmap.of(m, pte.page());
         Plan free = take(new FreeSwap(rmap.head()));
-        if (m.mm(mm).vmas().at(va).locked() || rmap.isMlocked(m)) {
+        boolean isSwapFull = m.bounds().slots() == 1;
+        if (m.mm(mm).vmas().at(va).locked() || isSwapFull) {
             return prefer(free, DONE);
         }
+        // Linux asks the folio whether it is mlocked. One that was read from swap into a locked VMA is not.
+        Plan unlocked = freeSlotOfUnlocked(before, m, rmap, free);
+        return rmap.isMlocked(m) ? either(free, unlocked) : unlocked;
+    }
+
+    private Plan freeSlotOfUnlocked(Machine before, Machine m, Rmap rmap, Plan free) {
         if (write && !rmap.isShared(m)) {
             // Linux 6.12 counts the references of a large folio, and so also its other PTEs.
             return before.mappingsOfFolio(rmap.head()) > 0 ? byRelease(DONE, free) : prefer(free, DONE);

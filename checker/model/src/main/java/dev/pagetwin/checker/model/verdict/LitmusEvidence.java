@@ -2,9 +2,11 @@ package dev.pagetwin.checker.model.verdict;
 
 import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.common.text.Phrases;
+import dev.pagetwin.checker.litmus.Claim;
 import dev.pagetwin.checker.litmus.JointTable;
 import dev.pagetwin.checker.litmus.OutcomeTable;
 import dev.pagetwin.checker.litmus.UnmetClaim;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.StringJoiner;
@@ -95,8 +97,15 @@ public sealed interface LitmusEvidence extends ModelEvidence {
             return obstacle().or(this::unknown).orElseGet(this::answer);
         }
 
+        /** Whether the test is about a fact that the model lacks. If its claims hold, a {@code show} line does not change that. */
+        boolean asksOnlyForLackedFacts() {
+            boolean claimsHold = openClaims.isEmpty()
+                    && table.test().claims().stream().anyMatch(claim -> claim.kind() != Claim.Kind.ASSUME);
+            return !limits.lackedFacts.isEmpty() && !claimsHold;
+        }
+
         private String answer() {
-            if (!limits.lackedFacts.isEmpty()) {
+            if (asksOnlyForLackedFacts()) {
                 return "the model lacks the fact " + String.join(", and ", limits.lackedFacts) + " here";
             }
             StringJoiner answer = new StringJoiner("; ").add(counts());
@@ -134,12 +143,30 @@ public sealed interface LitmusEvidence extends ModelEvidence {
 
         @Override
         public String message() {
-            return table.summary();
+            if (failure().isPresent()) {
+                return table.summary() + "; " + failure().orElseThrow().name() + " fails";
+            }
+            return open().map(column -> column.message() + "; ").orElse("") + table.summary();
         }
 
         @Override
         public TestResult addDetails(TestResult result) {
-            return result.withDetail(String.join("\n", table.lines())).withOutcomes(table.forReports());
+            TestResult detailed =
+                    result.withDetail(String.join("\n", table.lines())).withOutcomes(table.forReports());
+            return failure()
+                    .map(column -> detailed.withSignature(column.signature()))
+                    .orElse(detailed);
+        }
+
+        /** An inconclusive column. One that only a limit of the model explains comes last. */
+        Optional<TestResult> open() {
+            return ofColumns.stream()
+                    .filter(TestResult::isInconclusive)
+                    .min(Comparator.comparing(TestResult::isBeyondModel));
+        }
+
+        Optional<TestResult> failure() {
+            return ofColumns.stream().filter(TestResult::isNewFailure).findFirst();
         }
     }
 }

@@ -107,10 +107,24 @@ public final class ModelVerdicts {
                     .thenBeyondModel("The table may be incomplete."),
             when(
                             Outcomes.class,
-                            "the model lacks a fact that the test shows",
-                            test -> !test.limits().lackedFacts().isEmpty())
+                            "the model lacks a fact that a claim needs, or that a test without claims shows",
+                            Outcomes::asksOnlyForLackedFacts)
                     .then(SKIP, "A kernel may answer it."),
             otherwise(Outcomes.class).then(PASS, "No run has failed, and the claims hold."),
+            when(JointOutcomes.class, "a column fails", joint -> joint.failure().isPresent())
+                    .then(FAIL, "The table and its column count as one failure."),
+            when(
+                            JointOutcomes.class,
+                            "a column is beyond the model",
+                            joint -> joint.open()
+                                    .filter(TestResult::isBeyondModel)
+                                    .isPresent())
+                    .thenBeyondModel("The table may be incomplete."),
+            when(
+                            JointOutcomes.class,
+                            "a column is inconclusive",
+                            joint -> joint.open().isPresent())
+                    .then(INCONCLUSIVE, "The question is still open there."),
             when(
                             JointOutcomes.class,
                             "every column was skipped",

@@ -86,10 +86,16 @@ class ModelVerdictsTest {
             new Example("INCONCLUSIVE", new Outcomes(TABLE, List.of(), 1, /* interrupted= */ true, ModelLimits.NONE)),
             new Example(BEYOND, outcomes(ModelLimits.NONE, requirement(Cause.FACT_UNKNOWN))),
             new Example(BEYOND, outcomes(new ModelLimits("some runs", List.of("data"), List.of()))),
-            new Example("SKIP", outcomes(new ModelLimits(null, List.of("data"), List.of()))),
+            new Example(
+                    "SKIP",
+                    outcomes(new ModelLimits(null, List.of("data"), List.of()), requirement(Cause.FACT_LACKING))),
+            new Example("PASS", outcomes(new ModelLimits(null, List.of("tlbi"), List.of()))),
             new Example("PASS", outcomes(ModelLimits.NONE, requirement(Cause.CASES_SKIPPED))),
             new Example("SKIP", joint(new Inapplicable("a", "b"))),
-            new Example("PASS", joint(new Diverged("a", "b"))));
+            new Example("FAIL", joint(new Diverged("a", "b"))),
+            new Example("INCONCLUSIVE", joint(assumption(Cause.BROKEN))),
+            new Example(BEYOND, joint(requirement(Cause.FACT_UNKNOWN))),
+            new Example("PASS", joint(new KnownFailure("a", "b"))));
 
     private static OpenClaim requirement(Cause cause) {
         return new OpenClaim(new UnmetClaim(TEST, TEST.claims().get(0), cause, "b", null));

@@ -5,8 +5,11 @@ import dev.pagetwin.checker.litmus.plan.ReclaimPlans;
 import dev.pagetwin.checker.litmus.plan.Remark;
 import dev.pagetwin.checker.litmus.syscall.Arg;
 import dev.pagetwin.checker.litmus.syscall.Call;
+import dev.pagetwin.checker.litmus.syscall.CallType;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.op.fork.Cow;
+import dev.pagetwin.spec.op.large.LargeReuse;
 import dev.pagetwin.spec.op.large.LargeSwapIn;
 import dev.pagetwin.spec.op.migrate.Migrate;
 import dev.pagetwin.spec.op.swap.Readahead;
@@ -14,6 +17,7 @@ import dev.pagetwin.spec.op.swap.Reclaim;
 import dev.pagetwin.spec.op.swap.SwapIn;
 import dev.pagetwin.spec.op.swap.Willneed;
 import dev.pagetwin.spec.op.tagstorage.Storage;
+import dev.pagetwin.spec.state.MmId;
 import dev.pagetwin.spec.state.Pfn;
 import dev.pagetwin.spec.state.Va;
 import java.util.HashMap;
@@ -31,8 +35,10 @@ final class CallFacts {
     private static final String PAGES_READ = "vmstat.pswpin";
     private static final String PAGES_MIGRATED = "vmstat.pgmigrate_success";
     static final String FAULTS = "faults";
+    private static final String COPIES = "copies";
+    private static final String PAGES_REUSED = "vmstat.pgreuse";
     private static final Set<String> COUNTERS =
-            Set.of(PAGES_WRITTEN, ZEROES_SWAPPED, PAGES_READ, PAGES_MIGRATED, FAULTS);
+            Set.of(PAGES_WRITTEN, ZEROES_SWAPPED, PAGES_READ, PAGES_MIGRATED, FAULTS, COPIES, PAGES_REUSED);
 
     private final Call call;
     private final List<Integer> granules;
@@ -74,15 +80,38 @@ final class CallFacts {
         facts.add(name, asked.contains(name) ? limits.valueOf(name, value, isInSwap) : value);
     }
 
+    /** Notes the state in which the call begins. */
+    void begin(Machine m) {
+        addSizes(m, -1);
+    }
+
     /** Notes that the call has returned. A limit that a later call meets does not touch its counters. */
-    void end() {
-        for (String name : COUNTERS) {
-            if (asked.contains(name)
+    void end(Machine m) {
+        addSizes(m, 1);
+        if (call.type() == CallType.EXIT) {
+            // The process has pages of the executor too.
+            uncertain.add(Residency.ANON_PAGES.fact());
+        }
+        for (String name : asked) {
+            if (isCounted(name)
                     && limits.valueOf(name, measure(name), /* isInSwap= */ false)
                             .equals(Answer.UNKNOWN)) {
                 uncertain.add(name);
             }
         }
+    }
+
+    private void addSizes(Machine m, int sign) {
+        for (String name : asked) {
+            Residency size = Residency.named(name);
+            if (size != null) {
+                counters.merge(name, sign * size.in(m, MmId.of(call.mm())), Integer::sum);
+            }
+        }
+    }
+
+    private static boolean isCounted(String name) {
+        return COUNTERS.contains(name) || Residency.named(name) != null;
     }
 
     /** Counts an operation that has succeeded. */
@@ -102,6 +131,10 @@ final class CallFacts {
             countRead(after, read.page());
         } else if (op instanceof Willneed read) {
             countRead(after, read.page());
+        } else if (op instanceof Cow.Map) {
+            counters.merge(COPIES, 1, Integer::sum);
+        } else if (op instanceof Cow.Reuse || op instanceof LargeReuse) {
+            counters.merge(PAGES_REUSED, 1, Integer::sum);
         } else if (op instanceof Storage.Map) {
             uncertain.add(FAULTS);
         }
@@ -133,7 +166,7 @@ final class CallFacts {
     }
 
     String measure(String name) {
-        return COUNTERS.contains(name) && !uncertain.contains(name)
+        return isCounted(name) && !uncertain.contains(name)
                 ? counters.getOrDefault(name, 0).toString()
                 : Answer.UNKNOWN;
     }

@@ -72,9 +72,11 @@ final class CaseBounds {
         }
         // A large folio stays whole while any page of it is in use, beside the pages that have replaced the others.
         int copies = order == 0 || order == Bounds.MAX_ORDER ? processes : processes + 1;
-        int perNode = (((mapped + (1 << order) - 1) >> order) * copies + spare) << order;
-        if (2 * perNode > Pfn.MAX || offsets > CallPlans.MOST_OFFSETS) {
-            throw new ModelLacks("room for " + Math.max(offsets, mapped * processes) + " pages");
+        int folios = (mapped + (1 << order) - 1) >> order;
+        // Few programs copy every page. One that does run out of frames is skipped at that point.
+        int perNode = Math.min(Pfn.MAX / 2, (folios * copies + spare) << order);
+        if (mapped > perNode || offsets > CallPlans.MOST_OFFSETS) {
+            throw new ModelLacks("room for " + Math.max(offsets, mapped) + " pages");
         }
         int slots = program.setup().is(Arg.SWAP, "one-slot") ? 1 : slotsFor(perNode, order);
         return new Bounds(

@@ -176,6 +176,9 @@ final class CaseRun {
             }
             shown.add(remark);
         }
+        if (task.current == null) {
+            shown.begin(run.machine());
+        }
         CallInProgress current = callOf(task);
         Op op = move.op();
         if (op != null) {
@@ -196,13 +199,17 @@ final class CaseRun {
         if (run.machine().bounds().order() > 0 && vmaOrigins.divideAFolio(run.machine())) {
             limits.add(PlanLimit.UNMERGED_VMAS);
         }
+        if (settings.isSwapHalfFull(run.machine())) {
+            limits.add(PlanLimit.HALF_FULL_SWAP);
+        }
         if (call.type() == CallType.FREE) {
             limits.afterMadvFree();
         }
         if (call.type() == CallType.OBSERVE && !run.isOver()) {
-            shown.observe(new PageFacts(run, MmId.of(call.mm()), dirtyBits));
+            shown.observe(new PageFacts(run, MmId.of(call.mm()), dirtyBits, choosing));
         }
-        shown.end();
+        shown.end(run.machine());
+        choosing.afterCall(/* knowsVmas= */ !vmaOrigins.divideAVma(run.machine()));
         settings.update(call);
         effects.add(shown, run.machine());
         task.call++;

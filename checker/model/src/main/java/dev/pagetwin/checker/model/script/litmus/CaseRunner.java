@@ -27,6 +27,9 @@ public final class CaseRunner {
     /** No further run of a case starts after this many steps, each weighted by the size of the machine. */
     private static final long MOST_WORK = 30_000_000;
 
+    /** The runs that a case gets whatever they cost. One with a THP uses up the work in a run or two. */
+    private static final int LEAST_RUNS = 16;
+
     /** What a step costs on the smallest machine. */
     private static final int BASE_WORK = 100;
 
@@ -95,7 +98,7 @@ public final class CaseRunner {
         SetupEffects effects = new SetupEffects(testCase.program(), test.namesSwap());
         DataValues data = new DataValues(testCase.program());
         long work = 0;
-        while (work < mostWork && decisions.startNextRun()) {
+        for (int made = 0; (made < LEAST_RUNS || work < mostWork) && decisions.startNextRun(); made++) {
             LiveRun run = boot(bounds);
             CaseRun calls = new CaseRun(testCase, run, decisions, effects, data);
             Answer outcome;

@@ -9,6 +9,7 @@ import dev.pagetwin.checker.litmus.syscall.CallType;
 import dev.pagetwin.checker.litmus.syscall.Program;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Machine;
+import dev.pagetwin.spec.id.SlotState;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.access.Fault;
 import dev.pagetwin.spec.op.fork.ZeroPage;
@@ -28,6 +29,9 @@ import java.util.stream.IntStream;
 
 /** The settings that calls change, and that the model's state lacks. A run goes on until such a setting would matter. */
 final class GuestSettings {
+    /** The slots of the guest's swap file, and of its other devices that do not fill up on purpose. */
+    private static final int FILE_SLOTS = 255, DEVICE_SLOTS = 4095;
+
     private final Call setup;
     private CallPlans plans;
     private int swapDevice;
@@ -51,6 +55,14 @@ final class GuestSettings {
 
     CallPlans plans() {
         return plans;
+    }
+
+    /** {@code vm_swap_full}, for the guest's device. */
+    boolean isSwapHalfFull(Machine m) {
+        long inUse = m.bounds().slotIds().stream()
+                .filter(slot -> m.slot(slot).state() != SlotState.FREE)
+                .count();
+        return 2 * inUse > (setup.is(Arg.SWAP, "file") ? FILE_SLOTS : DEVICE_SLOTS);
     }
 
     void update(Call call) {

@@ -4,11 +4,14 @@ import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.access.Stg;
 import dev.pagetwin.spec.op.access.Store;
+import dev.pagetwin.spec.op.large.Batch;
+import dev.pagetwin.spec.op.vma.Mremap;
 import dev.pagetwin.spec.state.MmId;
 import dev.pagetwin.spec.state.Pfn;
 import dev.pagetwin.spec.state.Pte;
 import dev.pagetwin.spec.state.Va;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
@@ -18,8 +21,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * only in contpte's page tables.
  */
 final class HardwareDirtyBits {
-    /** A PTE or PMD keeps its bits when mremap moves it, so it goes by its page. */
-    private record Mapping(MmId mm, Pfn page, boolean isPmd, boolean tagged) {}
+    /** A writable PTE, or a PMD mapping by its first address and page. */
+    private record Mapping(MmId mm, Va va, Pfn page, boolean isPmd, boolean tagged) {}
 
     private final Set<Mapping> mappings = new HashSet<>();
 
@@ -29,8 +32,24 @@ final class HardwareDirtyBits {
         } else if (op instanceof Stg stg) {
             afterWrite(before, stg.mm(), stg.va());
         }
-        // The kernel moves the state into the software bit whenever it changes a PTE.
-        mappings.removeIf(mapping -> !exists(after, mapping));
+        // The kernel moves the state into the software bit whenever it changes a PTE, but mremap keeps the bits.
+        List<Mapping> gone =
+                mappings.stream().filter(mapping -> !exists(after, mapping)).toList();
+        for (Mapping mapping : gone) {
+            mappings.remove(mapping);
+            if (op instanceof Mremap.MovePte || op instanceof Batch.Move) {
+                addIfMoved(mapping, before, after);
+            }
+        }
+    }
+
+    private void addIfMoved(Mapping old, Machine before, Machine after) {
+        for (Va va : after.mm(old.mm()).ptes().keys()) {
+            Mapping moved = new Mapping(old.mm(), va, old.page(), old.isPmd(), old.tagged());
+            if (exists(after, moved) && !exists(before, moved)) {
+                mappings.add(moved);
+            }
+        }
     }
 
     private void afterWrite(Machine before, MmId mm, Va va) {
@@ -44,9 +63,8 @@ final class HardwareDirtyBits {
     private static boolean exists(Machine m, Mapping mapping) {
         MmId mm = mapping.mm();
         return m.alive(mm)
-                && m.mm(mm).ptes().keys().stream()
-                        .anyMatch(va -> Objects.equals(mapping, writable(m, mm, va))
-                                && m.mm(mm).presentAt(va).dirty());
+                && Objects.equals(mapping, writable(m, mm, mapping.va()))
+                && m.mm(mm).presentAt(mapping.va()).dirty();
     }
 
     private static @Nullable Mapping writable(Machine m, MmId mm, Va va) {
@@ -54,8 +72,10 @@ final class HardwareDirtyBits {
         if (pte == null || !pte.prot().writable()) {
             return null;
         }
-        boolean isPmd = m.mm(mm).pmdMapped(va);
-        return new Mapping(mm, isPmd ? m.head(pte.page()) : pte.page(), isPmd, pte.tagged());
+        Va pmd = m.mm(mm).leafOf(va);
+        return pmd == null
+                ? new Mapping(mm, va, pte.page(), /* isPmd= */ false, pte.tagged())
+                : new Mapping(mm, pmd, m.head(pte.page()), /* isPmd= */ true, pte.tagged());
     }
 
     boolean lacksSoftwareBit(Machine m, MmId mm, Va va) {

@@ -2,6 +2,7 @@ package dev.pagetwin.checker.model.script.litmus;
 
 import dev.pagetwin.checker.litmus.Answer;
 import dev.pagetwin.checker.litmus.plan.Allocation;
+import dev.pagetwin.checker.litmus.plan.Choosing;
 import dev.pagetwin.checker.model.twin.LiveRun;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.op.swap.Willneed;
@@ -49,8 +50,10 @@ final class PageFacts {
     private final HardwareDirtyBits dirtyBits;
     private final Map<String, Long> words;
     private final boolean hasMlocked;
+    private final Choosing choosing;
 
-    PageFacts(LiveRun run, MmId mm, HardwareDirtyBits dirtyBits) {
+    PageFacts(LiveRun run, MmId mm, HardwareDirtyBits dirtyBits, Choosing choosing) {
+        this.choosing = choosing;
         this.dirtyBits = dirtyBits;
         this.m = run.machine();
         this.mm = mm;
@@ -99,13 +102,20 @@ final class PageFacts {
         facts.put("present", flag(present));
         facts.put("swapped", flag(pte != null && !present));
         facts.put("file", flag(pte != null && m.offset(mm, va) != null));
-        facts.put("exclusive", flag(pte instanceof Pte.Present entry && m.mappings(entry.page()) == 1));
+        facts.put("exclusive", flag(pte instanceof Pte.Present entry && seemsExclusive(va, entry.page())));
         facts.put("zero", flag(pte instanceof Pte.Zero));
         if (!present) {
             facts.put("young", Answer.NO);
         } else if (dirtyBits.lacksSoftwareBit(m, mm, va)) {
             facts.put("sw-dirty", Answer.NO);
         }
+    }
+
+    /** pagemap of Linux 7.3 gives each page of a PMD mapping the bit of the first. */
+    private boolean seemsExclusive(Va va, Pfn page) {
+        boolean own = m.mappings(page) == 1;
+        boolean ofHead = m.mm(mm).pmdMapped(va) ? m.mappings(m.head(page)) == 1 : own;
+        return own != ofHead && choosing.isRecent() ? ofHead : own;
     }
 
     private static void addNoFrame(Map<String, String> facts, boolean zeroPage) {

@@ -7,7 +7,9 @@ import dev.pagetwin.checker.litmus.syscall.Call;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.preset.LinuxRelease;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** The default policy of Linux 6.12 or 7.3. A run decides for one of them when they first differ, so most cases need one run. */
@@ -20,6 +22,11 @@ final class ReleaseChoice implements Choosing {
     private @Nullable LinuxRelease chosen;
     private boolean injectsFailure;
     private boolean hasAllocatedPages;
+
+    /** The option that each hidden choice of the current call has taken. */
+    private final Map<Object, Integer> hiddenChoices = new HashMap<>();
+
+    private boolean knowsVmas = true;
 
     ReleaseChoice(Decisions decisions, Call setup, MetLimits limits) {
         this.decisions = decisions;
@@ -39,6 +46,26 @@ final class ReleaseChoice implements Choosing {
 
     void allowFailure(boolean allowed) {
         injectsFailure = allowed;
+    }
+
+    /** @param knowsVmas false if Linux may keep VMAs apart that the model takes for one. Equal states may then be decided differently */
+    void afterCall(boolean knowsVmas) {
+        this.knowsVmas = knowsVmas;
+        hiddenChoices.clear();
+    }
+
+    @Override
+    public <T> List<T> hiddenChoice(Object state, List<T> options) {
+        if (options.size() < 2 || !knowsVmas) {
+            return options;
+        }
+        int option = hiddenChoices.computeIfAbsent(state, first -> decisions.choose(options.size(), options.size()));
+        return List.of(options.get(option));
+    }
+
+    @Override
+    public boolean swapsLargeFolios() {
+        return !setup.is(Arg.SWAP, "file");
     }
 
     void afterStep(Machine m) {
@@ -82,7 +109,9 @@ final class ReleaseChoice implements Choosing {
         if (setup.is(Arg.READAHEAD, "none")) {
             return ReadaheadMode.NONE;
         }
-        return setup.is(Arg.READAHEAD, "vma") ? ReadaheadMode.BY_ADDRESS : ReadaheadMode.BY_SLOT;
+        // The swap file is on a rotating disk, from which Linux reads ahead by slot.
+        boolean isByAddress = setup.is(Arg.READAHEAD, "vma") && !setup.is(Arg.SWAP, "file");
+        return isByAddress ? ReadaheadMode.BY_ADDRESS : ReadaheadMode.BY_SLOT;
     }
 
     @Override

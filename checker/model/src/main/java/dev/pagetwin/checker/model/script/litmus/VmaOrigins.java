@@ -61,6 +61,16 @@ final class VmaOrigins {
         return false;
     }
 
+    /** Whether there is any such boundary. */
+    boolean divideAVma(Machine m) {
+        for (MmId mm : m.mms().keys()) {
+            if (m.mm(mm).vmas().keys().stream().anyMatch(va -> isBoundary(m, mm, va.index()))) {
+                return true;
+            }
+        }
+        return false;
+    }
+
     /** Whether a VMA may begin at the page only in Linux. */
     private boolean isBoundary(Machine m, MmId mm, int va) {
         Vma vma = anonymous(m, mm, va);

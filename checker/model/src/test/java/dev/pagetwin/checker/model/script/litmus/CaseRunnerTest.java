@@ -21,6 +21,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 class CaseRunnerTest {
     private static CaseResult run(CaseRunner runner, String lines) {
         String text = lines.replace("SWAPPED", "TAGGED; madvise.pageout")
+                .replace("RECLAIM", "reclaim len=256 wait=100000")
                 .replace("TAGGED", "mmap mte=yes; store data=1; stg tag=7")
                 .replace("BLOCK", "setup order=4; mmap len=16; store len=16 data=1");
         Litmus test = Litmus.parse("test", text.replace("; ", "\n"));
@@ -91,6 +92,32 @@ class CaseRunnerTest {
             setup readahead=none; mmap len=2 map=shared; store len=2 data=1; madvise.pageout len=2; load; a: observe va=1 | swapcache | no
             setup swap=loop; mmap len=9; store data=1; store va=8 data=1; reclaim len=64 wait=100000; load; a: observe va=8 | swapcache | no
             setup swap=loop readahead=cluster; mmap len=9; store data=1; store va=8 data=1; reclaim len=64 wait=100000; load; a: observe va=8 | swapcache | no yes
+            TAGGED; fork child=B; madvise.free mm=B; RECLAIM; a: ldg mm=B | tag | 0 7
+            TAGGED; fork child=B; madvise.free mm=B; RECLAIM; a: ldg | tag | 7
+            mmap len=8; store len=8 data=1; fork child=B; madvise.free mm=B len=8; RECLAIM; a: read mm=B len=8 | data | 0 1
+            mmap len=2; store len=2 data=1; fork child=B; mprotect va=1 prot=ro; madvise.free mm=B len=2; RECLAIM; a: read mm=B len=2 | data | 0 1 0,1 1,0
+            setup order=2; mmap len=6; store len=6 data=1; fork child=B; fork child=C; madvise.free mm=B len=6; RECLAIM; a: load mm=B | data | 0 1
+            BLOCK; fork child=B; mlock va=8; RECLAIM; a: observe mm=B | swapped | no yes
+            setup swap=loop; TAGGED; madvise.free; store data=2; RECLAIM; a: observe | resident | no
+            setup swap=one-slot; mmap len=2; store len=2 data=1; RECLAIM; a: observe len=2 | swapped | yes,no no,yes
+            setup order=2 swap=file; mmap len=4; store len=4 data=1; madvise.pageout len=4; load; a: observe | order | 0
+            setup swap=loop; TAGGED; RECLAIM; mlock; fork child=B; load; load mm=B; a: observe | swapcache | no yes
+            setup swap=loop; TAGGED; fork child=B; RECLAIM; store mm=B; mlock; a: store | copies | 0 1
+            setup order=9; mmap len=512; store data=1; fork child=B; madvise.free mm=B len=512; a: observe | swapbacked | no yes
+            setup order=9; mmap len=512; store data=1; fork child=B; store mm=B va=1; a: observe va=1 | exclusive | no yes
+            setup order=9; mmap len=1024; store data=1; fork child=B; a: load mm=B | data | 1
+            setup order=9; mmap len=512; store data=1; fork child=B; fork child=C; reclaim len=1024 wait=100000; a: load | data | 1
+            mmap map=shared; mmap va=1 map=shared; load; store len=2 data=1; a: observe len=2 | sw-dirty | no,yes
+            mmap map=shared; pin; dma data=6; a: load | data | 6
+            mmap map=shared; pin; RECLAIM; a: observe | resident | yes
+            mmap map=shared; pin; RECLAIM; dma data=6; unpin; RECLAIM; a: load | data | 6
+            TAGGED; fork child=B; a: store | copies | 1
+            TAGGED; fork child=B; exit mm=B; a: store | copies | 0
+            TAGGED; fork child=B; exit mm=B; a: store | vmstat.pgreuse | 1
+            TAGGED; a: madvise.pageout | smaps.Rss | -4
+            TAGGED; a: madvise.pageout | smaps.Swap | 4
+            mmap; a: load | smaps.Rss | 0
+            TAGGED; fork child=B; a: munmap | vmstat.nr_anon_pages | 0
             TAGGED; fork child=B; madvise.pageout; a: observe | swapped | no
             TAGGED; process-madvise; a: observe | swapped | yes
             TAGGED; fork child=B; migrate node=1 move=exclusive; a: observe | node | 0
@@ -144,7 +171,7 @@ class CaseRunnerTest {
             mmap map=private | mmap map=private
             mmap va=5000 | addresses from page 4096
             mmap va=4093 len=2; mremap va=4093 len=2 to=4094 | mremap to an overlapping range
-            mmap len=4000 | room for 4000 pages
+            mmap len=4000; mmap len=4000 | room for 8000 pages
             setup zswap=yes; mmap | setup zswap=yes
             mmap; store fail-nth=2 | store fail-nth=2
             setup order=4; mmap len=16 map=shared; store | large shmem folios
@@ -193,7 +220,9 @@ class CaseRunnerTest {
                 .extracting(CaseResult.Runs::count)
                 .containsExactly(6);
         assertThat(complete.incomplete()).isNull();
-        assertThat(run(new CaseRunner(Designs.reference(), Compare.STATE, 1), race)
+        assertThat(run(
+                                new CaseRunner(Designs.reference(), Compare.STATE, 1),
+                                "mmap len=8; store len=8; store len=4 race=1 delay=*; store va=4 len=4")
                         .incomplete())
                 .contains("left out");
     }

@@ -33,8 +33,6 @@ class ModelLimitTest {
             case LARGE_FOLIO_UNSHARE -> BLOCK + "fork child=B; exit mm=B; vm.read";
             case COLLAPSE_TO_PMD -> "mmap len=512; store data=1; collapse len=512";
             case HUGE_ZERO_PAGE -> "setup order=9; mmap len=512; load";
-            case EXCLUSIVE_BIT_OF_PMD ->
-                "setup order=9; mmap len=512; store data=1; fork child=B; store mm=B va=1 data=2; observe len=2";
             case KSM_PAGE_IN_SWAP -> "mmap len=2; store len=2 data=1; ksm len=2; " + EMPTY_SWAP_CACHE + "load";
             case FOLD_AFTER_TAGGING -> BLOCK + "mprotect len=2 mte=yes; mprotect len=4 mte=yes";
             case SPLIT_OF_PARTLY_TAGGED -> BLOCK + "mprotect va=1 mte=yes; split";
@@ -42,6 +40,7 @@ class ModelLimitTest {
                 "setup order=2; mmap len=16; store len=16 data=1; split; split va=4; split va=8; split va=12; "
                         + "madvise.pageout len=16; load";
             case SHORT_RECLAIM -> "mmap len=4; store len=4 data=1; reclaim len=4";
+            case HALF_FULL_SWAP -> "setup swap=file; mmap len=128; store len=128 data=1; madvise.pageout len=128";
             case WIDE_READAHEAD -> "setup swap=loop; mmap len=5; store len=5 data=1; " + EMPTY_SWAP_CACHE + "load va=1";
             case WIDE_READAHEAD_FROM_RAM -> "mmap len=5; store len=5 data=1; madvise.pageout len=5; fork child=B; load";
         };
