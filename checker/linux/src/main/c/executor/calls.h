@@ -344,16 +344,48 @@ static long reclaim_in_cgroups(u64 size, long longer)
 	return do_reclaim(reclaim_fd, size, longer) ?: result;
 }
 
+/* The kernel adds up a cgroup's statistics only after some dozens of events on a CPU. Faults on the
+ * zero page are events that change no list. */
+static void make_statistics_due(void)
+{
+	enum {
+		FAULTS = 256
+	};
+	u64 size = FAULTS * page_size;
+	long pages = sys(mmap, HELPER_PAGES, size, PROT_READ,
+	                 MAP_PRIVATE | MAP_ANONYMOUS | MAP_FIXED | MAP_POPULATE, -1);
+
+	if (!check(status(pages), "mmap of", "zero pages"))
+		checked_sys(munmap, pages, size);
+}
+
+static int has_evictable_pages(void)
+{
+	static const char *const lists[] = { "\ninactive_anon", "\nactive_anon", "\ninactive_file",
+		                             "\nactive_file" };
+
+	for (int i = 0; i < ARRAY_SIZE(lists); i++) {
+		if (checked_number(CGROUP "memory.stat", lists[i]))
+			return 1;
+	}
+	return shared->second_cgroup_was_made;
+}
+
 /* A page that was used twice goes to the active list. Reclaim ages that list only after it has seen
- * the inactive one shrink. So a settled run that has the time reclaims again with fresh counts. */
+ * the inactive one shrink. So a settled run that has the time reclaims again with fresh counts. A
+ * page can need a round each to stop being lazyfree, to age twice, to be written, and to be freed.
+ */
 static long do_reclaim_call(const struct call *call, u64 size)
 {
-	int rounds = shared->setup.settled && call->wait ? 3 : 1;
+	int rounds = shared->setup.settled && call->wait ? 5 : 1;
 	long result = reclaim_in_cgroups(size, call->wait * MICROSECOND);
 
 	while (--rounds && !result) {
 		settle_between_calls();
+		make_statistics_due();
 		refresh_lru_sizes();
+		if (!has_evictable_pages())
+			break;
 		result = reclaim_in_cgroups(size, call->wait * MICROSECOND);
 	}
 	return result;

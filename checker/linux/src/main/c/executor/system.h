@@ -718,6 +718,7 @@ static void prepare_system(void)
 		/* With less than 512 MB the kernel turns all of THP off. */
 		{ THP "use_zero_page", "1" },
 		{ THP "defrag", "madvise" },
+		{ THP "khugepaged/defrag", "1" },
 		{ THP "enabled", "madvise" },
 		{ THP "shmem_enabled", "advise" },
 		{ KSM "sleep_millisecs", "1" },

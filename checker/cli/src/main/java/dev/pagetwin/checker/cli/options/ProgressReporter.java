@@ -37,7 +37,7 @@ public abstract class ProgressReporter implements Progress, AutoCloseable {
         return switch (style) {
             case AUTO -> of(Terminal.present() ? Style.BAR : Style.PLAIN, work, err);
             case PLAIN -> new Plain(work, err);
-            case BAR -> new Bar(work);
+            case BAR -> new Bar(work, err);
             case NONE -> new None();
         };
     }
@@ -75,6 +75,12 @@ public abstract class ProgressReporter implements Progress, AutoCloseable {
             }
         }
 
+        @Override
+        public void line(String text) {
+            err.println(text);
+            err.flush();
+        }
+
         private void report() {
             long startNanos = System.nanoTime();
             try {
@@ -107,10 +113,19 @@ public abstract class ProgressReporter implements Progress, AutoCloseable {
         private static final int INDEFINITE = -1;
 
         private final String work;
+        private final PrintWriter err;
         private @Nullable ProgressBar bar;
 
-        Bar(String work) {
+        Bar(String work, PrintWriter err) {
             this.work = work;
+            this.err = err;
+        }
+
+        @Override
+        public void line(String text) {
+            clear();
+            err.println(text);
+            err.flush();
         }
 
         @Override

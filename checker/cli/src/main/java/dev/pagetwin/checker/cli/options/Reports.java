@@ -73,6 +73,11 @@ public final class Reports {
         }
 
         @Override
+        public void line(String text) {
+            shown.line(text);
+        }
+
+        @Override
         public void decided(String verdict) {
             printed = true;
             shown.clear();

@@ -24,6 +24,9 @@ public interface Progress {
         };
     }
 
+    /** Receives a line that the work has printed, such as one of a user's program. It stays on the screen. */
+    default void line(String text) {}
+
     /** Receives the verdict's line ahead of long work that only explains it. From then on an interrupt changes no result. */
     default void decided(String verdict) {}
 }

@@ -123,7 +123,7 @@ final class CallJudge {
         }
     }
 
-    /** Returns the outcome if the page tables after a step are wrong. Otherwise records that it has passed, and returns null. */
+    /** Returns the outcome if the page tables or pages after a step are wrong. Otherwise records that it has passed, and returns null. */
     private @Nullable Outcome judgePageTables(Step step, SyscallOracle oracle) {
         PageTables before = passed.tables();
         if (before != null) {
@@ -137,6 +137,10 @@ final class CallJudge {
             if (failure != null) {
                 return failed(failure);
             }
+        }
+        Failure paging = PagingRules.check(program, trace, nextCall(), oracle.memory());
+        if (paging != null) {
+            return failed(paging);
         }
         int calls = passed.calls() + step.calls().size();
         passed = new Prefix(passed.steps() + 1, calls, oracle, program.setup().has(Arg.UNCHECKED) ? null : after);

@@ -78,6 +78,10 @@ public record Failure(
         WRONG_RESULT(Source.OBSERVATION, "wrong result"),
         WRONG_VMLCK(Source.OBSERVATION, "wrong VmLck"),
         PROCESS_DIED(Source.OBSERVATION, "process died"),
+        /** The failures of {@link PagingRules}. */
+        STAYS_MAPPED(Source.OBSERVATION, "mapped page not reclaimed"),
+        STAYS_CACHED(Source.OBSERVATION, "unmapped page not reclaimed"),
+        NOT_MLOCKED(Source.OBSERVATION, "page not mlocked"),
         /** A behaviour change. Its subject is the observable. It fails a run only if the user has claimed none. */
         CHANGE(Source.BASE, "changed"),
         /** See {@link Regression}. */
@@ -175,9 +179,14 @@ public record Failure(
     public boolean sensitive() {
         boolean harmless = switch (kind) {
             case LOST_DATA, LOST_TAGS, WRONG_RESULT, BROKEN_PROMISE, CHANGE, REGRESSION -> true;
-            default -> false;
+            default -> PagingRules.isBroken(this);
         };
         return crashed() || !harmless;
+    }
+
+    /** Whether a patch has this failure only where its base does not, so that each run of it needs both kernels. */
+    public boolean isRelativeToBase() {
+        return kind == Kind.REGRESSION || PagingRules.isBroken(this) && !crashed();
     }
 
     /** Whether the kernel has reported something or broken a TLB rule, as this failure or after it. */

@@ -20,7 +20,6 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
-import java.util.function.LongPredicate;
 import java.util.regex.Pattern;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
@@ -33,9 +32,19 @@ public final class ProgramMonitor {
     /** The microseconds between two start times, which are no multiple of a tick. */
     private static final int START_DISTANCE = 412_300;
 
+    /** Follows a run. */
+    @FunctionalInterface
+    public interface Watcher {
+        /** Gets the instructions so far, and returns false to interrupt. */
+        boolean goesOn(long instructions);
+
+        /** Gets what the program has printed in a slice of its first run that has passed, one character for each byte. */
+        default void printed(String text) {}
+    }
+
     private final Runner runner;
     private final long budget;
-    private final LongPredicate goesOn;
+    private final Watcher watcher;
 
     /** Null until the first event, which has the BBM level of the CPU. */
     private MmuChecks.@Nullable Feed rules;
@@ -60,14 +69,15 @@ public final class ProgramMonitor {
     private String settlingConsole = "";
 
     private String unfinished = "";
+    private boolean isFirstRun = true;
     private long instructions;
     private long events;
     private long states;
 
-    private ProgramMonitor(Runner runner, long budget, LongPredicate goesOn, List<MmuEvent> wanted) {
+    private ProgramMonitor(Runner runner, long budget, Watcher watcher, List<MmuEvent> wanted) {
         this.runner = runner;
         this.budget = budget;
-        this.goesOn = goesOn;
+        this.watcher = watcher;
         this.wanted = wanted;
     }
 
@@ -77,11 +87,10 @@ public final class ProgramMonitor {
      * @param start selects the start time, from 0
      * @param leaks whether to repeat it for as long as a leak counter grows
      * @param budget the instructions that each repetition may take
-     * @param goesOn gets the instructions so far, and returns false to interrupt
      * @throws GuestException if QEMU fails, or the run is interrupted
      */
-    public static Execution run(Runner runner, int start, boolean leaks, long budget, LongPredicate goesOn) {
-        ProgramMonitor first = new ProgramMonitor(runner, budget, goesOn, List.of());
+    public static Execution run(Runner runner, int start, boolean leaks, long budget, Watcher watcher) {
+        ProgramMonitor first = new ProgramMonitor(runner, budget, watcher, List.of());
         Execution execution = first.execute(start, leaks);
         Breach breach = first.breach;
         if (breach == null) {
@@ -97,7 +106,7 @@ public final class ProgramMonitor {
         if (other != null) {
             wanted.add(other);
         }
-        return new ProgramMonitor(runner, budget, goesOn, wanted).execute(start, leaks);
+        return new ProgramMonitor(runner, budget, watcher::goesOn, wanted).execute(start, leaks);
     }
 
     private Execution execute(int start, boolean checksLeaks) {
@@ -106,6 +115,7 @@ public final class ProgramMonitor {
         runner.vm().reset();
         long waitStatus = runOnce(start * START_DISTANCE);
         // The leak check repeats the program, and the report is about the first run.
+        isFirstRun = false;
         String firstOutput = output.toString();
         String firstLog = log.toString();
         String checked = String.format(
@@ -195,9 +205,6 @@ public final class ProgramMonitor {
         states += slice.states().size();
         output.append(slice.text());
         slice.addCoverageTo(runner.coverage());
-        if (!goesOn.test(instructions)) {
-            throw new GuestException("interrupted");
-        }
         Failure failure = findCrash(slice, last);
         if (failure == null) {
             failure = applyRules(slice.mmu());
@@ -207,6 +214,12 @@ public final class ProgramMonitor {
         }
         if (failure != null) {
             failures.add(failure.at(0));
+        }
+        if (isFirstRun && passes()) {
+            watcher.printed(slice.text());
+        }
+        if (!watcher.goesOn(instructions)) {
+            throw new GuestException("interrupted");
         }
         return slice.completion(0);
     }

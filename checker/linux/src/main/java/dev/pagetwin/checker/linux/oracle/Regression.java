@@ -41,7 +41,12 @@ public final class Regression {
                 return true;
             }
         }
-        return endsEarly(outcome);
+        return endsEarly(outcome) || brokenPagingRule(outcome) != null;
+    }
+
+    private static @Nullable Failure brokenPagingRule(Outcome outcome) {
+        Failure failure = outcome.failure();
+        return failure != null && PagingRules.isBroken(failure) ? failure : null;
     }
 
     /** Whether a run was abandoned, and no race, injected failure or shortage of memory can be the reason. */
@@ -87,7 +92,10 @@ public final class Regression {
     public static @Nullable Failure between(Outcome base, Outcome patched) {
         Violation violation = Compatibility.regression(patched.program(), observations(base), observations(patched));
         if (violation == null) {
-            return base.completed() && endsEarly(patched) ? earlyEnd(patched) : null;
+            if (!base.completed()) {
+                return null;
+            }
+            return endsEarly(patched) ? earlyEnd(patched) : brokenPagingRule(patched);
         }
         Violation.Mismatch value = violation.mismatch();
         if (baseReadsStaleMemory(value)) {

@@ -18,6 +18,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 public record ProgramReport(String name, ProgramJudge judged) {
     private static final int OUTPUT_LINES_SHOWN = 30;
     private static final int LOG_LINES_SHOWN = 10;
+    private static final String QUOTE = "  | ";
     private static final Pattern ADDRESS_BITS = Pattern.compile("CONFIG_ARM64_VA_BITS=(\\d\\d)");
     private static final int USUAL_ADDRESS_BITS = 48;
 
@@ -82,10 +83,20 @@ public record ProgramReport(String name, ProgramJudge judged) {
         return output(onBase);
     }
 
+    /** The lines of some output, as a report quotes them. */
+    public static List<String> quoted(String output) {
+        return printable(output).stream().map(line -> QUOTE + line).toList();
+    }
+
+    /** The last of the {@link #quoted} lines. */
+    public static List<String> quotedEnd(String output) {
+        return quotedEnd(printable(output));
+    }
+
     private static List<String> quotedEnd(List<String> output) {
         return output.stream()
                 .skip(Math.max(0, output.size() - OUTPUT_LINES_SHOWN))
-                .map(line -> "  | " + line)
+                .map(line -> QUOTE + line)
                 .toList();
     }
 
@@ -114,13 +125,13 @@ public record ProgramReport(String name, ProgramJudge judged) {
         return String.join("\n", lines) + "\n";
     }
 
-    /** The program's output, with a question mark for each unprintable byte. */
     private static List<String> output(Execution execution) {
-        return execution
-                .output()
-                .lines()
-                .map(line -> line.replaceAll("[^\t -~]", "?"))
-                .toList();
+        return printable(execution.output());
+    }
+
+    /** The lines of a program's output, with a question mark for each unprintable byte. */
+    private static List<String> printable(String output) {
+        return output.lines().map(line -> line.replaceAll("[^\t -~]", "?")).toList();
     }
 
     private List<String> log() {

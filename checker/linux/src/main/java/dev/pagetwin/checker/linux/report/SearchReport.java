@@ -267,6 +267,8 @@ public record SearchReport(
         Stream.of(
                         Counter.CHECKED_FOR_LEAKS,
                         Counter.CHECKED_FOR_REGRESSIONS,
+                        Counter.CHECKED_FOR_PAGING,
+                        Counter.PAGING_BROKEN_ON_BASE,
                         Counter.OVERLAPPED,
                         Counter.PREEMPTED_TWICE,
                         Counter.ON_TWO_CPUS,

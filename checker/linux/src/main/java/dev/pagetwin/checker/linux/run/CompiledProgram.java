@@ -2,7 +2,6 @@ package dev.pagetwin.checker.linux.run;
 
 import dev.pagetwin.checker.common.host.Directories;
 import dev.pagetwin.checker.common.result.Baseline;
-import dev.pagetwin.checker.common.result.RunContext;
 import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.linux.guest.vm.GuestException;
 import dev.pagetwin.checker.linux.guest.vm.VmConfig;
@@ -49,15 +48,20 @@ public record CompiledProgram(String name, byte[] archive, boolean inBase) {
         VmConfig baseVm = run.target().base();
         Directories.withTemporary(Directories.parent(vm.initramfs()), work -> {
             Path initramfs = ProgramBuilder.initramfs(vm, archive, work);
+            RunningProgram running = new RunningProgram(name, run.context(), /* showsOutput= */ true, System::nanoTime);
+            RunningProgram onBase = new RunningProgram(
+                    name + " on the base", run.context(), /* showsOutput= */ false, System::nanoTime);
             try (Runner tested = new Runner(guest(vm, initramfs));
                     Runner base = new Runner(guest(baseVm == null ? vm : baseVm, initramfs))) {
-                ProgramJudge.Kernel patched = monitored(tested, "", run.context());
-                ProgramJudge.Kernel unpatched = baseVm == null ? null : monitored(base, " on the base", run.context());
+                ProgramJudge.Kernel patched = monitored(tested, running);
+                ProgramJudge.Kernel unpatched = baseVm == null ? null : monitored(base, onBase);
                 addResults(ProgramJudge.of(patched, unpatched), run);
                 run.runner().coverage().or(tested.coverage());
                 ranOnBase.or(base.coverage());
             } catch (GuestException e) {
-                run.summary().add(new GuestError(name, e, run.context().stop().requested()));
+                TestResult ended = VerdictTable.judge(
+                        new GuestError(name, e, run.context().stop().requested()));
+                run.summary().show(ended.withDetail(String.join("\n", ProgramReport.quotedEnd(running.output()))));
             }
         });
         return ranOnBase;
@@ -113,15 +117,7 @@ public record CompiledProgram(String name, byte[] archive, boolean inBase) {
         return vm.enlarged(initramfs, MORE_MEGABYTES + archiveMegabytes).withParameters(pool + vm.parameters());
     }
 
-    private ProgramJudge.Kernel monitored(Runner runner, String where, RunContext context) {
-        return (start, leaks) -> ProgramMonitor.run(runner, start, leaks, BUDGET, done -> {
-            context.progress()
-                    .at(
-                            name + where + ", start time " + (start + 1) + ", " + done / 1_000_000
-                                    + " million instructions",
-                            0,
-                            0);
-            return !context.stop().requested();
-        });
+    private static ProgramJudge.Kernel monitored(Runner runner, RunningProgram shown) {
+        return (start, leaks) -> ProgramMonitor.run(runner, start, leaks, BUDGET, shown.at(start));
     }
 }

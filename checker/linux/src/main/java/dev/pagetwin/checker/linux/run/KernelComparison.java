@@ -49,14 +49,18 @@ public final class KernelComparison implements OpenKernel {
                 ? new RunResult(List.of(), List.of(), "", null, null)
                 : designs.addTo(tables, tests.litmus(), context);
         List<TestResult> ofColumns = new ArrayList<>(ofDesigns.tests());
-        ofKernels.values().forEach(kernel -> ofColumns.addAll(kernel.tests()));
+        ofKernels.forEach((name, kernel) ->
+                kernel.tests().forEach(test -> ofColumns.add(test.withName(test.name() + " on " + name))));
 
         KernelSummary summary = new KernelSummary();
-        for (JointTable table : tables.values()) {
+        tables.forEach((test, table) -> {
             if (!table.isEmpty()) {
-                summary.show(ModelVerdicts.judge(new JointOutcomes(table, ofColumns)));
+                List<TestResult> ofTest = ofColumns.stream()
+                        .filter(column -> column.name().startsWith(test + " on "))
+                        .toList();
+                summary.show(ModelVerdicts.judge(new JointOutcomes(table, ofTest)));
             }
-        }
+        });
         ofKernels.forEach(summary::addKernel);
         ofDesigns.tests().forEach(summary::show);
         if (!ofDesigns.summary().isEmpty()) {

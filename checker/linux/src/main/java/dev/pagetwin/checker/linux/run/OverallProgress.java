@@ -34,8 +34,19 @@ final class OverallProgress implements Progress {
 
     /** The progress of a search that was not planned. It has a name and a measure of its own, since the run's is used up. */
     static Progress further(RunContext context, String name) {
-        Progress shown = shownIn(context);
-        return new OverallProgress((activity, done, total) -> shown.at(name + ", " + activity, done, total));
+        return new OverallProgress(new Named(shownIn(context), name));
+    }
+
+    private record Named(Progress shown, String name) implements Progress {
+        @Override
+        public void at(String activity, long done, long total) {
+            shown.at(name + ", " + activity, done, total);
+        }
+
+        @Override
+        public void line(String text) {
+            shown.line(text);
+        }
     }
 
     /** The progress of work whose length is not known. It shows no percentage. */
@@ -46,6 +57,11 @@ final class OverallProgress implements Progress {
 
     private static Progress shownIn(RunContext context) {
         return context.progress() instanceof OverallProgress overall ? overall.shown : context.progress();
+    }
+
+    @Override
+    public void line(String text) {
+        shown.line(text);
     }
 
     @Override

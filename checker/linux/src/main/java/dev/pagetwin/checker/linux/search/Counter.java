@@ -16,6 +16,8 @@ public enum Counter {
     LEAK_CHECKS("leak checks"),
     CHECKED_FOR_LEAKS("transitions and schedules checked for leaks"),
     CHECKED_FOR_REGRESSIONS("programs checked for regressions"),
+    CHECKED_FOR_PAGING("programs checked for the rules on reclaim and mlock"),
+    PAGING_BROKEN_ON_BASE("programs in which the base breaks one of those too"),
     CAPPED("calls with more to inject"),
     OVERLAPPED("schedules whose calls overlapped"),
     PREEMPTED_TWICE("schedules with two preemptions"),

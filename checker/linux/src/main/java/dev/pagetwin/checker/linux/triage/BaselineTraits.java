@@ -20,7 +20,7 @@ public final class BaselineTraits {
      * user's test is free text, in which "with" means nothing.
      */
     private static final Pattern WITH_TRAITS = Pattern.compile(
-            "(?:(?:lost|wrong|leaked) [^:]+?|process died|(?:[A-Z][a-z0-9]+){2,}) with (.+?)(?: with .+=.*)?");
+            "(?:(?:lost|wrong|leaked) [^:]+?|process died|(?:\\w+ )?page not \\w+|(?:[A-Z][a-z0-9]+){2,}) with (.+?)(?: with .+=.*)?");
 
     private BaselineTraits() {}
 

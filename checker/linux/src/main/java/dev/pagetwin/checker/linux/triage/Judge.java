@@ -167,7 +167,7 @@ public final class Judge {
 
     private Judgement decide(Finding raw, boolean shrink, List<Attempt> log) {
         Runner unpatched = base;
-        if (raw.failure().kind() == Failure.Kind.REGRESSION && unpatched != null) {
+        if (raw.failure().isRelativeToBase() && unpatched != null) {
             return new Regressions(tested, unpatched, kernel, stop).judge(raw, shrink, log);
         }
         Finding found = repeated(raw);

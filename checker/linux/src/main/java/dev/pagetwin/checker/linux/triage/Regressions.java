@@ -2,6 +2,7 @@ package dev.pagetwin.checker.linux.triage;
 
 import dev.pagetwin.checker.common.stop.Stop;
 import dev.pagetwin.checker.linux.guest.calls.Capabilities;
+import dev.pagetwin.checker.linux.oracle.Failure;
 import dev.pagetwin.checker.linux.oracle.Outcome;
 import dev.pagetwin.checker.linux.oracle.Regression;
 import dev.pagetwin.checker.linux.oracle.Runner;
@@ -68,6 +69,8 @@ public record Regressions(Runner tested, Runner base, Capabilities kernel, Stop 
 
     private Noise.Sighting onBase(Finding variant) {
         Outcome outcome = base.run(variant.earlier(), variant.program(), /* profile= */ false);
-        return Noise.Sighting.of(Regression.shownBy(outcome, variant.failure()));
+        Failure failure = outcome.failure();
+        boolean failsAlike = failure != null && failure.sameAs(variant.failure());
+        return Noise.Sighting.of(failsAlike || Regression.shownBy(outcome, variant.failure()));
     }
 }

@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.pagetwin.checker.linux.guest.vm.FakeKernel;
+import java.util.ArrayList;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -20,6 +22,33 @@ class ProgramMonitorTest {
         assertThat(run.waitStatus()).isZero();
         assertThat(run.failures()).isEmpty();
         assertThat(run.checked()).endsWith("leak check over 1 run");
+    }
+
+    @Test
+    void passesOnTheOutputOfTheFirstRunUpToAFailure() {
+        assertThat(printedBy("leak 4 committed memory on mmap")).containsExactly("", "ok 1\n", "ok 2\n", "");
+        assertThat(String.join("", printedBy("fold-in-place 2 on munmap"))).isEqualTo("ok 1\n");
+    }
+
+    private static List<String> printedBy(String kernel) {
+        List<String> slices = new ArrayList<>();
+        ProgramMonitor.run(
+                new Runner(FakeKernel.parse(kernel)),
+                0,
+                /* leaks= */ true,
+                5000,
+                new ProgramMonitor.Watcher() {
+                    @Override
+                    public boolean goesOn(long instructions) {
+                        return true;
+                    }
+
+                    @Override
+                    public void printed(String text) {
+                        slices.add(text);
+                    }
+                });
+        return slices;
     }
 
     @Test

@@ -10,6 +10,8 @@ public final class EventCounts {
     private final int pageSize;
 
     public EventCounts(Vm vm) {
+        // Reading this file adds up the counters that the kernel gathers for each CPU.
+        vm.read("/proc/sys/vm/stat_refresh");
         this.files = new CounterFiles(path -> vm.read(path).text(), "");
         this.pageSize = vm.pageSize();
     }

@@ -1,9 +1,11 @@
 package dev.pagetwin.checker.linux.search.litmus;
 
 import dev.pagetwin.checker.linux.guest.observe.ObservedCounters;
+import dev.pagetwin.checker.linux.guest.observe.ObservedPage;
 import dev.pagetwin.checker.linux.guest.vm.Trace;
 import dev.pagetwin.checker.linux.oracle.Outcome;
 import dev.pagetwin.checker.linux.search.Worker;
+import dev.pagetwin.checker.linux.search.state.AddressSpace;
 import dev.pagetwin.checker.litmus.Answer;
 import dev.pagetwin.checker.litmus.CallMeasure;
 import dev.pagetwin.checker.litmus.Sizes;
@@ -38,6 +40,7 @@ final class Measurement {
     String value(CallMeasure measure, String name, int call) {
         return switch (measure) {
             case FAULTS -> cost(call, Trace.Cost::faults);
+            case COPIES -> copies(call);
             case TLBI -> cost(call, Trace.Cost::invalidations);
             case LOCAL_TLBI -> cost(call, Trace.Cost::localInvalidations);
             case BROADCAST_TLBI -> cost(call, cost -> cost.invalidations() - cost.localInvalidations());
@@ -52,6 +55,40 @@ final class Measurement {
     private String cost(int call, ToLongFunction<Trace.Cost> count) {
         Trace.Cost cost = trace.cost(call);
         return cost == null ? Answer.UNKNOWN : Long.toString(count.applyAsLong(cost));
+    }
+
+    /** Counts the pages of the call's range that have got another frame. A page in swap has had none to compare with. */
+    private String copies(int call) {
+        Call measured = program.calls().get(call - 1);
+        Call observe = AddressSpace.on(Call.of(CallType.OBSERVE).with(Arg.VIEW, "each"), measured.range());
+        List<ObservedPage> before = pagesAfter(call - 1, observe);
+        List<ObservedPage> after = pagesAfter(call, observe);
+        if (before.isEmpty() || before.size() != after.size()) {
+            return Answer.UNKNOWN;
+        }
+        int copies = 0;
+        for (int i = 0; i < before.size(); i++) {
+            ObservedPage page = before.get(i);
+            if (page.hasSwapEntry() || page.order() < 0) {
+                return Answer.UNKNOWN;
+            }
+            boolean hadContent = page.state().has("present") && !page.state().has("zero");
+            if (hadContent && page.frameOrSwapEntry() != after.get(i).frameOrSwapEntry()) {
+                copies++;
+            }
+        }
+        return Integer.toString(copies);
+    }
+
+    private List<ObservedPage> pagesAfter(int calls, Call observe) {
+        Program reading = program.first(calls).then(List.of(observe));
+        return ObservedPage.of(reading, run(reading), calls + 1);
+    }
+
+    private Trace run(Program reading) {
+        Outcome outcome = worker.tested().runner().run(reading);
+        worker.report(List.of(), outcome, null);
+        return outcome.trace();
     }
 
     private String change(int call, String view, String counter) {
@@ -78,10 +115,8 @@ final class Measurement {
     }
 
     private Map<String, Long> readAfter(int calls, Call observe) {
-        return readings.computeIfAbsent(program.first(calls).then(List.of(observe)), reading -> {
-            Outcome outcome = worker.tested().runner().run(reading);
-            worker.report(List.of(), outcome, null);
-            return ObservedCounters.parse(outcome.trace().text(calls + 1));
-        });
+        return readings.computeIfAbsent(
+                program.first(calls).then(List.of(observe)),
+                reading -> ObservedCounters.parse(run(reading).text(calls + 1)));
     }
 }

@@ -10,7 +10,6 @@ import dev.pagetwin.checker.linux.search.Job;
 import dev.pagetwin.checker.linux.search.JobResult;
 import dev.pagetwin.checker.linux.search.Worker;
 import dev.pagetwin.checker.litmus.Answer;
-import dev.pagetwin.checker.litmus.CallMeasure;
 import dev.pagetwin.checker.litmus.Fact;
 import dev.pagetwin.checker.litmus.NamedFacts;
 import dev.pagetwin.checker.litmus.Variant;
@@ -57,12 +56,10 @@ record Schedules(Variant variant, List<Integer> delays, NamedFacts facts) implem
 
     /**
      * Whether the outcome comes from a second, {@link Arg#SETTLED} run. The first has pending I/O and LRU batches, as a bug may
-     * need them. Races, slow I/O and measurements ask about timing, so they have only the first.
+     * need them. Races and slow I/O ask about timing, so they have only the first. What a test shows or measures must not decide this.
      */
     private boolean settles(Program program) {
-        boolean measures = facts.named().stream().anyMatch(fact -> CallMeasure.named(fact.name()) != null);
         return variant.hasOutcome()
-                && !measures
                 && Stream.of(Arg.RACE, Arg.KILL, Arg.SLOW_IO, Arg.SETTLED).noneMatch(program::uses);
     }
 

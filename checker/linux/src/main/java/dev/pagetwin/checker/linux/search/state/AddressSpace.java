@@ -7,6 +7,7 @@ import dev.pagetwin.checker.linux.guest.calls.CallTable.Part;
 import dev.pagetwin.checker.linux.guest.calls.Capabilities;
 import dev.pagetwin.checker.linux.guest.calls.Feature;
 import dev.pagetwin.checker.linux.guest.observe.PageState;
+import dev.pagetwin.checker.litmus.AnyCalls;
 import dev.pagetwin.checker.litmus.syscall.Arg;
 import dev.pagetwin.checker.litmus.syscall.Call;
 import dev.pagetwin.checker.litmus.syscall.CallType;
@@ -225,6 +226,15 @@ public final class AddressSpace {
             }
         }
         return List.copyOf(windows);
+    }
+
+    /** A call on each stretch of mapped pages of each process, where the specification defines it. */
+    public List<Call> onEachVma(Call call) {
+        return AnyCalls.onAllPages(memory, call);
+    }
+
+    public Memory memory() {
+        return memory;
     }
 
     /** Equal for programs that count as one state: the observed pages, their VMAs, and the calls that no page shows. */

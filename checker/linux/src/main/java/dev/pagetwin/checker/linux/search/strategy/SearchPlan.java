@@ -29,7 +29,7 @@ public record SearchPlan(
             Set.of(Strategy.RACES, Strategy.FAULT_INJECTION, Strategy.SLOW_PATHS);
 
     /**
-     * The sources of {@code check}. Their weights add up to 100, without two that are mostly idle: the slow paths, and the chains,
+     * The sources of {@code check}. Their weights add up to about 100, without two that are mostly idle: the slow paths, and the chains,
      * which get most of the steps once the kernels differ.
      *
      * @param redundant the names of the counterexamples to leave out
@@ -69,6 +69,10 @@ public record SearchPlan(
         List<Share> shares = List.of(
                 new Share(Strategy.DIRECTED, 48, chosen.contains(Strategy.DIRECTED) ? directed : seedsOnly),
                 new Share(Strategy.DIRECTED, 120, chains),
+                new Share(
+                        Strategy.DIRECTED,
+                        3,
+                        chosen.contains(Strategy.DIRECTED) ? new PagingChecks(corpus) : new RoundRobin()),
                 new Share(Strategy.REPLAY, 12, replay),
                 new Share(Strategy.FAULT_INJECTION, 10, faultInjection()),
                 new Share(Strategy.RACES, 10, manySchedules),

@@ -94,6 +94,8 @@ public record FakeBug(
         NO_PAGE_FLAG,
         /** From then on no slot has saved tags. */
         UNSAVED_TAGS,
+        /** From then on a full reclaim takes no page. */
+        UNRECLAIMABLE,
         /** The file keeps a block. */
         KEPT_BLOCK,
         /** From then on the first 16 pages have valid PTEs. This is no bug, nor are the next two. */

@@ -32,6 +32,7 @@ final class FakePages {
     private long firstNumber;
 
     private boolean savesTags = true;
+    private boolean reclaims = true;
 
     FakePages(Call setup) {
         entries = new long[Memory.PROCESSES][setup.get(Arg.PAGES)];
@@ -44,9 +45,17 @@ final class FakePages {
             case READ, LOAD, STORE, STG -> Arrays.fill(own, call.va(), end, PRESENT);
             case MMAP, MUNMAP, DONTNEED -> Arrays.fill(own, call.va(), end, 0);
             case PAGEOUT -> Arrays.setAll(own, va -> va >= call.va() && va < end && own[va] != 0 ? SWAPPED : own[va]);
+            case RECLAIM -> reclaim(call);
             case SWAPOFF -> Arrays.setAll(own, va -> hasFrames() && own[va] == SWAPPED ? PRESENT : own[va]);
             case FORK -> entries[call.get(Arg.CHILD)] = own.clone();
             default -> {}
+        }
+    }
+
+    /** Only a reclaim that has time takes pages. */
+    private void reclaim(Call call) {
+        for (long[] process : entries) {
+            Arrays.setAll(process, va -> reclaims && call.has(Arg.WAIT) && process[va] != 0 ? SWAPPED : process[va]);
         }
     }
 
@@ -57,6 +66,7 @@ final class FakePages {
             case PAGE_FLAG -> flags |= 1L << bug.amount();
             case NO_PAGE_FLAG -> flags = 0;
             case UNSAVED_TAGS -> savesTags = false;
+            case UNRECLAIMABLE -> reclaims = false;
             case SMALL_FOLIOS, LARGE_FOLIOS, CONTPTE -> {
                 descriptor = VALID_PAGE | (effect == FakeBug.Effect.CONTPTE ? CONTIGUOUS : 0);
                 flags = effect == FakeBug.Effect.SMALL_FOLIOS ? 0 : THP;

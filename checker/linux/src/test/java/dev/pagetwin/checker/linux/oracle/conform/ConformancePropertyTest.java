@@ -42,7 +42,7 @@ import net.jqwik.api.statistics.Statistics;
         afterFailure = AfterFailureMode.RANDOM_SEED)
 class ConformancePropertyTest {
     /** The facts that a program sees without {@code observe}. */
-    private static final Set<String> VISIBLE = Set.of(Answer.RESULT, Answer.SIGNAL, "data", "tag");
+    static final Set<String> VISIBLE = Set.of(Answer.RESULT, Answer.SIGNAL, "data", "tag");
 
     private static final Set<PlanLimit> BUGS_OF_LINUX =
             Set.of(PlanLimit.SPLIT_OF_PARTLY_TAGGED, PlanLimit.FREE_OF_SHARED_PAGE);
@@ -60,10 +60,16 @@ class ConformancePropertyTest {
         return RandomLitmus.all();
     }
 
+    /** A test with a PMD takes seconds on the model, so only the nightly run has those. */
+    @Provide
+    Arbitrary<RandomLitmus> smallTests() {
+        return RandomLitmus.small();
+    }
+
     /** No test of this seed reaches a bug of Linux: a kernel that fails a check fails the property. */
     @Property(seed = "1", tries = 60)
     @Tag("qemu")
-    void linuxShowsOnlyWhatTheModelAllows(@ForAll("tests") RandomLitmus random) {
+    void linuxShowsOnlyWhatTheModelAllows(@ForAll("smallTests") RandomLitmus random) {
         Litmus test = random.parsed();
         DesignColumn model = runnable(test);
         Assume.that(!meetsBugOfLinux(model));
@@ -86,7 +92,10 @@ class ConformancePropertyTest {
     @Tag("nightly")
     void fewTestsDifferOrGetAWarning(@ForAll("tests") RandomLitmus random) {
         Litmus test = random.parsed();
-        DesignColumn model = runnable(test);
+        DesignColumn model = onModel(test);
+        boolean isAnswered = !model.allowed(test.cases().get(0), "").isEmpty();
+        Statistics.label("too large for the model").collect(!isAnswered && isTooLarge(model));
+        Assume.that(isAnswered);
         boolean hasWarning = !model.limitsMet().isEmpty();
         for (String release : CaseResult.RELEASES) {
             List<Answer> ofLinux =
@@ -100,9 +109,10 @@ class ConformancePropertyTest {
         Statistics.label("one outcome for each release, without readahead")
                 .collect(hasOneOutcome(random.withoutReadahead()));
 
+        requireShare("too large for the model", /* value= */ true, 5);
         requireShare("compared", /* value= */ false, 5);
         requireShare("forbidden without a warning", /* value= */ true, 1);
-        requireShare("warning", /* value= */ true, 5);
+        requireShare("warning", /* value= */ true, 15);
         requireShare("one outcome for each release, without readahead", /* value= */ false, 20);
     }
 
@@ -110,7 +120,7 @@ class ConformancePropertyTest {
     @Property(seed = "1", tries = 1000)
     @Tag("qemu")
     @AddLifecycleHook(ShrinksToAFewCalls.class)
-    void aDifferenceIsShrunk(@ForAll("tests") RandomLitmus random) {
+    void aDifferenceIsShrunk(@ForAll("smallTests") RandomLitmus random) {
         Litmus blind = random.withoutReadahead().parsed();
         DesignColumn model = runnable(blind);
         Assume.that(!meetsBugOfLinux(model));
@@ -125,10 +135,19 @@ class ConformancePropertyTest {
 
     /** The reference's runs of a test. Discards a test that the model skips. */
     private static DesignColumn runnable(Litmus test) {
-        DesignColumn model = DesignColumn.run(test, Designs.reference(), Compare.STATE, Progress.NONE, Stop.NEVER);
-        assertThat(model.failures()).isEmpty();
+        DesignColumn model = onModel(test);
         Assume.that(!model.allowed(test.cases().get(0), "").isEmpty());
         return model;
+    }
+
+    static DesignColumn onModel(Litmus test) {
+        DesignColumn model = DesignColumn.run(test, Designs.reference(), Compare.STATE, Progress.NONE, Stop.NEVER);
+        assertThat(model.failures()).isEmpty();
+        return model;
+    }
+
+    private static boolean isTooLarge(DesignColumn model) {
+        return model.verdict(List.of()).message().matches(".*(room for|a free folio|too many|runs of more than).*");
     }
 
     private static boolean meetsBugOfLinux(DesignColumn model) {
@@ -145,7 +164,7 @@ class ConformancePropertyTest {
 
     private static boolean hasOneOutcome(RandomLitmus random) {
         Litmus test = random.parsed();
-        DesignColumn model = DesignColumn.run(test, Designs.reference(), Compare.STATE, Progress.NONE, Stop.NEVER);
+        DesignColumn model = onModel(test);
         return CaseResult.RELEASES.stream()
                 .allMatch(release -> model.allowed(test.cases().get(0), release).size() == 1);
     }

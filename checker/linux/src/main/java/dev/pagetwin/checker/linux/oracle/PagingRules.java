@@ -1,0 +1,140 @@
+package dev.pagetwin.checker.linux.oracle;
+
+import dev.pagetwin.checker.linux.guest.observe.PageState;
+import dev.pagetwin.checker.linux.guest.vm.Trace;
+import dev.pagetwin.checker.litmus.syscall.Arg;
+import dev.pagetwin.checker.litmus.syscall.Call;
+import dev.pagetwin.checker.litmus.syscall.CallType;
+import dev.pagetwin.checker.litmus.syscall.Memory;
+import dev.pagetwin.checker.litmus.syscall.Program;
+import dev.pagetwin.checker.litmus.syscall.Vma;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * Two rules on the pages that a kernel keeps in memory:
+ *
+ * <ul>
+ *   <li>With swap to spare and nothing locked or pinned, a full reclaim leaves no page of the program resident.
+ *   <li>Once the LRU batches are drained, a present small page in a locked VMA is mlocked.
+ * </ul>
+ *
+ * <p>They judge an {@code observe} of three pages in a program with {@code setup settled=yes}. A litmus test observes each page, so
+ * its {@code observe} never fails. Stock kernels break both rules, so a patch is held to one only where its base keeps it.
+ */
+public final class PagingRules {
+    /** The pages that a full reclaim asks for beyond the program's, for the executor's own. */
+    private static final int EXECUTOR_PAGES = 256;
+
+    /** The time in which a full reclaim comes to every page. */
+    private static final int FULL_MICROSECONDS = 100_000;
+
+    /** With these, a call may end half-way, the VMAs are not known, or the pages are on no LRU list. */
+    private static final Set<Arg> UNJUDGED =
+            EnumSet.of(Arg.UNCHECKED, Arg.HUGETLB, Arg.DEVICE, Arg.FAIL_NTH, Arg.RACE, Arg.KILL, Arg.LIMIT);
+
+    /** These calls leave a reference to a page. */
+    private static final Set<CallType> PINNING = EnumSet.of(CallType.PIN, CallType.VMSPLICE, CallType.FILE_UDMABUF);
+
+    private static final Set<String> SMALL_SWAP_DEVICES = Set.of("tiny", "one-slot", "file");
+
+    private static final Set<Failure.Kind> KINDS =
+            EnumSet.of(Failure.Kind.STAYS_MAPPED, Failure.Kind.STAYS_CACHED, Failure.Kind.NOT_MLOCKED);
+
+    private PagingRules() {}
+
+    /** Whether a failure is that of one of these rules. */
+    public static boolean isBroken(Failure failure) {
+        return KINDS.contains(failure.kind());
+    }
+
+    /** Whether the rules can judge a program, once it has {@code settled=yes}. */
+    public static boolean canJudge(Program program) {
+        return UNJUDGED.stream().noneMatch(program::uses);
+    }
+
+    /** A reclaim, by process A, that asks for all pages of all processes. */
+    public static Call fullReclaim(Memory memory) {
+        int pages = EXECUTOR_PAGES + (int) vmas(memory).filter(Vma::mapped).count();
+        return Call.of(CallType.RECLAIM)
+                .with(Arg.LEN, Math.min(pages, Arg.LEN.max()))
+                .with(Arg.WAIT, FULL_MICROSECONDS);
+    }
+
+    /** Whether a full reclaim must take every page after these calls. Reclaim does not write the dirty pages of a disk. */
+    public static boolean mustReclaimAll(Program program, Memory memory) {
+        List<Call> calls = Stream.concat(Stream.of(program.setup()), program.calls().stream())
+                .toList();
+        boolean mayLackSwap =
+                calls.stream().anyMatch(call -> call.has(Arg.SWAP) && SMALL_SWAP_DEVICES.contains(call.word(Arg.SWAP)));
+        boolean mayPin = calls.stream().anyMatch(call -> PINNING.contains(call.type()));
+        return !mayLackSwap
+                && !mayPin
+                && !program.uses(Arg.FILE)
+                && vmas(memory).noneMatch(vma -> vma.has(Vma.Flag.LOCKED));
+    }
+
+    private static Stream<Vma> vmas(Memory memory) {
+        return IntStream.range(0, Memory.PROCESSES)
+                .filter(memory::alive)
+                .boxed()
+                .flatMap(mm -> IntStream.range(0, memory.pages()).mapToObj(va -> memory.vma(mm, va)));
+    }
+
+    /**
+     * Judges the pages that a call has reported. Returns null if they keep the rules, or if the rules do not apply.
+     *
+     * @param number the call, counted from 1
+     * @param memory the VMAs at that call
+     */
+    static @Nullable Failure check(Program program, Trace trace, int number, Memory memory) {
+        Call call = program.calls().get(number - 1);
+        if (!program.setup().has(Arg.SETTLED) || call.type() != CallType.OBSERVE || call.has(Arg.VIEW)) {
+            return null;
+        }
+        Program soFar = program.first(number);
+        if (!canJudge(soFar)) {
+            return null;
+        }
+        boolean isReclaimed = endsInFullReclaim(soFar, memory) && mustReclaimAll(soFar, memory);
+        for (PageState page : PageState.of(program, trace, number)) {
+            if (isReclaimed && takesMemory(page)) {
+                Failure.Kind kind = page.has("present") ? Failure.Kind.STAYS_MAPPED : Failure.Kind.STAYS_CACHED;
+                return Failure.of(
+                        kind,
+                        number,
+                        "a full reclaim has left " + page + ". Nothing is locked or pinned, and swap has room");
+            }
+            if (lacksMlockedFlag(page, memory.vma(page.mm(), page.page()))) {
+                return Failure.of(
+                        Failure.Kind.NOT_MLOCKED, number, "a locked VMA has " + page + ". The LRU batches are drained");
+            }
+        }
+        return null;
+    }
+
+    private static boolean endsInFullReclaim(Program program, Memory memory) {
+        Call last = program.calls().stream()
+                .filter(call -> call.type() != CallType.OBSERVE)
+                .reduce(program.setup(), (earlier, later) -> later);
+        Call full = fullReclaim(memory);
+        return last.type() == CallType.RECLAIM && last.len() >= full.len() && last.get(Arg.WAIT) >= full.get(Arg.WAIT);
+    }
+
+    /** mincore(2) also calls the zero page and some markers resident. */
+    private static boolean takesMemory(PageState page) {
+        return page.has("present")
+                ? !page.has("zero") && !page.has("special")
+                : page.has("resident") && !page.has("guard");
+    }
+
+    /** A kernel without kpageflags gives no page a flag. */
+    private static boolean lacksMlockedFlag(PageState page, Vma vma) {
+        boolean isSmall = page.has("uptodate") && !page.has("head") && !page.has("tail");
+        return vma.has(Vma.Flag.LOCKED) && page.has("present") && isSmall && !page.has("zero") && !page.has("mlocked");
+    }
+}

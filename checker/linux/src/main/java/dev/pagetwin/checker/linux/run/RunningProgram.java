@@ -1,0 +1,63 @@
+package dev.pagetwin.checker.linux.run;
+
+import dev.pagetwin.checker.common.result.RunContext;
+import dev.pagetwin.checker.linux.oracle.ProgramMonitor;
+import dev.pagetwin.checker.linux.report.ProgramReport;
+import java.time.Duration;
+import java.util.function.LongSupplier;
+
+/** Shows the progress of a user's program on one kernel. Once the first run has taken a second, it also shows the output. */
+final class RunningProgram {
+    /** A shorter run has its output in the report soon enough. */
+    private static final Duration QUIET = Duration.ofSeconds(1);
+
+    private final String name;
+    private final RunContext context;
+    private final boolean showsOutput;
+    private final LongSupplier nanoTime;
+    private final StringBuilder output = new StringBuilder();
+    private int charactersShown;
+
+    /** @param name the program, and its kernel if that is the base */
+    RunningProgram(String name, RunContext context, boolean showsOutput, LongSupplier nanoTime) {
+        this.nanoTime = nanoTime;
+        this.name = name;
+        this.context = context;
+        this.showsOutput = showsOutput;
+    }
+
+    /** The output of the first run so far, one character for each byte. */
+    String output() {
+        return output.toString();
+    }
+
+    /** The watcher of the run with a start time, which is counted from 0. */
+    ProgramMonitor.Watcher at(int start) {
+        long began = nanoTime.getAsLong();
+        return new ProgramMonitor.Watcher() {
+            @Override
+            public boolean goesOn(long instructions) {
+                String activity = name + ", start time " + (start + 1) + ", " + instructions / 1_000_000
+                        + " million instructions";
+                context.progress().at(activity, 0, 0);
+                return !context.stop().requested();
+            }
+
+            @Override
+            public void printed(String text) {
+                if (start == 0 && showsOutput) {
+                    output.append(text);
+                    if (nanoTime.getAsLong() - began >= QUIET.toNanos()) {
+                        showWholeLines();
+                    }
+                }
+            }
+        };
+    }
+
+    private void showWholeLines() {
+        int end = output.lastIndexOf("\n") + 1;
+        ProgramReport.quoted(output.substring(charactersShown, end)).forEach(context.progress()::line);
+        charactersShown = end;
+    }
+}

@@ -1,0 +1,63 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.pagetwin.checker.linux.search.strategy;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.pagetwin.checker.linux.search.Counter;
+import dev.pagetwin.checker.linux.search.FakeSearch;
+import dev.pagetwin.checker.linux.search.Strategy;
+import dev.pagetwin.checker.linux.search.Visit.Checks;
+import dev.pagetwin.checker.linux.triage.Bug;
+import dev.pagetwin.checker.litmus.syscall.CallType;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class PagingChecksTest {
+    private static final String KEEPS_PAGES = "unreclaimable on load";
+
+    /** Bit 3 of kpageflags is uptodate. The fake has no page that is mlocked. */
+    private static final String FORGETS_MLOCK = "page-flag 3 on mlock";
+
+    private static FakeSearch search(String patched, String base) {
+        FakeSearch search = FakeSearch.of(patched, base, CallType.LOAD).make(Checks.DIRECTED, "default; load");
+        return search.run(Strategy.DIRECTED, new PagingChecks(search.corpus));
+    }
+
+    private static long count(FakeSearch search, Counter counter) {
+        return search.corpus.total().statistics().get(counter);
+    }
+
+    @Test
+    void aCorrectKernelPasses() {
+        FakeSearch search = search("", "");
+
+        assertThat(search.bugs()).isEmpty();
+        assertThat(count(search, Counter.CHECKED_FOR_PAGING)).isEqualTo(2);
+    }
+
+    @ParameterizedTest
+    @CsvSource({KEEPS_PAGES + ", mapped page not reclaimed", FORGETS_MLOCK + ", page not mlocked"})
+    void aPatchFailsIfItsBaseKeepsTheRule(String bug, String title) {
+        assertThat(search(bug, "").bugs()).singleElement().satisfies(found -> {
+            assertThat(found.isNew()).isTrue();
+            assertThat(found.finding().failure().title()).isEqualTo(title);
+            assertThat(found.finding().failure().sensitive()).isFalse();
+        });
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {KEEPS_PAGES, FORGETS_MLOCK})
+    void aPatchIsNotHeldToARuleThatItsBaseBreaks(String bug) {
+        FakeSearch search = search(bug, bug);
+
+        assertThat(search.bugs()).isEmpty();
+        assertThat(count(search, Counter.PAGING_BROKEN_ON_BASE)).isEqualTo(1);
+    }
+
+    @Test
+    void aKernelWithoutABaseIsHeldToTheRules() {
+        assertThat(search(KEEPS_PAGES, null).bugs()).singleElement().matches(Bug::isNew);
+    }
+}
