@@ -265,6 +265,9 @@ static void run_process(void *argument)
 		if (shared->setup.settled)
 			settle_between_calls();
 		prepared = take_call(self, shared->next);
+		/* io_uring would keep its pin for a while after the exit. */
+		if (shared->setup.settled && self->call.type == CALL_EXIT)
+			check(do_unpin(&process->own), "unpin before", "an exit");
 		process->leaving = self->call.type == CALL_EXIT || self->call.kill;
 		run_call(self, prepared);
 		if (self->call.race)

@@ -173,6 +173,9 @@ public class Migrate extends KernelPath {
         if (k.frames.folioMapcount(pfn) > 0) {
             return Rejection.STILL_MAPPED;
         }
+        if (k.cache.holds(pfn) && k.frames.pincount(pfn) > 0) {
+            return Rejection.PINNED;
+        }
         if (copyUncommitted(pfn)) {
             return k.frames.migrationTo(pfn) == to ? null : Rejection.COPIED;
         }

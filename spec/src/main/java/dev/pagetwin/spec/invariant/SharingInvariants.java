@@ -78,8 +78,8 @@ final class SharingInvariants {
         Machine m = step.before();
         Pfn page = step.pageBefore(mm, va);
         if (page != null && !m.folio(page).locked() && !m.folio(page).lazyFree()) {
-            boolean mayGo = m.folio(page).large() == large
-                    && (!hasOtherOwner(m, mm, page) || !m.mm(mm).pmdMapped(va) && isKeptByOthersPtes(m, mm, page));
+            boolean mayGo =
+                    m.folio(page).large() == large && (!hasOtherOwner(m, mm, page) || isKeptByOthersPtes(m, mm, page));
             checks.expect(!step.after().free(page) && step.after().folio(page).lazyFree() == mayGo, mm, va);
         }
     }

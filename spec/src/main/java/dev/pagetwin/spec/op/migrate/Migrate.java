@@ -101,6 +101,10 @@ public final class Migrate {
             if (Folios.mappings(m, page) > 0) {
                 return STILL_MAPPED;
             }
+            // A pin keeps a private page mapped, but not one of shmem. A device's store after the copy would be lost.
+            if (m.file().holds(page) && m.pinsOfFolio(page) > 0) {
+                return PINNED;
+            }
             if (m.folio(page).copyUncommitted()) {
                 return Objects.equals(m.folio(page).destination(), to) ? null : COPIED;
             }

@@ -249,8 +249,12 @@ class PmdTest extends PathTest {
     }
 
     @Test
-    void madvFreeSkipsASharedThp() {
-        assertThat(SHARED.then(FREE).machine().folio(P0).lazyFree()).isFalse();
+    void madvFreeMarksASharedThpWhoseOtherMappingIsDirty() {
+        Machine marked = SHARED.then(FREE).machine();
+
+        assertThat(marked.folio(P0).lazyFree()).isTrue();
+        assertThat(marked.anyPteDirty(A, P0)).isFalse();
+        assertThat(marked.anyPteDirty(B, P0)).isTrue();
     }
 
     // ---- migration

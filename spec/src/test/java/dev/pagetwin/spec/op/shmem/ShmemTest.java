@@ -28,8 +28,10 @@ import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.Op.Alloc;
 import dev.pagetwin.spec.op.PathTest;
 import dev.pagetwin.spec.op.access.Fault;
+import dev.pagetwin.spec.op.fork.Dma;
 import dev.pagetwin.spec.op.fork.Fork;
 import dev.pagetwin.spec.op.fork.Ksm;
+import dev.pagetwin.spec.op.fork.Pin;
 import dev.pagetwin.spec.op.fork.Unshare;
 import dev.pagetwin.spec.op.fork.ZeroPage;
 import dev.pagetwin.spec.op.large.Collapse;
@@ -84,6 +86,8 @@ class ShmemTest extends PathTest {
 
     private static final Scenario ISOLATED = OWNER.then(ISOLATE);
     private static final Scenario UNMAPPED = ISOLATED.then(UNMAP);
+    private static final Scenario PINNED_AND_UNMAPPED =
+            OWNER.then(new Pin(A, V0, /* write= */ true)).then(ISOLATE).then(UNMAP);
     private static final Scenario WRITTEN = UNMAPPED.then(WRITEPAGE);
     private static final Scenario SWAPPED = WRITTEN.write(P0).drop(P0);
     private static final Scenario AHEAD = SWAPPED.then(new Readahead(S0, P1));
@@ -117,6 +121,15 @@ class ShmemTest extends PathTest {
     }
 
     // ---- mapping
+
+    @Test
+    void aDeviceStoresToAPinnedPageThatReclaimHasUnmapped() {
+        PINNED_AND_UNMAPPED
+                .then(PUTBACK)
+                .then(new Dma(A, V0, 9))
+                .then(READ_FAULT)
+                .reads(A, V0, 9);
+    }
 
     @Test
     void theVmaMapsTheFileFromAnOffsetOn() {
@@ -601,6 +614,12 @@ class ShmemTest extends PathTest {
                 row(new Reclaim.Unmap(A, V0, Alloc.OK, Alloc.OK), "of the file", ISOLATED, Rejection.NOT_ISOLATED),
                 row(new Reclaim.Writeback(P0, Alloc.OK), "of the file", UNMAPPED, Rejection.NOT_ISOLATED),
                 row(WRITEPAGE, "mapped", ISOLATED, Rejection.STILL_MAPPED),
+                row(WRITEPAGE, "pinned", PINNED_AND_UNMAPPED, Rejection.PINNED),
+                row(
+                        new Migrate.Copy(P0, P1),
+                        "pinned",
+                        PINNED_AND_UNMAPPED.then(PUTBACK).then(new Migrate.Isolate(P0)),
+                        Rejection.PINNED),
                 row(fails, "mapped, and swap is off", ISOLATED.then(new Swapoff()), Rejection.STILL_MAPPED),
                 row(WRITEPAGE, "swap is going off", UNMAPPED.then(new Swapoff()), Rejection.SWAP_NOT_ON),
                 row(

@@ -4,9 +4,11 @@ import static dev.pagetwin.checker.litmus.plan.Plans.DONE;
 import static dev.pagetwin.checker.litmus.plan.Plans.attempt;
 import static dev.pagetwin.checker.litmus.plan.Plans.forEach;
 import static dev.pagetwin.checker.litmus.plan.Plans.given;
+import static dev.pagetwin.checker.litmus.plan.Plans.meets;
 import static dev.pagetwin.checker.litmus.plan.Plans.returns;
 import static dev.pagetwin.checker.litmus.plan.Plans.sequence;
 import static dev.pagetwin.checker.litmus.plan.Plans.take;
+import static dev.pagetwin.checker.litmus.plan.Plans.when;
 
 import dev.pagetwin.spec.op.access.Store;
 import dev.pagetwin.spec.op.fork.Dma;
@@ -44,6 +46,10 @@ record PinPlans(Span at, FolioSizes sizes) {
     }
 
     Plan dma(int data) {
-        return forEach(m -> m.mm(at.mm()).pins().keys(), va -> take(new Dma(at.mm(), va, data)));
+        return forEach(
+                m -> m.mm(at.mm()).pins().keys(),
+                va -> sequence(
+                        when(m -> !m.folio(m.mm(at.mm()).pins().at(va).page()).dirty(), meets(PlanLimit.DIRTY_BY_DMA)),
+                        take(new Dma(at.mm(), va, data))));
     }
 }

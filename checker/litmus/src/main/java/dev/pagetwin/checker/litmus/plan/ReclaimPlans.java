@@ -78,7 +78,8 @@ public final class ReclaimPlans {
             boolean areMany = doubtful.size() > MOST_DOUBTFUL_FOLIOS;
             Plan pass = forEach(m -> m.folios().keys(), folio -> {
                 Plan turn = usuallyIf(m -> !Rmap.of(m, folio).isMlocked(m), reclaim(folio));
-                return !areMany && doubtful.contains(folio) ? either(turn, DONE) : turn;
+                boolean isDoubtful = !areMany && doubtful.contains(folio);
+                return when(m -> isDoubtful || isMappedShmemWithoutSwap(m, folio), either(turn, DONE), turn);
             });
             return sequence(
                     usuallyIf(
@@ -91,6 +92,14 @@ public final class ReclaimPlans {
                     pass,
                     pass);
         });
+    }
+
+    /** Once swap is full, reclaim no longer scans shmem. It still unmaps the pages that it has isolated before. */
+    private static boolean isMappedShmemWithoutSwap(Machine m, Pfn folio) {
+        return m.bounds().slots() == 1
+                && m.anySlotInUse(SwapDeviceId.FIRST)
+                && m.file().holds(folio)
+                && m.mappings(folio) > 0;
     }
 
     /** If only one slot is free, the order of the LRU lists decides which folio gets it. */
@@ -112,12 +121,17 @@ public final class ReclaimPlans {
                 m -> !m.free(folio) && !m.folio(folio).cached(), shrinkDeferredSplit(folio, /* mayEndBefore= */ true));
     }
 
-    /** Linux queues no folio for a split while it is in the swap cache, but it may have queued it before. */
+    /**
+     * Linux queues no folio for a split while it is in the swap cache, but it may have queued it before. Reclaim may come to a lazyfree
+     * folio before the shrinker does.
+     */
     private static Plan shrinkDeferredSplit(Pfn folio, boolean mayEndBefore) {
         Plan split = usuallyIf(m -> Rmap.of(m, folio).isPartlyMapped(m), MigrationPlans.split(folio, 0));
         return when(
                 m -> Rmap.of(m, folio).isPartlyMapped(m)
-                        && (mayEndBefore || m.folio(folio).cached()),
+                        && (mayEndBefore
+                                || m.folio(folio).cached()
+                                || m.folio(folio).lazyFree()),
                 either(split, DONE),
                 split);
     }
@@ -156,9 +170,29 @@ public final class ReclaimPlans {
     private static Plan discard(Rmap rmap) {
         return rmap.walkUntil(rmap::stopsDiscard, (mm, va) -> {
             Plan single = take(new LazyFree.Discard(mm, va, /* busy= */ false));
-            Plan batch = take(new Batch.Discard(mm, va, /* busy= */ false));
-            return byRelease(first(single, batch, DONE), first(batch, single, DONE));
+            Plan wholeFolio = take(new Batch.Discard(mm, va, /* busy= */ false));
+            Plan batch = given(m -> take(new LazyFree.Discard(mm, firstDirtyInBatch(m, mm, va), /* busy= */ false)));
+            return byRelease(first(single, wholeFolio, DONE), first(wholeFolio, batch, DONE));
         });
+    }
+
+    /** Linux 7.3 clears consecutive PTEs of a folio in one VMA together, so a dirty one saves them all. Without one, this is {@code va}. */
+    private static Va firstDirtyInBatch(Machine m, MmId mm, Va va) {
+        Pte.Present first = m.mm(mm).present(va);
+        Span vma = Span.ofVma(m, mm, va);
+        for (int i = 0; first != null && va.plus(i).isIn(vma.va(), vma.len()); i++) {
+            Pte.Present pte = m.mm(mm).present(va.plus(i));
+            if (pte == null
+                    || !pte.page().equals(first.page().plus(i))
+                    || pte.prot() != first.prot()
+                    || !m.head(pte.page()).equals(m.head(first.page()))) {
+                break;
+            }
+            if (pte.dirty()) {
+                return va.plus(i);
+            }
+        }
+        return va;
     }
 
     private static Plan swapOut(Pfn folio, int order, Rmap rmap) {

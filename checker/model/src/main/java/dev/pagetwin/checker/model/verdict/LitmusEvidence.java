@@ -143,10 +143,24 @@ public sealed interface LitmusEvidence extends ModelEvidence {
 
         @Override
         public String message() {
-            if (failure().isPresent()) {
-                return table.summary() + "; " + failure().orElseThrow().name() + " fails";
+            StringJoiner message = new StringJoiner("; ");
+            if (failure().isEmpty()) {
+                open().ifPresent(column -> message.add(column.message()));
             }
-            return open().map(column -> column.message() + "; ").orElse("") + table.summary();
+            message.add(table.summary());
+            headings(TestResult::isNewFailure).ifPresent(columns -> message.add("it fails on " + columns));
+            headings(TestResult::isSkipped).ifPresent(columns -> message.add("it is skipped on " + columns));
+            return message.toString();
+        }
+
+        /** The headings of the columns that have such a verdict. Empty if none has. */
+        private Optional<String> headings(Predicate<TestResult> verdict) {
+            String prefix = table.test().name() + " on ";
+            return ofColumns.stream()
+                    .filter(column -> column.name().startsWith(prefix) && verdict.test(column))
+                    .map(column -> column.name().substring(prefix.length()))
+                    .distinct()
+                    .reduce((first, second) -> first + ", " + second);
         }
 
         @Override

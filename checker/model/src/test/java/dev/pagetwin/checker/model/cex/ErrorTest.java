@@ -97,7 +97,7 @@ class ErrorTest {
                     "huge number",
                     "pages=2",
                     "pages=99999999999",
-                    "6:38: found '99999999999', expected a number from 1 to 4096"),
+                    "6:38: found '99999999999', expected a number from 1 to 8192"),
             row("no number", "slots=1", "slots=one", "6:46: found 'one', expected a number from 1 to 131072"),
             row("leading zero", "slots=1", "slots=01", "6:46: found '01', expected a number from 1 to 131072"),
             row("missing size", " vas=1", "", "6:26: found 'pages=2', expected vas="),

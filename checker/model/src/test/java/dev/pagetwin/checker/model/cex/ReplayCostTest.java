@@ -68,8 +68,8 @@ class ReplayCostTest {
         Counterexample cex = cex(largest, Texts.STEPS);
         assertThat(ReplayCost.tooLongToRun(cex)).isNotNull();
         assertThat(ReplayCost.tooLongToReplay(cex))
-                .startsWith("found 1220375207016000000 ")
-                .endsWith("(steps 50000, state elements 553890816), expected at most 30000000000");
+                .startsWith("found 1262728694068800000 ")
+                .endsWith("(steps 50000, state elements 570672128), expected at most 30000000000");
         assertThat(ReplayCost.tooLargeToExport(cex)).isNotNull();
         assertThat(ReplayCost.tooManyOperations(cex)).isNotNull();
         assertThat(ReplayCost.shrinking(largest, Texts.STEPS)).isEqualTo(new ShrinkBudget(1));

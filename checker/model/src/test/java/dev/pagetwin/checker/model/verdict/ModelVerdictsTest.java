@@ -125,6 +125,22 @@ class ModelVerdictsTest {
     }
 
     @Test
+    void aJointTableNamesTheColumnsThatFailOrAreSkipped() {
+        List<TestResult> columns = Stream.of(
+                        new Diverged("a.litmus on adi", "b"),
+                        new Inapplicable("a.litmus on mte", "b"),
+                        new Diverged("a.litmus on 7.3", "c"))
+                .map(ModelVerdicts::judge)
+                .toList();
+
+        TestResult joint =
+                ModelVerdicts.judge(new JointOutcomes(joint(new Agreed("a")).table(), columns));
+
+        assertThat(joint.text()).startsWith("FAIL").endsWith("it fails on adi, 7.3; it is skipped on mte");
+        assertThat(joint.signature()).isEqualTo(columns.get(0).signature());
+    }
+
+    @Test
     void eachRowDecidesAnExample() {
         assertThat(EXAMPLES.stream().map(example -> VerdictRow.matching(ModelVerdicts.ROWS, example.evidence)))
                 .containsAll(ModelVerdicts.ROWS);

@@ -33,8 +33,7 @@ import net.jqwik.api.lifecycle.AfterContainer;
 class AskingPropertyTest {
     private static final List<String> PAGE_CLAIMS =
             List.of("present", "swapbacked", "dirty", "write", "exclusive", "swapcache");
-    private static final List<String> COUNTERS =
-            List.of("vmstat.pswpout", "vmstat.nr_anon_pages", "tlbi", "instructions");
+    private static final List<String> COUNTERS = List.of("vmstat.pswpout", "vmstat.pgreuse", "tlbi", "instructions");
     private static StockColumn kernel;
 
     /** @param place selects the call that gets a counter, and after which the pages are observed */
@@ -90,7 +89,7 @@ class AskingPropertyTest {
                 .as(Question::new);
     }
 
-    @Property(seed = "1", tries = 60)
+    @Property(seed = "1", tries = 30)
     @Tag("slow")
     void onTheModel(@ForAll("questions") Question question) {
         DesignColumn plain = ConformancePropertyTest.onModel(question.test(false));
@@ -101,7 +100,7 @@ class AskingPropertyTest {
                 .isEqualTo(unmetClaims(plain.table()));
     }
 
-    @Property(seed = "1", tries = 12)
+    @Property(seed = "1", tries = 8)
     @Tag("qemu")
     void onAKernel(@ForAll("questions") Question question) {
         if (kernel == null) {

@@ -26,7 +26,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** The {@link CallPairs} on the model and on stock Linux. No difference in data, tags, signals or errors is accepted. */
 class CallPairsTest {
     /** A prime, so that the part has every call in each place. */
-    private static final int STRIDE = 149;
+    private static final int STRIDE = 199;
 
     /** How one program has ended. */
     private enum Result {

@@ -31,8 +31,11 @@ class HiddenChoicesTest {
             setup swap=one-slot; mmap len=2; store va=1 data=1; store data=1; RECLAIM; observe len=2
             mmap map=shared; store data=1; madvise.dontneed; soft-offline
             setup order=2; mmap len=4; store len=4 data=1; madvise.free len=4; mlock va=1; RECLAIM; read len=4
+            setup order=2; mmap len=4; store len=4 data=1; madvise.free len=4; munmap va=1; store va=3 data=2; RECLAIM; read; read va=2
+            mmap map=shared; store data=1; pin; fork child=B; exit; read mm=B; soft-offline mm=B
+            setup swap=one-slot; mmap map=shared len=2; store len=2 data=1; pin; RECLAIM; observe len=2
             mmap; store data=1; f: madvise.free; observe; show f:vmstat.pswpout
-            mmap; store data=1; fork child=B; a: store data=2; b: store mm=B; show a:copies,vmstat.nr_anon_pages b:copies,vmstat.pgreuse
+            mmap; store data=1; fork child=B; a: store data=2; b: store mm=B; show a:copies b:copies,vmstat.pgreuse
             mmap len=2; store len=2 data=1; a: madvise.pageout; b: munmap va=1; show a:smaps.Rss,smaps.Swap b:smaps.Anonymous
             setup order=pmd; mmap len=pmd; store data=1; fork child=B; a: store data=2; observe mm=B len=2; show a:smaps.AnonHugePages
             """;

@@ -5,7 +5,6 @@ import dev.pagetwin.checker.litmus.plan.ReclaimPlans;
 import dev.pagetwin.checker.litmus.plan.Remark;
 import dev.pagetwin.checker.litmus.syscall.Arg;
 import dev.pagetwin.checker.litmus.syscall.Call;
-import dev.pagetwin.checker.litmus.syscall.CallType;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.fork.Cow;
@@ -50,6 +49,7 @@ final class CallFacts {
     private final Set<String> uncertain = new HashSet<>();
     private String result = "0";
     private int granulesRead;
+    private boolean hasSwappedIn;
 
     /** @param asked the names of the facts that the outcome has. Only those can make a limit show */
     CallFacts(Call call, Set<String> asked, List<Integer> shownGranules, DataValues data, MetLimits limits) {
@@ -88,10 +88,6 @@ final class CallFacts {
     /** Notes that the call has returned. A limit that a later call meets does not touch its counters. */
     void end(Machine m) {
         addSizes(m, 1);
-        if (call.type() == CallType.EXIT) {
-            // The process has pages of the executor too.
-            uncertain.add(Residency.ANON_PAGES.fact());
-        }
         for (String name : asked) {
             if (isCounted(name)
                     && limits.valueOf(name, measure(name), /* isInSwap= */ false)
@@ -135,6 +131,12 @@ final class CallFacts {
             counters.merge(COPIES, 1, Integer::sum);
         } else if (op instanceof Cow.Reuse || op instanceof LargeReuse) {
             counters.merge(PAGES_REUSED, 1, Integer::sum);
+            if (hasSwappedIn) {
+                // Linux 6.12 may take the page over in the swap fault itself.
+                uncertain.add(PAGES_REUSED);
+            }
+        } else if (op instanceof SwapIn.Lookup) {
+            hasSwappedIn = true;
         } else if (op instanceof Storage.Map) {
             uncertain.add(FAULTS);
         }

@@ -3,21 +3,16 @@ package dev.pagetwin.checker.model.script.litmus;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.op.swap.Willneed;
 import dev.pagetwin.spec.state.MmId;
-import dev.pagetwin.spec.state.Pfn;
-import dev.pagetwin.spec.state.Pte;
 import dev.pagetwin.spec.state.Va;
-import java.util.HashSet;
-import java.util.Set;
 import java.util.function.Predicate;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** The sizes of {@code smaps} and {@code vmstat} that say what is in memory. A test gets the change that a call makes to one. */
+/** The sizes of {@code smaps} that say what is in memory. A test gets the change that a call makes to one. */
 enum Residency {
     RSS("smaps.Rss"),
     ANONYMOUS("smaps.Anonymous"),
     ANON_HUGE_PAGES("smaps.AnonHugePages"),
-    SWAP("smaps.Swap"),
-    ANON_PAGES("vmstat.nr_anon_pages");
+    SWAP("smaps.Swap");
 
     private static final int KB_PER_PAGE = 4;
 
@@ -25,10 +20,6 @@ enum Residency {
 
     Residency(String fact) {
         this.fact = fact;
-    }
-
-    String fact() {
-        return fact;
     }
 
     /** The size that a fact names, or null. */
@@ -41,14 +32,13 @@ enum Residency {
         return null;
     }
 
-    /** In kB of one process for {@code smaps}, and in pages of the machine for {@code vmstat}. */
+    /** The size of a process, in kB. */
     int in(Machine m, MmId mm) {
         return switch (this) {
             case RSS -> kilobytes(m, mm, va -> m.mm(mm).present(va) != null);
             case ANONYMOUS -> kilobytes(m, mm, va -> m.mm(mm).present(va) != null && m.offset(mm, va) == null);
             case ANON_HUGE_PAGES -> kilobytes(m, mm, va -> m.mm(mm).pmdMapped(va));
             case SWAP -> kilobytes(m, mm, va -> m.mm(mm).mapped(va) == null && Willneed.slotAt(m, mm, va) != null);
-            case ANON_PAGES -> mappedAnonymousPages(m);
         };
     }
 
@@ -57,16 +47,5 @@ enum Residency {
                 ? KB_PER_PAGE
                         * (int) m.mm(mm).vmas().keys().stream().filter(counts).count()
                 : 0;
-    }
-
-    private static int mappedAnonymousPages(Machine m) {
-        Set<Pfn> pages = new HashSet<>();
-        m.mms()
-                .forEach((mm, space) -> space.ptes().forEach((va, pte) -> {
-                    if (pte instanceof Pte.Present entry && m.offset(mm, va) == null) {
-                        pages.add(entry.page());
-                    }
-                }));
-        return pages.size();
     }
 }

@@ -117,7 +117,8 @@ class CaseRunnerTest {
             TAGGED; a: madvise.pageout | smaps.Rss | -4
             TAGGED; a: madvise.pageout | smaps.Swap | 4
             mmap; a: load | smaps.Rss | 0
-            TAGGED; fork child=B; a: munmap | vmstat.nr_anon_pages | 0
+            setup order=2; mmap len=4; store len=4 data=1; madvise.free len=4; munmap va=1; store va=3; RECLAIM; a: load va=2 | data | 0 1
+            setup order=2; mmap len=4; store len=4 data=1; madvise.free len=4; store va=3; mprotect va=1 prot=ro; RECLAIM; a: load va=2 | data | 0 1
             TAGGED; fork child=B; madvise.pageout; a: observe | swapped | no
             TAGGED; process-madvise; a: observe | swapped | yes
             TAGGED; fork child=B; migrate node=1 move=exclusive; a: observe | node | 0

@@ -28,6 +28,7 @@ class ModelLimitTest {
             case UNMERGED_VMAS -> BLOCK + "mlock len=2; fork child=B";
             case FREE_OF_SHARED_PAGE -> "mmap; store data=1; madvise.pageout; load; fork child=B; madvise.free";
             case FALLOCATED_PAGE -> "mmap map=shared; fallocate";
+            case DIRTY_BY_DMA -> "mmap map=shared; pin; dma data=1";
             case SWAP_IN_TAKEOVER ->
                 "setup swap=loop; mmap; store data=1; madvise.pageout; fork child=B; exit mm=B; mlock; load";
             case LARGE_FOLIO_UNSHARE -> BLOCK + "fork child=B; exit mm=B; vm.read";
