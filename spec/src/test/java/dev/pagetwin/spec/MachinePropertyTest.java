@@ -290,7 +290,7 @@ class MachinePropertyTest {
     void swapoffFinishesUnlessFramesRunOut(@ForAll("walks") Walk walk) {
         Machine end = walk.steps(1 + walk.random().nextInt(STEPS)).machine();
         Machine m = Settle.swapoff(Settle.finish(end));
-        boolean full = m.bounds().pfns().stream().noneMatch(m::free);
+        boolean full = m.bounds().pfns().stream().noneMatch(page -> m.free(page) && !m.unavailableForData(page));
         assertThat(m.bounds().deviceIds().stream().anyMatch(m::anySlotInUse) && !full)
                 .as("after %s", walk)
                 .isFalse();

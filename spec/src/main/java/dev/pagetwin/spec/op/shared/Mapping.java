@@ -108,7 +108,8 @@ public final class Mapping {
 
     /** {@code arch_swap_restore}: gives an untagged page the slot's saved tags. */
     public static Machine restoreTags(Machine m, Pfn page, SlotId id) {
-        return m.withPage(page, m.tagStore().restore(id, m.page(page)));
+        Page restored = m.tagStore().restore(id, m.page(page));
+        return restored.equals(m.page(page)) ? m : m.withPage(page, restored);
     }
 
     /** Preconditions for removing a migration entry that is not part of a PMD. */

@@ -7,6 +7,7 @@ import static dev.pagetwin.checker.litmus.plan.Plans.meets;
 
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.Profile;
+import dev.pagetwin.spec.id.SlotState;
 import dev.pagetwin.spec.op.swap.Readahead;
 import dev.pagetwin.spec.state.MmId;
 import dev.pagetwin.spec.state.Pte;
@@ -32,6 +33,16 @@ record ReadaheadPlans(MmId mm, Va va) {
     }
 
     private Plan plan(Machine m, Choosing choosing) {
+        boolean isSynchronous = m.bounds().profile().device() == Profile.Device.SYNC;
+        // On such a device, a later fault on an anonymous page takes another path if it finds the page in the swap
+        // cache.
+        boolean changesFaults =
+                isSynchronous && m.mms().any(space -> space.ptes().any(Pte.Swap.class::isInstance));
+        PlanLimit limit = changesFaults ? PlanLimit.WIDE_READAHEAD_FROM_RAM : PlanLimit.WIDE_READAHEAD;
+        // Linux 7.3 reads nothing ahead from a synchronous device.
+        if (isSynchronous && choosing.isRecent() || choosing.hasMet(limit)) {
+            return DONE;
+        }
         boolean isShmem = m.offset(mm, va) != null;
         List<SlotId> slots = switch (choosing.readahead()) {
             case NONE -> List.of();
@@ -41,18 +52,9 @@ record ReadaheadPlans(MmId mm, Va va) {
         List<SlotId> neighbours = slots.stream()
                 .distinct()
                 .filter(slot -> isOnlyOnDevice(m, slot))
+                .limit(MOST_NEIGHBOURS + 1)
                 .toList();
-        boolean isSynchronous = m.bounds().profile().device() == Profile.Device.SYNC;
-        // Linux 7.3 reads nothing ahead from a synchronous device.
-        if (neighbours.isEmpty() || isSynchronous && choosing.isRecent()) {
-            return DONE;
-        }
-        // On such a device, a later fault on an anonymous page takes another path if it finds the page in the swap
-        // cache.
-        boolean changesFaults =
-                isSynchronous && m.mms().any(space -> space.ptes().any(Pte.Swap.class::isInstance));
-        PlanLimit limit = changesFaults ? PlanLimit.WIDE_READAHEAD_FROM_RAM : PlanLimit.WIDE_READAHEAD;
-        if (neighbours.size() > MOST_NEIGHBOURS || choosing.hasMet(limit)) {
+        if (neighbours.size() > MOST_NEIGHBOURS) {
             return meets(limit);
         }
         return forEach(
@@ -72,6 +74,9 @@ record ReadaheadPlans(MmId mm, Va va) {
     }
 
     private static boolean isOnlyOnDevice(Machine m, SlotId slot) {
-        return m.users(slot) > 0 && m.cachedAt(slot) == null && !m.claimed(slot);
+        return m.slot(slot).state() != SlotState.FREE
+                && m.cachedAt(slot) == null
+                && m.users(slot) > 0
+                && !m.claimed(slot);
     }
 }
