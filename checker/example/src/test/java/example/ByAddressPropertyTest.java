@@ -10,7 +10,7 @@ import net.jqwik.api.state.ActionChain;
 
 /** The property of pagetwin's README. Its seed is fixed so that it prints what the README shows: leave that out in yours. */
 class ByAddressPropertyTest {
-    @Property(seed = "7")
+    @Property(seed = "31")
     public void followsTheSpecification(@ForAll("chains") ActionChain<Twin> chain) {
         chain.run();
     }

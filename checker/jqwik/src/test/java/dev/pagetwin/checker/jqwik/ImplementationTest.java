@@ -29,10 +29,10 @@ class ImplementationTest {
         Watchdog.watch(chain::run);
     }
 
-    @Property(seed = "2")
+    @Property(seed = "7")
     @ShrinksTo(breaks = "ProgramReadsItsTags", chain = """
             step mmap mm=A va=v0 len=1 prot=rw mte=yes
-            fault and stg mm=A va=v0 granule=0 tag=1
+            fault and stg mm=A va=v0 granule=0 tag=3
             swap out mm=A va=v0
             swapoff and unuse mm=A va=v0
             """)
@@ -40,23 +40,23 @@ class ImplementationTest {
         chain.run();
     }
 
-    @Property(seed = "13")
+    @Property(seed = "1")
     @ShrinksTo(breaks = "NoLeakedTagStorage", chain = """
-            step mmap mm=A va=v1 len=1 prot=rw mte=yes
-            fault mm=A va=v1 write=yes page=p0
-            swap out mm=A va=v1
-            munmap mm=A va=v1 len=1
+            step mmap mm=A va=v0 len=1 prot=rw mte=yes
+            fault mm=A va=v0 write=yes page=p0
+            4 steps to swap out mm=A va=v0
+            step lazy-free.mark mm=A va=v0
             """)
     void findsTagStorageLeakedAfterZap(@ForAll("zapBug") ActionChain<Twin> chain) {
         chain.run();
     }
 
-    @Property(seed = "3")
+    @Property(seed = "1")
     @ShrinksTo(breaks = "ContpteBlockIsWhole", chain = """
-            step mmap mm=A va=v0 len=2 prot=rw mte=yes
-            step large.fault mm=A va=v0 order=1 page=p0
-            step mremap mm=A va=v0 len=2 size=2 to=v2
-            step mremap.move-pte mm=A table=ok
+            step mmap mm=A va=v0 len=4 prot=rw mte=yes
+            step large.fault mm=A va=v0 order=2 page=p0
+            step mremap mm=A va=v2 len=2 size=2 to=v4
+            mremap.move-pte mm=A table=ok
             """)
     void findsContpteBlockBrokenAfterMremap(@ForAll("mremapBug") ActionChain<Twin> chain) {
         chain.run();

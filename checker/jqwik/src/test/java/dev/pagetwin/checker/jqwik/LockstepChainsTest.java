@@ -240,10 +240,11 @@ class LockstepChainsTest {
             }
         };
         run("defaultTries", LockstepChains.of("mte"), recording);
-        // Four operations need more chains in their presets than those get among all.
+        // Five operations need more chains in their presets than those get among all.
         run(
                 "defaultTries",
-                LockstepChains.of("mte", "tiny-storage-alloc-large", "fork+ksm", "zap+migration", "fork+thp"),
+                LockstepChains.of(
+                        "mte", "tiny-storage-alloc-large", "fork+ksm", "zap+migration", "fork+thp", "split+zero-page"),
                 recording);
         assertThat(taken).map(Ops::kindOf).containsAll(Ops.KINDS);
         assertThat(taken)
