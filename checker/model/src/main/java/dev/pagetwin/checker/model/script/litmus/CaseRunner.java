@@ -98,7 +98,7 @@ public final class CaseRunner {
         SetupEffects effects = new SetupEffects(testCase.program(), test.namesSwap());
         DataValues data = new DataValues(testCase.program());
         long work = 0;
-        for (int made = 0; (made < LEAST_RUNS || work < mostWork) && decisions.startNextRun(); made++) {
+        for (int started = 0; (started < LEAST_RUNS || work < mostWork) && decisions.startNextRun(); started++) {
             LiveRun run = boot(bounds);
             CaseRun calls = new CaseRun(testCase, run, decisions, effects, data);
             Answer outcome;

@@ -33,9 +33,9 @@ final class HardwareDirtyBits {
             afterWrite(before, stg.mm(), stg.va());
         }
         // The kernel moves the state into the software bit whenever it changes a PTE, but mremap keeps the bits.
-        List<Mapping> gone =
+        List<Mapping> changed =
                 mappings.stream().filter(mapping -> !exists(after, mapping)).toList();
-        for (Mapping mapping : gone) {
+        for (Mapping mapping : changed) {
             mappings.remove(mapping);
             if (op instanceof Mremap.MovePte || op instanceof Batch.Move) {
                 addIfMoved(mapping, before, after);
