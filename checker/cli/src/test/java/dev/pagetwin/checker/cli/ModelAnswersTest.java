@@ -160,7 +160,8 @@ class ModelAnswersTest {
         assertThat(result.out()).startsWith("outcomes of ");
         String agree = ".litmus: PASS: the outcomes differ in 0 of 1 case";
         assertThat(result.words())
-                .contains("0" + agree, "1" + agree, "2" + agree, "3" + agree)
+                .contains("0.litmus: FAIL: the outcomes differ in 0 of 1 case; it fails on mte, 6.12, 7.3")
+                .contains("1" + agree, "2" + agree, "3" + agree)
                 .contains("4.litmus on 7.3: PASS", "1 1 0 a:order=0 (model: only as Linux 6.12)")
                 .doesNotContain("a gap");
     }
