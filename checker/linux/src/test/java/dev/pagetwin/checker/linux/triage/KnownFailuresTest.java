@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.pagetwin.checker.common.host.Directories;
 import dev.pagetwin.checker.linux.oracle.Failure;
+import dev.pagetwin.checker.linux.oracle.PagingRules;
 import dev.pagetwin.checker.linux.oracle.finding.Signature;
 import dev.pagetwin.checker.litmus.syscall.Violation;
 import dev.pagetwin.checker.model.cex.Counterexamples;
@@ -28,8 +29,11 @@ class KnownFailuresTest {
 
     @Test
     void aPossibleSecurityBugIsListedByItsTitleOnly() throws IOException {
-        List<String> harmless = Stream.of(Violation.Kind.values())
-                .map(KnownFailuresTest::observed)
+        Stream<Failure> ofPaging = Stream.of(Failure.Kind.values())
+                .map(kind -> Failure.of(kind, 1, ""))
+                .filter(PagingRules::isBroken);
+        Stream<Failure> ofValues = Stream.of(Violation.Kind.values()).map(KnownFailuresTest::observed);
+        List<String> harmless = Stream.concat(ofValues, ofPaging)
                 .filter(failure -> !failure.sensitive())
                 .map(Failure::title)
                 .toList();
