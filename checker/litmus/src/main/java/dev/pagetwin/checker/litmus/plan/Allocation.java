@@ -111,4 +111,9 @@ public final class Allocation {
         Rejection rejection = op.guard(m);
         return rejection == null || !UNSUITABLE.contains(rejection);
     }
+
+    /** Whether swap is the device of one slot, which a single page fills. */
+    static boolean hasOneSlot(Machine m) {
+        return m.bounds().slots() == 1;
+    }
 }

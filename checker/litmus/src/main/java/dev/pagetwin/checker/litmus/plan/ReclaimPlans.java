@@ -96,7 +96,7 @@ public final class ReclaimPlans {
 
     /** Once swap is full, reclaim no longer scans shmem. It still unmaps the pages that it has isolated before. */
     private static boolean isMappedShmemWithoutSwap(Machine m, Pfn folio) {
-        return m.bounds().slots() == 1
+        return Allocation.hasOneSlot(m)
                 && m.anySlotInUse(SwapDeviceId.FIRST)
                 && m.file().holds(folio)
                 && m.mappings(folio) > 0;
@@ -105,7 +105,7 @@ public final class ReclaimPlans {
     /** If only one slot is free, the order of the LRU lists decides which folio gets it. */
     private static Plan takeLastSlot() {
         return given(m -> {
-            if (m.bounds().slots() > 1 || m.anySlotInUse(SwapDeviceId.FIRST)) {
+            if (!Allocation.hasOneSlot(m) || m.anySlotInUse(SwapDeviceId.FIRST)) {
                 return DONE;
             }
             return either(m.folios().keys().stream()

@@ -201,7 +201,7 @@ record SwapInPlans(MmId mm, Va va, boolean write, FolioSizes sizes, Plan outOfMe
         }
         Rmap rmap = Rmap.of(m, pte.page());
         Plan free = take(new FreeSwap(rmap.head()));
-        boolean isSwapFull = m.bounds().slots() == 1;
+        boolean isSwapFull = Allocation.hasOneSlot(m);
         if (m.mm(mm).vmas().at(va).locked() || isSwapFull) {
             return prefer(free, DONE);
         }

@@ -23,6 +23,9 @@ record WalkOrder(List<List<Visit>> processes) {
     /** The addresses that the walk visits in one VMA. */
     private record Visit(Span vma, List<Address> addresses, boolean endsWalk) {}
 
+    /** A VMA that the walk comes to. */
+    record Stop(Span vma, boolean endsWalk) {}
+
     /** @param ends whether the walk ends at an address */
     static WalkOrder of(Machine m, List<Address> addresses, Predicate<Address> ends) {
         List<List<Visit>> processes = new ArrayList<>();
@@ -60,10 +63,10 @@ record WalkOrder(List<List<Visit>> processes) {
     }
 
     /** The VMAs, and whether each ends the walk. Linux walks two folios in one order if these are equal. */
-    Object vmas() {
+    List<Stop> vmas() {
         return processes.stream()
                 .flatMap(List::stream)
-                .map(visit -> List.of(visit.vma(), visit.endsWalk()))
+                .map(visit -> new Stop(visit.vma(), visit.endsWalk()))
                 .toList();
     }
 
