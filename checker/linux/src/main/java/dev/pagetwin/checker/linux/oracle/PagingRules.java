@@ -23,8 +23,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *   <li>Once the LRU batches are drained, a present small page in a locked VMA is mlocked.
  * </ul>
  *
- * <p>They judge an {@code observe} of three pages in a program with {@code setup settled=yes}. A litmus test observes each page, so
- * its {@code observe} never fails. Stock kernels break both rules, so a patch is held to one only where its base keeps it.
+ * <p>They judge an {@code observe} of three pages in a program that asks for them with {@code setup settled=checked}.
+ * Stock kernels break both rules, so a patch is held to one only where its base keeps it.
  */
 public final class PagingRules {
     /** The pages that a full reclaim asks for beyond the program's, for the executor's own. */
@@ -52,7 +52,7 @@ public final class PagingRules {
         return KINDS.contains(failure.kind());
     }
 
-    /** Whether the rules can judge a program, once it has {@code settled=yes}. */
+    /** Whether the rules can judge a program, once it has {@code settled=checked}. */
     public static boolean canJudge(Program program) {
         return UNJUDGED.stream().noneMatch(program::uses);
     }
@@ -93,7 +93,7 @@ public final class PagingRules {
      */
     static @Nullable Failure check(Program program, Trace trace, int number, Memory memory) {
         Call call = program.calls().get(number - 1);
-        if (!program.setup().has(Arg.SETTLED) || call.type() != CallType.OBSERVE || call.has(Arg.VIEW)) {
+        if (!program.setup().is(Arg.SETTLED, "checked") || call.type() != CallType.OBSERVE || call.has(Arg.VIEW)) {
             return null;
         }
         Program soFar = program.first(number);

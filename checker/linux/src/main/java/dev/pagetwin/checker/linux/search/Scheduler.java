@@ -9,12 +9,13 @@ import java.util.Deque;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** Runs the jobs of {@link Source}s, and gives each source its share of a budget. Which jobs run does not depend on the {@link Engine}. */
 public final class Scheduler {
     /** How many jobs {@link #runAll} plans ahead. */
     private static final int JOBS_AHEAD = 16;
+
+    private static final int PERCENT = 100;
 
     /** Watches a search. The search ends when {@link #requested} returns true. */
     public interface Listener extends Stop {
@@ -53,6 +54,10 @@ public final class Scheduler {
             this.share = share;
         }
 
+        boolean steersSearch() {
+            return share.source().steersSearch();
+        }
+
         /** The steps for each unit of weight, once the running jobs and one more have ended. */
         double load() {
             return (spent + (runningJobs + 1.0) * SearchBudget.JOB) / share.weight();
@@ -64,6 +69,10 @@ public final class Scheduler {
     private final Corpus corpus;
     private final List<Account> accounts;
     private final Deque<Running> running = new ArrayDeque<>();
+
+    /** The results of sources that do not steer the search. The corpus gets them once the search has ended. */
+    private final List<JobResult> heldBack = new ArrayList<>();
+
     private long spent;
 
     public Scheduler(Corpus corpus, List<Share> shares) {
@@ -104,6 +113,9 @@ public final class Scheduler {
             if (budget.extended() > spent && !listener.requested() && listener.wantsMore(corpus)) {
                 runUntil(budget.extended(), engine, listener);
             }
+        } finally {
+            heldBack.forEach(corpus::add);
+            heldBack.clear();
         }
     }
 
@@ -126,41 +138,63 @@ public final class Scheduler {
     private void submitJobs(long limit, Engine engine) {
         // Towards the end, only jobs that will still run are planned.
         long window = Math.min(SearchBudget.window(spent), 1 + (limit - spent) / SearchBudget.JOB / 2);
-        while (running.size() < window) {
-            Running next = plan();
-            if (next == null) {
-                return;
+        for (Account account : accounts) {
+            boolean isDue = account.runningJobs == 0 && account.spent * PERCENT <= spent * account.share.weight();
+            if (!account.steersSearch() && isDue) {
+                submitNext(account, engine);
             }
-            running.add(next);
-            engine.submit(next.job);
+        }
+        boolean hasSubmitted = true;
+        while (hasSubmitted && steeringJobs() < window) {
+            hasSubmitted = submitLeastServed(engine);
         }
     }
 
-    /** Takes a job from the source that has had the least of its share. Returns null if no source has one. */
-    private @Nullable Running plan() {
+    private int steeringJobs() {
+        return accounts.stream().filter(Account::steersSearch).mapToInt(account -> account.runningJobs).sum();
+    }
+
+    /** Submits a job of the source that has had the least of its share. Returns false if no source has one. */
+    private boolean submitLeastServed(Engine engine) {
         List<Account> byLoad = new ArrayList<>(accounts);
         byLoad.sort(Comparator.comparingDouble(Account::load));
         for (Account account : byLoad) {
-            Job job = account.share.source().next();
-            if (job != null) {
-                account.runningJobs++;
-                return new Running(account, job);
+            if (account.steersSearch() && submitNext(account, engine)) {
+                return true;
             }
         }
-        return null;
+        return false;
+    }
+
+    /** Returns false if the account's source has no job. */
+    private boolean submitNext(Account account, Engine engine) {
+        Job job = account.share.source().next();
+        if (job == null) {
+            return false;
+        }
+        account.runningJobs++;
+        running.add(new Running(account, job));
+        engine.submit(job);
+        return true;
     }
 
     private void finish(Running finished, JobResult result, Listener listener) {
         Account account = finished.account;
         Strategy strategy = account.share.strategy();
-        corpus.add(result);
+        if (account.steersSearch()) {
+            corpus.add(result);
+        } else {
+            heldBack.add(result);
+        }
         account.share.source().learn(finished.job, result);
         long cost = result.steps() + listener.take(strategy, result);
         throwIfQemuFailed(result);
         account.runningJobs--;
         account.testsRun += result.testsRun(strategy);
         account.spent += cost;
-        spent += cost;
+        if (account.steersSearch()) {
+ spent += cost;
+}
     }
 
     private static void throwIfQemuFailed(JobResult result) {

@@ -6,7 +6,7 @@ import dev.pagetwin.checker.linux.guest.calls.Feature;
 /**
  * How much a search does. A step is the work of an average call.
  *
- * @param steps bounds all strategies, and the work on their failures. The last job may exceed it.
+ * @param steps bounds all sources that {@link Source#steersSearch steer the search}, and the work on their failures. The last job may exceed it.
  * @param extended the bound that replaces it if {@link Scheduler.Listener#wantsMore}
  */
 public record SearchBudget(long steps, long extended) {

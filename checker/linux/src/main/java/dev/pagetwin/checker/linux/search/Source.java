@@ -15,6 +15,14 @@ public interface Source {
     /** Takes the result of a job of this source, after the {@link Corpus} has. Results come in the order of the jobs. */
     default void learn(Job job, JobResult result) {}
 
+    /**
+     * Whether the other sources may learn from this one's jobs. If not, these jobs run on top of the budget, the share's weight is a
+     * percentage of the search's steps, and the search takes the path that it would take without them.
+     */
+    default boolean steersSearch() {
+        return true;
+    }
+
     /** Estimates how many tests this source knows of, run or not. Returns 0 if there is no bound. */
     default long possible() {
         return 0;

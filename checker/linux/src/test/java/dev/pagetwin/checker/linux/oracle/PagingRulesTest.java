@@ -25,7 +25,7 @@ class PagingRulesTest {
     private static Program program(String text) {
         String withSetup = text.startsWith("setup") ? text : "setup; " + text;
         return Program.parse(withSetup
-                .replace("setup", "setup pages=260 settled=yes")
+                .replace("setup", "setup pages=260 settled=checked")
                 .replace("RECLAIM", "reclaim len=260 wait=100000"));
     }
 
@@ -70,9 +70,10 @@ class PagingRulesTest {
         assertThat(title(new Runner(FakeKernel.parse(kernel)), program(calls))).isEqualTo(title);
     }
 
-    @Test
-    void noRuleAppliesUnlessTheBatchesAreDrained() {
-        Program program = Program.parse("setup; mmap; store; mlock; observe");
+    @ParameterizedTest
+@ValueSource(strings = {"setup", "setup settled=yes"})
+void noRuleAppliesUnlessTheProgramAsksForIt(String setup) {
+Program program = Program.parse(setup + "; mmap; store; mlock; observe");
 
         assertThat(title(new Runner(FakeKernel.parse("page-flag 3 on mmap")), program))
                 .isNull();

@@ -8,6 +8,7 @@ import dev.pagetwin.checker.linux.search.Visit.Checks;
 import dev.pagetwin.checker.linux.search.state.Dimension;
 import dev.pagetwin.checker.linux.search.state.StartState;
 import dev.pagetwin.checker.litmus.syscall.CallType;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
@@ -62,13 +63,47 @@ class SchedulerTest {
     }
 
     @Test
+    void aSourceThatDoesNotSteerRunsOnTopOfTheBudgetAndUnseenByTheOthers() {
+        List<Long> alone = new ArrayList<>();
+        List<Long> accompanied = new ArrayList<>();
+        Source aside = new Source() {
+            @Override
+            public Job next() {
+                return ENDLESS.next();
+            }
+
+            @Override
+            public boolean steersSearch() {
+                return false;
+            }
+        };
+        FakeSearch first = FakeSearch.of("", null);
+        FakeSearch second = FakeSearch.of("", null);
+
+        first.run(SearchBudget.of(STEPS), List.of(watching(first, alone)));
+        second.run(SearchBudget.of(STEPS), List.of(watching(second, accompanied), new Share(Strategy.RACES, 10, aside)));
+
+        assertThat(accompanied).isEqualTo(alone);
+        assertThat(second.count(Counter.STEPS)).isEqualTo(STEPS + STEPS / 10);
+    }
+
+    /** A share whose source notes the steps that the corpus knows of at each of its jobs. */
+    private static Share watching(FakeSearch search, List<Long> seen) {
+        return new Share(Strategy.RANDOM, 1, () -> {
+            seen.add(search.count(Counter.STEPS));
+            return ENDLESS.next();
+        });
+    }
+
+    @Test
     @Tag("slow")
     void theBudgetBoundsAllStrategiesAndEachHasRun() {
         FakeSearch search = FakeSearch.of("", "", CallType.COLD)
                 .replaying(FakeSearch.input("one", "setup; mmap; madvise.cold; read"))
                 .check(STEPS, Strategy.values());
-        long last = search.results.get(search.results.size() - 1).statistics().get(Counter.STEPS);
-        assertThat(search.count(Counter.STEPS)).isBetween(STEPS, STEPS + last - 1);
+        long longest = search.results.stream().mapToLong(JobResult::steps).max().orElseThrow();
+        // The rules on reclaim and mlock add 3 %, and may end with a whole job.
+        assertThat(search.count(Counter.STEPS)).isBetween(STEPS, STEPS * 103 / 100 + 2 * longest);
         assertThat(search.rows()).allMatch(row -> row.run() > 0);
         assertThat(search.bugs()).isEmpty();
     }

@@ -109,7 +109,10 @@ public enum Arg {
     LIMIT("if not 0, memory.max in pages", 0, 4096),
     SLOW_IO("asynchronous I/O advances only while the program waits"),
     /** The model has neither I/O that outlasts a call nor LRU batches, so a kernel is compared with it in this way. */
-    SETTLED("I/O ends and the LRU batches are drained before each call"),
+    SETTLED(
+            "I/O ends and the LRU batches are drained before each call; if checked, each observe is held to the rules on"
+                    + " reclaim and mlock",
+            "no yes checked"),
     IO_ERRORS("fail-nth also counts swap reads and writes"),
     /** With 2, the second thread of a race has its own CPU and TLB, and can run while the first holds a spinlock. */
     CPUS("the second thread of a race has its own CPU", 1, 2),

@@ -8,7 +8,6 @@ import dev.pagetwin.checker.linux.guest.vm.Trace;
 import dev.pagetwin.checker.linux.guest.vm.VmConfig;
 import dev.pagetwin.checker.linux.oracle.Failure;
 import dev.pagetwin.checker.linux.oracle.Outcome;
-import dev.pagetwin.checker.linux.oracle.PagingRules;
 import dev.pagetwin.checker.linux.oracle.Runner;
 import dev.pagetwin.checker.litmus.page.AbstractPage;
 import dev.pagetwin.checker.litmus.page.AbstractPage.Flag;
@@ -102,10 +101,7 @@ public final class ObservedKernel implements PageSource, AutoCloseable {
     }
 
     private static Trace passed(Outcome outcome, List<Call> calls) {
-        // Stock kernels break the paging rules in known ways. The pages that such a kernel shows are still compared.
-        List<Failure> failures = outcome.failures();
-        boolean breaksOnlyPagingRules = !failures.isEmpty() && failures.stream().allMatch(PagingRules::isBroken);
-        if (!outcome.paused() && !breaksOnlyPagingRules) {
+        if (!outcome.paused()) {
             Failure failure = outcome.failure();
             if (failure != null) {
                 throw new KernelFailure(failure.title());

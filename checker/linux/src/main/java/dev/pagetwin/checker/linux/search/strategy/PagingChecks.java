@@ -50,7 +50,7 @@ final class PagingChecks implements Source {
         if (space != null && PagingRules.canJudge(space.program())) {
             Program program = space.program();
             programs.add(
-                    new Program(program.setup().with(Arg.SETTLED, true).with(Arg.SLOW_IO, false), program.calls()));
+                    new Program(program.setup().with(Arg.SETTLED, "checked").with(Arg.SLOW_IO, false), program.calls()));
         }
     }
 
@@ -81,6 +81,11 @@ final class PagingChecks implements Source {
         AddressSpace locked = before == null ? null : before.then(before.onEachVma(Call.of(CallType.MLOCK)));
         AddressSpace after = locked == null ? null : locked.then(transition.move());
         return after == null ? null : after.then(after.observation(false));
+    }
+
+    @Override
+    public boolean steersSearch() {
+        return false;
     }
 
     @Override
