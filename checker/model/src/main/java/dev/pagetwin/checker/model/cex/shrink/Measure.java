@@ -1,5 +1,7 @@
 package dev.pagetwin.checker.model.cex.shrink;
 
+import java.util.Comparator;
+
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.catalog.OpKind;
 import dev.pagetwin.spec.op.catalog.Ops;
@@ -18,9 +20,17 @@ import java.util.Set;
  * @param length the number of operations
  * @param ids the number of distinct ids
  * @param weight the sum of the ranks of all other values; a null id counts as 1, and a race by its moment and address
+ * @param overlaps how far the calls race, so that a call is finished unless the bug needs the race. A long run has 0: nobody
+ *     reads all of it
  * @param order the concatenated sort keys of the operations
  */
-record Measure(int length, int ids, long weight, List<Integer> order) implements Comparable<Measure> {
+record Measure(int length, int ids, long weight, int overlaps, List<Integer> order) implements Comparable<Measure> {
+    private static final Comparator<Measure> SMALLER_FIRST = Comparator.comparingInt(Measure::length)
+            .thenComparingInt(Measure::ids)
+            .thenComparingLong(Measure::weight)
+            .thenComparingInt(Measure::overlaps)
+            .thenComparing(Measure::order, Measure::compare);
+
     static Measure of(List<Op> ops, Simplicity simplicity) {
         Set<Object> ids = new HashSet<>();
         long weight = 0;
@@ -45,15 +55,13 @@ record Measure(int length, int ids, long weight, List<Integer> order) implements
             }
             order.addAll(simplicity.key(op));
         }
-        return new Measure(ops.size(), ids.size(), weight, order);
+        int overlaps = ops.size() <= ShortestRun.SHORT ? simplicity.calls(ops).overlaps() : 0;
+return new Measure(ops.size(), ids.size(), weight, overlaps, order);
     }
 
     @Override
     public int compareTo(Measure other) {
-        int first = Integer.compare(length, other.length);
-        int second = first != 0 ? first : Integer.compare(ids, other.ids);
-        int third = second != 0 ? second : Long.compare(weight, other.weight);
-        return third != 0 ? third : compare(order, other.order);
+        return SMALLER_FIRST.compare(this, other);
     }
 
     /** Lexicographic comparison. */

@@ -5,7 +5,7 @@ import dev.pagetwin.spec.op.Op;
 import java.util.List;
 
 /**
- * Shrinks a failing list of operations to fewer steps, fewer ids, simpler values and a canonical order, preserving the
+ * Shrinks a failing list of operations to fewer steps, fewer ids, simpler values, fewer races and a canonical order, preserving the
  * failure. Deterministic, and idempotent unless the budget runs out.
  */
 public final class Minimiser {
@@ -21,6 +21,7 @@ public final class Minimiser {
         Simplicity simplicity = new Simplicity(bounds);
         ShortestRun best = new ShortestRun(ops, trial, keep, simplicity, budget);
         Values values = new Values(simplicity);
+Reorder reorder = new Reorder(simplicity);
         List<Pass> cheap = List.of(
                 Drop::chunks,
                 Values::races,
@@ -28,12 +29,13 @@ public final class Minimiser {
                 Rename::pairs,
                 values::singleArguments,
                 values::everywhere,
-                new Reorder(simplicity)::run);
+                reorder::run);
         List<Pass> expensive = List.of(
                 Drop::ranges,
                 Drop::smallGroups,
                 values::argumentPairs,
                 Reorder::anywhere,
+ reorder::wholeCalls,
                 Rename::inRanges,
                 new InsertedSteps(bounds, simplicity)::run,
                 new CombinedEdits(values)::run);

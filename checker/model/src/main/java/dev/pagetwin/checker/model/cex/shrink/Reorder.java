@@ -1,5 +1,7 @@
 package dev.pagetwin.checker.model.cex.shrink;
 
+import dev.pagetwin.checker.model.twin.StepGroups;
+
 import dev.pagetwin.spec.op.Op;
 import java.util.ArrayList;
 import java.util.List;
@@ -38,6 +40,38 @@ final class Reorder {
             }
         }
         return taken;
+    }
+
+    /** Moves the adjacent steps of one call together, which can end a race that no move of a single step ends. */
+    boolean wholeCalls(ShortestRun best) {
+        List<Op> ops = best.ops();
+        StepGroups calls = best.isShort() ? simplicity.calls(ops) : null;
+        if (calls == null || calls.overlaps() == 0) {
+            return false;
+        }
+        List<Integer> firstSteps = calls.firstSteps();
+        for (int from = 0, end = 1; end <= ops.size(); end++) {
+            if (end == ops.size() || !firstSteps.get(end).equals(firstSteps.get(from))) {
+                if (end - from > 1 && moveAnywhere(best, from, end)) {
+                    return true;
+                }
+                from = end;
+            }
+        }
+        return false;
+    }
+
+    private static boolean moveAnywhere(ShortestRun best, int from, int end) {
+        List<Op> ops = best.ops();
+        for (int to = 0; to <= ops.size() - (end - from); to++) {
+            List<Op> candidate = new ArrayList<>(ops);
+            candidate.subList(from, end).clear();
+            candidate.addAll(to, ops.subList(from, end));
+            if (best.offer(candidate)) {
+                return true;
+            }
+        }
+        return false;
     }
 
     private static List<Op> moved(List<Op> ops, int from, int to) {

@@ -12,7 +12,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 /** The smallest failing trace so far. Accepts smaller candidates with the same failure. */
 final class ShortestRun {
     /** The longest list for which passes may take quadratic time. */
-    private static final int SHORT = 40;
+    static final int SHORT = 40;
 
     /** Longer candidates are not remembered, so that long traces do not fill the memory. */
     private static final int REMEMBERED = 64;

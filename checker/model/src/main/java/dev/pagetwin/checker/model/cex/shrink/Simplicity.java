@@ -1,5 +1,7 @@
 package dev.pagetwin.checker.model.cex.shrink;
 
+import dev.pagetwin.checker.model.twin.StepGroups;
+
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.catalog.OpKind;
@@ -24,10 +26,6 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 final class Simplicity {
     /** Arguments ranked in reverse: counterexamples read best on tagged, writable memory. */
     private static final Set<String> LAST_FIRST = Set.of("mte", "prot");
-
-    /** Calls that continue in later steps. They sort late, to stay next to those steps. */
-    private static final Set<Class<? extends Op>> MULTI_STEP_CALLS =
-            Set.of(Munmap.class, Mprotect.class, Madvise.class, Fork.class, Exit.class, Swapoff.class);
 
     private final Bounds bounds;
     private final Map<OpKind.Arg, List<@Nullable Object>> values = new HashMap<>();
@@ -79,12 +77,17 @@ final class Simplicity {
         return Id.class.isAssignableFrom(arg.type());
     }
 
+    /** The calls of a run, and how far they race. */
+    StepGroups calls(List<Op> ops) {
+        return StepGroups.of(bounds, ops);
+    }
+
     /** The sort key: mm, operation, arguments. Operations without an mm sort last, so user space acts first. */
     List<Integer> key(Op op) {
         OpKind kind = Ops.kindOf(op);
         List<Integer> key = new ArrayList<>();
         key.add(Integer.MAX_VALUE);
-        key.add(Ops.KINDS.indexOf(kind) + (MULTI_STEP_CALLS.contains(kind.type()) ? Ops.KINDS.size() : 0));
+        key.add(Ops.KINDS.indexOf(kind));
         for (OpKind.Arg arg : kind.args()) {
             int rank = rank(arg, op);
             key.add(rank);
