@@ -1,5 +1,7 @@
 package dev.pagetwin.checker.cli;
 
+import dev.pagetwin.checker.model.report.FailureSentence;
+
 import dev.pagetwin.checker.cli.options.Command;
 import dev.pagetwin.checker.cli.serve.Opening;
 import dev.pagetwin.checker.cli.serve.StepServer;
@@ -161,7 +163,7 @@ final class ShowCommand extends Command {
         if (json) {
             printJson(CexJson.of(cex));
         } else if (root().quiet() && !files) {
-            out().println(Output.oneLine(cex.id() + " " + cex.divergence().summary()));
+            out().println(Output.oneLine(cex.id() + ": " + FailureSentence.of(cex)));
         } else if (!files) {
             print(CexText.lines(cex, recording, paint()));
             if (design == null) {

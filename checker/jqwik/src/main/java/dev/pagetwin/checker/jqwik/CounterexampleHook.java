@@ -1,5 +1,7 @@
 package dev.pagetwin.checker.jqwik;
 
+import dev.pagetwin.checker.model.report.FailureSentence;
+
 import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.model.cex.Counterexample;
@@ -111,13 +113,10 @@ public final class CounterexampleHook implements AroundPropertyHook {
 
     private static AssertionError report(Counterexample cex, DivergenceError error, long seed) {
         Scenario s = error.scenario;
-        FailureReport.Text text = FailureReport.write(cex, s.design(), s.reports());
-        List<String> message = new ArrayList<>(
-                List.of(s.design().name() + " " + cex.divergence().summary()));
-        message.addAll(text.advice());
+        List<String> message = new ArrayList<>(List.of(s.design().name() + ": " + FailureSentence.of(cex)));
+        message.addAll(FailureReport.write(cex, s.design(), s.reports()));
         List<String> details = new ArrayList<>(actions(error));
-        details.addAll(text.steps());
-        details.addAll(List.of("", "Found with @Property(seed = \"" + seed + "\")."));
+        details.add("Found with @Property(seed = \"" + seed + "\").");
         return DetailedFailure.error(message, details);
     }
 
@@ -128,7 +127,7 @@ public final class CounterexampleHook implements AroundPropertyHook {
         List<String> lines = new ArrayList<>();
         lines.add("jqwik's chain, in " + error.scenario.preset().name() + ":");
         error.actions.forEach(action -> lines.add("  " + action));
-        lines.addAll(List.of("", "Its " + Phrases.count(error.ops.size(), "step") + ", minimised:"));
+        lines.add("The steps above are its " + Phrases.count(error.ops.size(), "step") + ", shrunk further.");
         return lines;
     }
 

@@ -3,7 +3,7 @@ package dev.pagetwin.checker.jqwik;
 import java.util.List;
 
 /**
- * The steps and states of a failure, as the cause of the test's error. Build tools repeat an error's message in their summaries,
+ * What else is known about a failure, as the cause of the test's error. Build tools repeat an error's message in their summaries,
  * and print its cause only once.
  */
 final class DetailedFailure extends Exception {
@@ -13,7 +13,7 @@ final class DetailedFailure extends Exception {
         super(String.join(System.lineSeparator(), lines), null, false, /* writableStackTrace= */ false);
     }
 
-    /** An error with a short message, and the details as its cause. */
+    /** An error with the failure as its message, and the details as its cause. */
     static AssertionError error(List<String> message, List<String> details) {
         AssertionError error = new AssertionError(
                 String.join(System.lineSeparator(), message), details.isEmpty() ? null : new DetailedFailure(details));

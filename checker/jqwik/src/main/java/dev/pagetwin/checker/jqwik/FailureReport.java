@@ -25,33 +25,27 @@ final class FailureReport {
     static final Path DEFAULT_DIRECTORY =
             Path.of(System.getProperty("org.gradle.test.worker") == null ? "target" : "build", "pagetwin");
 
-    /**
-     * The text of a failure.
-     *
-     * @param advice names the files, and says what to do next
-     * @param steps the steps, with the hooks and the states
-     */
-    record Text(List<String> advice, List<String> steps) {}
-
     private FailureReport() {}
 
-    /** Writes the counterexample and its HTML report, both under its id, and returns the text that goes below the failure's headline. */
-    static Text write(Counterexample found, Design design, Path directory) {
+    /** Writes the counterexample and its HTML report, both under its id, and returns the steps and the advice that go below the failure's sentence. */
+    static List<String> write(Counterexample found, Design design, Path directory) {
         Counterexample cex = withSeededBug(found, design);
         RecordedRun recording = RecordedRun.of(cex, design);
         DesignOutput.show(cex.bounds(), design, cex.compare(), cex.ops());
         Path file = directory.resolve(cex.id() + Counterexamples.ENDING).toAbsolutePath();
         Path page = file.resolveSibling(cex.id() + ".html");
-        List<String> advice = new ArrayList<>();
+        List<String> lines = new ArrayList<>(List.of(""));
+lines.addAll(CexText.steps(cex, recording));
+lines.add("");
         try {
             Counterexamples.save(file, cex);
             AtomicFile.write(page, CexPage.of(CexReportData.of(cex, recording)).getBytes(StandardCharsets.UTF_8));
-            advice.add("written to " + file + ", with a report in " + page.getFileName());
-            advice.addAll(FailureAdvice.lines(cex, recording, design, file));
+            lines.addAll(FailureAdvice.lines(cex, recording, design, file));
+lines.add("written to " + file + ", with a report in " + page.getFileName());
         } catch (IOException e) {
-            advice.add("cannot write to " + directory + ": " + Output.reason(e));
+            lines.add("cannot write to " + directory + ": " + Output.reason(e));
         }
-        return new Text(advice, CexText.belowHeadline(cex, recording));
+        return lines;
     }
 
     /** A design with a seeded bug has the name of the correct one, so replay needs the bug's id. */

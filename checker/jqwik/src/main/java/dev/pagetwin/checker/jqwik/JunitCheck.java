@@ -27,7 +27,6 @@ final class JunitCheck implements FailureWriter {
     private final String name;
     private final Path reports;
     private final List<String> errors = new ArrayList<>();
-    private final List<String> advice = new ArrayList<>();
 
     /** @param name the test's class and method, for the line of a skipped test */
     JunitCheck(String name, Path reports) {
@@ -61,9 +60,9 @@ final class JunitCheck implements FailureWriter {
 
     @Override
     public TestResult write(Counterexample cex, Design design, List<String> notes) {
-        FailureReport.Text text = FailureReport.write(cex, design, reports);
-        advice.addAll(text.advice());
-        return Failures.of(cex).withDetail(String.join("\n", text.steps()) + "\n" + String.join("\n", notes));
+        List<String> lines = new ArrayList<>(FailureReport.write(cex, design, reports));
+        lines.addAll(notes);
+        return Failures.of(cex).withDetail(String.join("\n", lines));
     }
 
     private void conclude(RunResult result) {
@@ -85,19 +84,25 @@ final class JunitCheck implements FailureWriter {
         }
     }
 
+    /** The message begins with the first failure and its steps. Those of the others are in the cause, which is printed only once. */
     private AssertionError errorOf(RunResult result) {
-        List<String> message = new ArrayList<>(List.of(result.lastLine()));
-        List<String> headlines = result.tests().stream()
-                .filter(test -> test.isNewFailure() || test.isInconclusive())
-                .map(JunitCheck::headline)
-                .toList();
-        message.addAll(headlines);
-        message.addAll(advice);
-        List<String> details = details(result);
-        // Only several failures need their headlines again, above their steps.
-        if (headlines.size() == 1 && details.indexOf(headlines.get(0)) == 0) {
-            details.remove(0);
+        List<String> message = new ArrayList<>();
+        List<String> details = new ArrayList<>();
+        for (TestResult test : result.tests()) {
+            if (test.isNewFailure() && message.isEmpty()) {
+                message.add(test.text());
+                test.detail().lines().forEach(message::add);
+                message.add("in " + test.name());
+            } else if (test.verdict() != Verdict.PASS || !test.detail().isEmpty()) {
+                details.add(headline(test));
+                test.detail().lines().forEach(details::add);
+            }
         }
+        message.add(result.lastLine());
+        result.tests().stream()
+                .filter(test -> test.isInconclusive())
+                .forEach(test -> message.add(headline(test)));
+        details.addAll(result.summary());
         return DetailedFailure.error(message, details);
     }
 

@@ -94,32 +94,32 @@ final class MmActions {
     /** A step leaves its call unfinished, so the next actions race with that call. */
     private Action.Dependent<Twin> singleStep() {
         return twin ->
-                orNothing(draw.enabledOps(twin.machine()), op -> transformer("step " + OpText.of(op), () -> only(op)));
+                orNothing(draw.enabledOps(twin.machine()), op -> transformer("step " + OpText.brief(op), () -> only(op)));
     }
 
     private Action.Dependent<Twin> wholeCall() {
-        return twin -> orNothing(draw.enabledOps(twin.machine()), op -> transformer(OpText.of(op), () -> whole(op)));
+        return twin -> orNothing(draw.enabledOps(twin.machine()), op -> transformer(OpText.brief(op), () -> whole(op)));
     }
 
     /** Another CPU uses a PTE in the middle of each step of a call. */
     private Action.Dependent<Twin> racingCall() {
         return twin -> orNothing(
                 draw.racedOps(twin.machine()),
-                raced -> transformer(OpText.of(raced), () -> withRace(whole(raced.alone()), raced.race())));
+                raced -> transformer(OpText.brief(raced), () -> withRace(whole(raced.alone()), raced.race())));
     }
 
     /** For a design with a trylock: another CPU holds that lock in each step of a call. */
     Action.Dependent<Twin> callWithBusyLock() {
         return twin -> orNothing(
                 draw.opsWithBusyLock(twin.machine()),
-                raced -> transformer(OpText.of(raced), () -> withRace(whole(raced.alone()), raced.race())));
+                raced -> transformer(OpText.brief(raced), () -> withRace(whole(raced.alone()), raced.race())));
     }
 
     /** The implementation must reject what the specification rejects. */
     private Action.Dependent<Twin> rejectedStep(int minInterest) {
         return twin -> orNothing(
                 draw.rejectedOps(twin.machine(), minInterest),
-                op -> transformer("try " + OpText.of(op), () -> only(op)));
+                op -> transformer("try " + OpText.brief(op), () -> only(op)));
     }
 
     // ---- What single steps seldom get done
@@ -138,7 +138,7 @@ final class MmActions {
 
     private Transformer<Twin> afterFaults(Access access, boolean write) {
         return transformer(
-                "fault and " + OpText.of(access.op()),
+                "fault and " + OpText.brief(access.op()),
                 () -> kernel.access(access.mm(), access.va(), write).then(only(access.op())));
     }
 

@@ -1,5 +1,7 @@
 package dev.pagetwin.checker.model.cex;
 
+import java.util.function.Predicate;
+
 import dev.pagetwin.checker.model.twin.ValueText;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.catalog.OpKind;
@@ -19,15 +21,29 @@ public final class OpText {
         return (Ops.kindOf(op).name() + " " + args(op)).strip();
     }
 
+    /** The operation for a reader: without the arguments that say only that nothing has failed or raced. */
+    public static String brief(Op op) {
+        return (Ops.kindOf(op).name() + " " + args(op, arg -> !isUneventful(arg, op))).strip();
+    }
+
+    private static boolean isUneventful(OpKind.Arg arg, Op op) {
+        Object value = arg.of(op);
+        boolean injectsRace = arg.name().equals("busy") || arg.name().equals("races");
+        return Op.Alloc.OK.equals(value) || injectsRace && Boolean.FALSE.equals(value);
+    }
+
     /** The arguments alone. */
     public static String args(Op op) {
+        return args(op, arg -> true);
+    }
+
+    private static String args(Op op, Predicate<OpKind.Arg> wanted) {
         if (op instanceof Raced raced) {
-            return (args(raced.alone()) + " " + Raced.ARGUMENT + "="
-                            + raced.race().text())
-                    .strip();
+            return (args(raced.alone(), wanted) + " " + Raced.ARGUMENT + "=" + raced.race().text()).strip();
         }
         return Ops.kindOf(op).args().stream()
                 .filter(arg -> arg.implied() == null || !Objects.equals(arg.implied(), arg.of(op)))
+                .filter(wanted)
                 .map(arg -> arg.name() + "=" + value(arg, arg.of(op)))
                 .collect(Collectors.joining(" "));
     }

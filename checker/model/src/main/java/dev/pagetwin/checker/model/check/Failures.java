@@ -1,5 +1,7 @@
 package dev.pagetwin.checker.model.check;
 
+import dev.pagetwin.checker.model.report.FailureSentence;
+
 import dev.pagetwin.checker.common.report.RunPage;
 import dev.pagetwin.checker.common.result.RunContext;
 import dev.pagetwin.checker.common.result.TestResult;
@@ -47,23 +49,16 @@ public final class Failures {
     /** A replayed file that a design has failed, with the steps as the design ran them. */
     static TestResult replayed(CexFile file, Counterexample failure, Divergence divergence, Design design) {
         RecordedRun recording = RecordedRun.of(failure, design);
-        List<String> steps = CexText.stepsBelowHeadline(failure, recording);
-        List<String> lines = new ArrayList<>();
-        if (!divergence.differences().isEmpty() && !divergence.broken().isEmpty()) {
-            lines.addAll(Wrap.words("  ", "(breaks " + String.join(", ", divergence.broken()) + ")"));
-        }
-        String where = Thrown.where(divergence);
-        if (where != null) {
-            lines.addAll(Wrap.words("  ", where));
-        }
+        List<String> lines = new ArrayList<>(List.of(""));
+        lines.addAll(CexText.steps(failure, recording));
         int ownSteps = file.counterexample().allSteps().size();
         if (divergence.step() > ownSteps) {
-            lines.addAll(Wrap.words("  ", "The file's last step is " + ownSteps + ". The others are from " + ENDING));
+            lines.addAll(Wrap.words("", "The file's last step is " + ownSteps + ". The others are from " + ENDING));
         }
-        lines.addAll(steps);
+        lines.add("");
         lines.addAll(FailureAdvice.source(failure, recording, design));
-        return ModelVerdicts.judge(
-                        new Diverged(file.name(), failure.divergence().words()))
+        String sentence = FailureSentence.of(failure.withEnd(Counterexample.End.of(failure, design)));
+return ModelVerdicts.judge(new Diverged(file.name(), sentence))
                 .withSignature(file.counterexample().id() + ": " + divergence.words())
                 .withDetail(String.join("\n", lines))
                 .withLocation(Locations.of(divergence, file.name()));
@@ -71,7 +66,7 @@ public final class Failures {
 
     /** The result of a counterexample that has no file yet. */
     public static TestResult of(Counterexample cex) {
-        return ModelVerdicts.judge(new Diverged(cex.id(), cex.divergence().summary()))
+        return ModelVerdicts.judge(new Diverged(cex.id(), FailureSentence.of(cex)))
                 .withSignature(signature(cex.divergence()));
     }
 
@@ -87,7 +82,7 @@ public final class Failures {
         List<String> notes = new ArrayList<>(design.failureNotes(cex.bounds(), cex.compare(), cex.ops()));
         notes.addAll(origin);
         Path file = context.out().resolve(cex.id() + Counterexamples.ENDING);
-        String steps = "\n" + String.join("\n", CexText.belowHeadline(cex, run)) + "\n\n";
+        String steps = "\n" + String.join("\n", CexText.steps(cex, run)) + "\n\n";
         String detail = steps + String.join("\n", notes);
         notes.addAll(FailureAdvice.lines(cex, run, design, file));
         TestResult test = of(cex).withHtml(() -> CexPage.of(CexReportData.of(cex, run)));

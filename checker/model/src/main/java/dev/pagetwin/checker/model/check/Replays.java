@@ -1,5 +1,7 @@
 package dev.pagetwin.checker.model.check;
 
+import dev.pagetwin.checker.model.report.FailureSentence;
+
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.result.RunContext;
 import dev.pagetwin.checker.common.result.TestResult;
@@ -136,7 +138,7 @@ final class Replays {
         reproduced.add(bug);
         String outdated = findings.isEmpty() ? "" : ". The file is out of date: " + message;
         return ModelVerdicts.judge(new RecordedFailure(
-                file.name(), /* reproduces= */ true, cex.divergence().words() + outdated));
+                file.name(), /* reproduces= */ true, FailureSentence.of(cex) + outdated));
     }
 
     private TestResult onDesign(CexFile file, Design design, Compare comparison) {

@@ -23,7 +23,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 /** Formats a counterexample as text, at most {@value Wrap#WIDTH} characters wide. */
 public final class CexText {
     /** A report lists this many differences, and counts the others. */
-    static final int DIFFERENCES_SHOWN = 12;
+    private static final int DIFFERENCES_SHOWN = 6;
 
     private final Counterexample cex;
     private final Colours paint;
@@ -34,52 +34,68 @@ public final class CexText {
         this.paint = paint;
     }
 
-    /**
-     * Formats the description, configuration, steps, state changes and failure.
-     *
-     * @param recording the recorded replay
-     */
+    /** The whole of a counterexample: its description, the failure, the steps, the state changes and the machine. */
     public static List<String> lines(Counterexample cex, RecordedRun recording, Colours paint) {
         CexText text = new CexText(cex, paint);
+        Wrap.words("", FailureSentence.of(cex)).forEach(line -> text.lines.add(paint.bad(line)));
+        // The title and the description of a new file only repeat its steps.
         if (!cex.isUntitled()) {
-            Wrap.words("", cex.title()).forEach(line -> text.lines.add(paint.strong(line)));
-            text.lines.add("");
+            text.heading(cex.title());
+            cex.description().forEach(line -> text.lines.addAll(Wrap.words("  ", line)));
         }
-        text.body(recording);
-        text.verdict();
-        text.hardwareRules();
-        text.ending(recording.divergence());
+        text.lines.add("");
+        text.failure(recording);
+        text.replayed(recording.divergence());
+        if (!cex.why().isEmpty()) {
+            text.lines.addAll(Wrap.words("why: ", cex.why()));
+        }
+        text.heading("State changes by step");
+        text.lines.addAll(Lanes.lines(recording));
+        rationales(cex).forEach((rule, explanation) -> {
+            text.heading("The rule " + rule);
+            explanation.forEach(line -> text.lines.addAll(Wrap.words("  ", line)));
+        });
+        text.lines.add("");
+        about(cex).forEach(text::field);
         return text.lines;
     }
 
-    /** The report of a new failure, to follow its {@link Divergence#summary}, which it does not repeat. */
-    public static List<String> belowHeadline(Counterexample cex, RecordedRun recording) {
+    /** The steps of a failure, and what is wrong after the last. They follow its {@link FailureSentence}. */
+    public static List<String> steps(Counterexample cex, RecordedRun recording) {
         CexText text = new CexText(cex, Colours.PLAIN);
-        text.body(recording);
-        text.otherDifferences();
-        text.brokenProperties();
-        text.hardwareRules();
-        text.ending(recording.divergence());
+        text.failure(recording);
         return text.lines;
     }
 
-    /** The short form of {@link #belowHeadline}, for one of many replayed files. */
-    public static List<String> stepsBelowHeadline(Counterexample cex, RecordedRun recording) {
-        CexText text = new CexText(cex, Colours.PLAIN);
-        text.lines.addAll(StepsText.lines(cex, recording));
-        text.otherDifferences();
-        text.hardwareRules();
-        return text.lines;
-    }
-
-    private void body(RecordedRun recording) {
-        cex.description().forEach(line -> lines.addAll(Wrap.words("  ", line)));
-        lines.add("");
-        about(cex).forEach(this::field);
-        heading("Steps");
+    private void failure(RecordedRun recording) {
+        Divergence divergence = cex.divergence();
         lines.addAll(StepsText.lines(cex, recording));
-        heading("State changes by step");
-        lines.addAll(Lanes.lines(recording));
+        lines.add("");
+        String step = "step " + divergence.step();
+        Map<String, String> sentences = sentences(cex);
+        for (String rule : divergence.broken()) {
+            String sentence = sentences.get(rule);
+            lines.addAll(hanging(step + " breaks " + rule + (sentence == null ? "" : ": " + sentence)));
+        }
+        // The step's own line has a wrong result, and the first sentence an exception.
+        boolean hasThrown = Thrown.where(divergence) != null;
+        List<Difference> differences = divergence.differences().stream()
+                .skip(hasThrown ? 1 : 0)
+                .filter(difference -> !difference.path().equals("result"))
+                .toList();
+        differences.stream()
+                .limit(DIFFERENCES_SHOWN)
+                .map(Difference::brief)
+                .forEach(d -> lines.addAll(hanging(d.path() + ": found " + d.impl() + ", expected " + d.spec())));
+        if (differences.size() > DIFFERENCES_SHOWN) {
+            lines.add("... " + Phrases.count(differences.size() - DIFFERENCES_SHOWN, "more difference"));
+        }
+    }
+
+    private static List<String> hanging(String text) {
+        List<String> wrapped = new ArrayList<>(Wrap.words("  ", text));
+        wrapped.set(0, wrapped.get(0).strip());
+        return wrapped;
     }
 
     /** The test configuration as ordered fields. */
@@ -145,41 +161,6 @@ public final class CexText {
         return save + ", freed slots " + freed + ", " + device + scrubbed + cpu;
     }
 
-    private void verdict() {
-        Divergence divergence = cex.divergence();
-        lines.add("");
-        String atStep = divergence.failure() == FailureClass.INVARIANT ? " an invariant at step " : " at step ";
-        String breaks = divergence.broken().isEmpty() ? "" : ", and breaks " + String.join(", ", divergence.broken());
-        Wrap.words("", "It " + divergence.failure().verdict() + atStep + divergence.step() + breaks)
-                .forEach(line -> lines.add(paint.bad(line)));
-        differences(divergence.differences());
-        String where = Thrown.where(divergence);
-        if (where != null) {
-            lines.addAll(Wrap.words("  ", where));
-        }
-    }
-
-    /** Prints the differences after the first, which is in the headline. */
-    private void otherDifferences() {
-        List<Difference> differences = cex.divergence().differences();
-        if (differences.size() > 1) {
-            heading("Other differences");
-            differences(differences.subList(1, differences.size()));
-        }
-    }
-
-    /** Explains the broken properties, if no differing value does. */
-    private void brokenProperties() {
-        if (!cex.divergence().differences().isEmpty()) {
-            return;
-        }
-        Map<String, String> sentences = sentences(cex);
-        if (!sentences.isEmpty()) {
-            heading("What should hold");
-            sentences.values().forEach(sentence -> lines.addAll(Wrap.words("  ", sentence)));
-        }
-    }
-
     /** What each property says that a counterexample breaks, by its name. */
     public static Map<String, String> sentences(Counterexample cex) {
         Map<String, String> sentences = new LinkedHashMap<>();
@@ -187,13 +168,6 @@ public final class CexText {
         Monitors.ALL.forEach(monitor -> sentences.put(monitor.name(), monitor.sentence()));
         sentences.keySet().retainAll(cex.divergence().broken());
         return sentences;
-    }
-
-    private void hardwareRules() {
-        rationales(cex).forEach((rule, explanation) -> {
-            heading("The rule " + rule);
-            explanation.forEach(line -> lines.addAll(Wrap.words("  ", line)));
-        });
     }
 
     /** The harm and the source of each hardware rule that a counterexample breaks, by the rule's name. */
@@ -204,51 +178,17 @@ public final class CexText {
         return rationales;
     }
 
-    private void differences(List<Difference> differences) {
-        differences.stream()
-                .limit(DIFFERENCES_SHOWN)
-                .map(Difference::brief)
-                .forEach(d ->
-                        lines.addAll(Wrap.words("  ", d.path() + ":  spec " + d.spec() + "  |  impl " + d.impl())));
-        if (differences.size() > DIFFERENCES_SHOWN) {
-            lines.add("  ... " + Phrases.count(differences.size() - DIFFERENCES_SHOWN, "more difference"));
-        }
-    }
-
-    private void ending(@Nullable Divergence found) {
+    private void replayed(@Nullable Divergence found) {
         Divergence divergence = cex.divergence();
         if (found == null || found.step() != divergence.step() || found.failure() != divergence.failure()) {
             String now = found == null ? "the implementation matches the specification" : "it " + found.summary();
-            Wrap.words("  ", "On replay, " + now + ".").forEach(line -> lines.add(paint.bad(line)));
+            Wrap.words("", "On replay, " + now + ".").forEach(line -> lines.add(paint.bad(line)));
         }
-        Counterexample.End end = cex.end();
-        // A drafted description ends with the effect.
-        if (end != null && !(end.steps().isEmpty() && cex.isUntitled())) {
-            harm(end);
-        }
-        if (!cex.why().isEmpty()) {
-            lines.add("");
-            lines.addAll(Wrap.words("why  ", cex.why()));
-        }
-    }
-
-    /** Prints the steps after the divergence and their user-visible effect. */
-    private void harm(Counterexample.End end) {
-        int cause = cex.steps().size();
-        String where = "";
-        if (!end.steps().isEmpty()) {
-            heading("User-visible effect");
-            lines.addAll(StepsText.plain(end.steps(), cause));
-            where = "Cause at step " + cause + ", effect at step "
-                    + (cause + end.steps().size()) + ": ";
-        }
-        lines.add("");
-        Wrap.words("", where + end.harm().words()).forEach(line -> lines.add(paint.bad(line)));
     }
 
     private void heading(String text) {
         lines.add("");
-        lines.add(paint.strong(text));
+        Wrap.words("", text).forEach(line -> lines.add(paint.strong(line)));
     }
 
     private void field(String name, String value) {

@@ -65,7 +65,7 @@ public final class FailureAdvice {
     /** Names the code that most likely has the bug, or nothing if the design is C source, whose own notes have that. */
     public static List<String> source(Counterexample cex, RecordedRun recording, Design design) {
         if (design instanceof UserDesign own && isUsers(own)) {
-            return usersSource(cex.divergence(), recording, own);
+            return usersSource(cex, recording, own);
         }
         if (cex.bug() != null || !isOurs(design) || cex.ops().isEmpty()) {
             return List.of();
@@ -75,7 +75,7 @@ public final class FailureAdvice {
         String thrown = thrownAt(cex.divergence());
         List<String> lines = new ArrayList<>();
         if (thrown == null) {
-            lines.add("to open: " + step + ", and the code that it calls");
+            lines.add("to open (a guess): " + step);
         } else {
             lines.add("to open: " + thrown);
             lines.add("then: " + step);
@@ -134,39 +134,13 @@ public final class FailureAdvice {
         return "spec/src/main/java/" + operation.getNestHost().getName().replace('.', '/') + ".java";
     }
 
-    private static String fileOf(Class<?> type) {
+    static String fileOf(Class<?> type) {
         return type.getNestHost().getSimpleName() + ".java";
     }
 
-    /** Names the line that threw, or else the last hook that acted. A hook that did nothing may have had to. */
-    private static List<String> usersSource(Divergence divergence, RecordedRun recording, UserDesign design) {
-        if (Thrown.isInDesign(divergence)) {
-            return List.of("to open: " + thrownAt(divergence));
-        }
-        String designFile = fileOf(design.type());
-        String start = designFile + ", none of whose hooks acted";
-        Set<String> idle = new LinkedHashSet<>();
-        // Most hooks are optional, so one that is missing counts only if no other has acted since.
-        Set<String> missing = new LinkedHashSet<>();
-        for (var step : new TreeMap<>(recording.calls()).entrySet()) {
-            for (TracedCall hook : step.getValue().hooks()) {
-                if (hook.isMissing()) {
-                    missing.add(hook.name() + "() " + hook.place());
-                } else if (hook.byUser() && !hook.acted()) {
-                    idle.add(hook.name() + "() at " + hook.place());
-                } else if (hook.byUser()) {
-                    start = hook.place() + ", " + hook.name() + "(), the last of its hooks to act, in step "
-                            + step.getKey() + (hook.place().startsWith(designFile) ? "" : "; see also " + designFile);
-                    missing.clear();
-                }
-            }
-        }
-        List<String> lines = new ArrayList<>(List.of("to open: " + start));
-        idle.addAll(missing);
-        if (!idle.isEmpty()) {
-            lines.add("did nothing: " + String.join(", ", idle));
-        }
-        if (divergence.failure() == FailureClass.CRASH) {
+    private static List<String> usersSource(Counterexample cex, RecordedRun recording, UserDesign design) {
+        List<String> lines = new ArrayList<>(SourceToOpen.of(cex, recording, design).lines());
+        if (cex.divergence().failure() == FailureClass.CRASH && !Thrown.isInDesign(cex.divergence())) {
             lines.add("no line of the design has thrown: also check what its hooks return");
         }
         return lines;

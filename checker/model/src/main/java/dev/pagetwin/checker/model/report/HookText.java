@@ -1,5 +1,7 @@
 package dev.pagetwin.checker.model.report;
 
+import dev.pagetwin.checker.model.twin.Divergence;
+
 import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.common.text.Wrap;
 import dev.pagetwin.checker.model.design.trace.TracedCall;
@@ -35,15 +37,25 @@ final class HookText {
     }
 
     /** @param failing whether this is the failing step, which also shows the service calls of inherited hooks */
-    static List<String> lines(String indent, TracedStep step, Focus focus, boolean failing) {
+    static List<String> lines(String indent, TracedStep step, Focus focus, Divergence failure, boolean failing) {
         HookText text = new HookText(focus, failing);
         // The checker reads every PTE after each step, so only the failing step can have read a wrong one.
+        boolean showsReads = failing && !failure.differences().isEmpty();
+        // Most hooks are optional. But a leak may show some steps after the one that should have freed something.
+        boolean showsMissing = failing || Evidence.isLeak(failure);
         List<TracedCall> hooks = withoutRereads(step.hooks(), HookText::onlyReadsPtes).stream()
-                .filter(hook -> failing || !onlyReadsPtes(hook))
+                .filter(hook -> showsReads || !onlyReadsPtes(hook))
+                .filter(hook -> showsMissing || !hook.isMissing())
+                .filter(hook -> failing || !isRoutine(hook))
                 .toList();
         text.abridge(indent, hooks, hook -> text.hook(indent, hook, /* withServices= */ !onlyReadsPtes(hook)));
         text.queries(indent, step.queries());
         return text.lines;
+    }
+
+    /** Whether a hook that the design inherits has run none of the design's code, and changed none of its fields. */
+    private static boolean isRoutine(TracedCall hook) {
+        return hook.isInherited() && hook.changes().isEmpty() && hook.services().stream().noneMatch(TracedCall::byUser);
     }
 
     /** Drops each read whose arguments and result have been seen before. */

@@ -1,5 +1,9 @@
 package dev.pagetwin.checker.model.report;
 
+import dev.pagetwin.spec.Result;
+import dev.pagetwin.checker.model.twin.StepGroups;
+import java.util.stream.IntStream;
+
 import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.common.text.Wrap;
 import dev.pagetwin.checker.model.cex.Counterexample;
@@ -13,86 +17,131 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
 
-/** Prints steps in columns, each with the design's part in it. */
+/**
+ * Prints the steps of a failure, each with its meaning and the design's part in it. The later steps of a call are indented below its
+ * first, and the failing step is marked.
+ */
 public final class StepsText {
+    /** The meanings begin no further right, so that one long step does not squeeze them all. */
+    private static final int MAX_MEANING_COLUMN = 52;
+
+    private static final String NESTED = "  ";
+
+    private final Counterexample cex;
+    private final List<Counterexample.Step> steps;
+    private final List<Integer> firstSteps;
     private final int digits;
-    private final int nameWidth;
-    private final int argsWidth;
+    private final int meaningColumn;
     private final List<String> lines = new ArrayList<>();
 
-    private StepsText(List<Op> shown, int lastNumber) {
-        digits = String.valueOf(lastNumber).length();
-        nameWidth = shown.stream()
-                .mapToInt(op -> Ops.kindOf(op).name().length())
+    private StepsText(Counterexample cex, List<Integer> shown) {
+        this.cex = cex;
+        steps = cex.allSteps();
+        firstSteps = StepGroups.of(cex.bounds(), cex.allOps()).firstSteps();
+        digits = String.valueOf(steps.size()).length();
+        meaningColumn = 2 + shown.stream()
+                .mapToInt(number -> margin(number).length() + call(number).length())
+                .filter(width -> width + 2 <= MAX_MEANING_COLUMN)
                 .max()
                 .orElse(0);
-        argsWidth =
-                shown.stream().mapToInt(op -> OpText.args(op).length()).max().orElse(0);
     }
 
-    /** The steps of a failure that matter, and a legend. */
+    /** The steps that matter, those that then show the failure to the program, and a legend. */
     public static List<String> lines(Counterexample cex, RecordedRun recording) {
         Focus focus = recording.focus();
-        List<Counterexample.Step> steps = cex.steps();
-        List<Op> shown =
-                focus.steps().stream().map(number -> steps.get(number - 1).op()).toList();
-        StepsText text = new StepsText(shown, steps.size());
+        int failing = cex.steps().size();
+        List<Integer> shown = new ArrayList<>(focus.steps());
+        IntStream.rangeClosed(failing + 1, cex.allSteps().size()).forEach(shown::add);
+        StepsText text = new StepsText(cex, shown);
         String indent = " ".repeat(text.digits + 6);
         int previous = 0;
-        for (int number : focus.steps()) {
-            if (number > previous + 1) {
-                text.lines.add("  ... " + Phrases.count(number - previous - 1, "step"));
-            }
-            boolean failing = number == steps.size();
-            text.step(number, steps.get(number - 1), failing ? cex.divergence().implResult("") : "");
-            text.lines.addAll(
-                    HookText.lines(indent, recording.calls().getOrDefault(number, TracedStep.EMPTY), focus, failing));
+        for (int number : shown) {
+            text.introduce(number, previous);
+            text.step(number);
+            TracedStep calls = recording.calls().getOrDefault(number, TracedStep.EMPTY);
+            text.lines.addAll(HookText.lines(indent, calls, focus, cex.divergence(), number == failing));
             previous = number;
         }
         for (RecordedRun.LaterStep later : recording.progressCheck()) {
-            text.lines.addAll(Wrap.words("  then ", OpText.of(later.op())));
-            text.lines.addAll(HookText.lines(indent, later.calls(), focus, /* failing= */ false));
+            text.lines.addAll(Wrap.words("  then ", OpText.brief(later.op())));
+            text.lines.addAll(HookText.lines(indent, later.calls(), focus, cex.divergence(), /* failing= */ false));
         }
-        text.legend(shown, cex.bounds());
-        if (shown.size() < steps.size()) {
+        text.legend(shown);
+        if (focus.steps().size() < failing) {
             String others = focus.ids().isEmpty() ? "" : ", and the last about " + String.join(", ", focus.ids());
             text.lines.addAll(Wrap.words(
                     "  ",
-                    "Shown are " + shown.size() + " of " + Phrases.count(steps.size(), "step") + ": the last of the run"
+                    "Shown are " + focus.steps().size() + " of " + Phrases.count(failing, "step") + ": the last of the run"
                             + others + ". The file has them all."));
         }
         return text.lines;
     }
 
-    /** Steps without their hooks, numbered from {@code before + 1}. */
-    static List<String> plain(List<Counterexample.Step> steps, int before) {
-        StepsText text =
-                new StepsText(steps.stream().map(Counterexample.Step::op).toList(), before + steps.size());
-        for (int i = 0; i < steps.size(); i++) {
-            text.step(before + i + 1, steps.get(i), "");
+    /** Says how a step follows the one shown above it, unless that is plain. */
+    private void introduce(int number, int previous) {
+        String indent = " ".repeat(digits + 4);
+        if (number > previous + 1) {
+            lines.add(indent + "... " + Phrases.count(number - previous - 1, "step"));
         }
-        return text.lines;
+        if (number == cex.steps().size() + 1) {
+            lines.add(indent + "The program sees it after these steps:");
+        }
+        int first = firstSteps.get(number - 1);
+        if (continuesCall(number) && (previous == 0 || firstSteps.get(previous - 1) != first)) {
+            lines.add(indent + Ops.kindOf(steps.get(first).op()).path() + ", from step " + (first + 1) + ", goes on:");
+        }
     }
 
-    /** @param implResult the implementation's result if it differs, else empty */
-    private void step(int number, Counterexample.Step step, String implResult) {
-        String prefix = "  " + " ".repeat(digits - String.valueOf(number).length()) + number + "  ";
-        String call = CexText.pad(Ops.kindOf(step.op()).name(), nameWidth) + "  "
-                + CexText.pad(OpText.args(step.op()), argsWidth);
-        String answer = "  = " + step.result().text() + (implResult.isEmpty() ? "" : "   (impl " + implResult + ")");
-        lines.addAll(Wrap.pieces(prefix, List.of(call + answer), " "));
+    private boolean continuesCall(int number) {
+        return firstSteps.get(number - 1) != number - 1;
+    }
+
+    private void step(int number) {
+        List<String> call = new ArrayList<>(Wrap.words(margin(number), call(number)));
+        String last = call.get(call.size() - 1);
+        String prefix = "";
+        if (last.length() + 2 <= meaningColumn) {
+            prefix = call.remove(call.size() - 1);
+        }
+        lines.addAll(call);
+        lines.addAll(Wrap.words(CexText.pad(prefix, meaningColumn), OpText.phrase(steps.get(number - 1).op())));
+    }
+
+    private String margin(int number) {
+        return (number == cex.steps().size() ? "> " : "  ") + " ".repeat(digits - String.valueOf(number).length())
+                + number + "  " + (continuesCall(number) ? NESTED : "");
+    }
+
+    /** The step, with its result unless that is a plain success. */
+    private String call(int number) {
+        Counterexample.Step step = steps.get(number - 1);
+        String expected = step.result().text();
+        String found = number == cex.steps().size() ? cex.divergence().implResult(expected) : expected;
+        if (!found.equals(expected)) {
+            return OpText.brief(step.op()) + " = " + found + ", expected " + expected;
+        }
+        return OpText.brief(step.op()) + (step.result().equals(Result.OK) ? "" : " = " + expected);
     }
 
     /** Explains the ids used in the steps. */
-    private void legend(List<Op> shown, Bounds b) {
-        String steps = shown.stream().map(OpText::args).collect(Collectors.joining(" ", "", " "));
+    private void legend(List<Integer> shown) {
+        Bounds b = cex.bounds();
+        String text = shown.stream()
+                .map(number -> OpText.args(steps.get(number - 1).op()))
+                .collect(Collectors.joining(" ", "", " "));
         List<String> names = new ArrayList<>();
-        name(names, steps, b.mmIds(), "a process", "processes");
-        name(names, steps, b.vaIds(), "a virtual page", "virtual pages");
-        name(names, steps, b.pfns(), "a page frame", "page frames");
-        name(names, steps, b.slotIds(), "a swap slot", "swap slots");
-        name(names, steps, b.offsetIds(), "a page of the shared file", "pages of the shared file");
-        lines.addAll(Wrap.words("  ", String.join("; ", names)));
+        name(names, text, b.mmIds(), "a process", "processes");
+        name(names, text, b.vaIds(), "a virtual page", "virtual pages");
+        name(names, text, b.pfns(), "a page frame", "page frames");
+        name(names, text, b.slotIds(), "a swap slot", "swap slots");
+        name(names, text, b.offsetIds(), "a page of the shared file", "pages of the shared file");
+        if (b.cont() > 0) {
+            names.add("a contpte block has " + b.cont() + " PTEs");
+        }
+        if (!names.isEmpty()) {
+            lines.add("");
+            lines.addAll(Wrap.pieces("  ", List.of(String.join(";\n", names).concat(".").split("\n")), " "));
+        }
     }
 
     private static void name(
@@ -102,7 +151,7 @@ public final class StepsText {
                 .filter(id -> steps.contains("=" + id + " "))
                 .toList();
         if (!used.isEmpty()) {
-            names.add(String.join(", ", used) + " " + (used.size() == 1 ? singular : several));
+            names.add(String.join(", ", used) + (used.size() == 1 ? " is " + singular : " are " + several));
         }
     }
 }

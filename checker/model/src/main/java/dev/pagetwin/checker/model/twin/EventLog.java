@@ -66,6 +66,10 @@ final class EventLog implements HardwareListener {
         eventsOfStep = 0;
     }
 
+    int size() {
+ return log.size() / EVENT_WORDS;
+ }
+
     boolean isEmpty() {
         return log.isEmpty();
     }

@@ -110,6 +110,11 @@ public final class Implementation {
         log.stepListener = listener;
     }
 
+    /** How many hardware events the running step has caused so far, without those of another CPU. */
+    public int loggedEvents() {
+        return log.size();
+    }
+
     /** The last step's hardware events (PTE writes, TLB flushes, tag writes). */
     public List<HardwareEvent> events() {
         return events;

@@ -126,7 +126,7 @@ class HardwareTest {
                 new Hunt(0, Stop.NEVER).design(design, Compare.REFINEMENT, search(design, PRESETS, 100_000));
 
         assertThat(cex.ops()).filteredOn(Raced.class::isInstance).hasSize(1);
-        assertThat(String.join("\n", CexText.belowHeadline(cex, RecordedRun.of(cex, design))))
+        assertThat(String.join("\n", CexText.steps(cex, RecordedRun.of(cex, design))))
                 .containsSubsequence("race=", ":write1", "env.read(", "hardware makes A v", "env.exchange(");
     }
 

@@ -48,7 +48,7 @@ class FailureAdviceTest {
         Design design = Designs.named(cex.design());
         assertThat(String.join("\n", FailureAdvice.lines(cex, RecordedRun.of(cex, design), design, file)))
                 .contains(
-                        "to open: impl/src/main/java/dev/pagetwin/impl/path/LargeSwapIn.java, which runs step 8",
+                        "to open (a guess): impl/src/main/java/dev/pagetwin/impl/path/LargeSwapIn.java, which runs step 8",
                         ROOT.resolve("checker/pagetwin")
                                 .toAbsolutePath()
                                 .normalize()

@@ -80,7 +80,7 @@ class UsersSideTest {
 
         /** The text in one line. */
         String text() {
-            List<String> lines = CexText.belowHeadline(cex, recording);
+            List<String> lines = CexText.lines(cex, recording, Colours.PLAIN);
             assertThat(lines).hasSizeLessThan(150).allMatch(line -> line.length() <= Wrap.WIDTH);
             return String.join(" ", lines).replaceAll(" +", " ");
         }
@@ -102,17 +102,14 @@ class UsersSideTest {
         Report report = Report.of("WrongKey", Compare.REFINEMENT, SWAP_OUT);
         assertThat(report.text())
                 .containsSubsequence(
-                        "prepNewPage(pfn=p0, zero=true, zeroTags=true) inherited from Mte",
                         "6 reclaim.writeback",
                         "prepareToSwap(pfn=p0, slot=s0) = true " + lineOf("WrongKey", "env().tagged"),
                         "env.readTags(pfn=p0, packed=bytes 07) " + lineOf("WrongKey", "readTags"),
                         "saved[1]: none -> bytes 07",
                         "then the checker asks: expectedTags(mm=A, va=v0, slot=s0) = false")
                 .containsOnlyOnce("expectedTags")
-                .doesNotContain("diverges");
+                .doesNotContain("prepNewPage");
         assertThat(report.html()).contains(lineOf("WrongKey", "readTags"), "saved[1]: none -&gt; bytes 07");
-        assertThat(String.join("\n", CexText.lines(report.cex(), report.recording(), Colours.PLAIN)))
-                .containsOnlyOnce("diverges at step");
     }
 
     @Test
@@ -137,7 +134,7 @@ class UsersSideTest {
                         "A v0-v15 contpte 2: PTE_CONT 3: no PTE_CONT",
                         "TLB 2: flush A v0-v15 3: flush A v0,",
                         "more objects that changed",
-                        "What should hold");
+                        "step 3 breaks BreakBeforeMake: ");
     }
 
     private static Report allocateAndFree(String design) throws Exception {

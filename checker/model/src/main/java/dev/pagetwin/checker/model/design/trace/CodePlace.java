@@ -1,5 +1,7 @@
 package dev.pagetwin.checker.model.design.trace;
 
+import java.io.UncheckedIOException;
+
 import dev.pagetwin.checker.model.twin.Thrown;
 import java.io.IOException;
 import java.io.InputStream;
@@ -22,6 +24,8 @@ import org.objectweb.asm.tree.MethodNode;
 record CodePlace(String text, boolean byUser) {
     static final CodePlace NOT_IMPLEMENTED = new CodePlace("not implemented", false);
 
+    static final String INHERITED = "inherited from ";
+
     /** The place of a call that was recorded without details. */
     static final CodePlace UNKNOWN = new CodePlace("", false);
 
@@ -37,19 +41,27 @@ record CodePlace(String text, boolean byUser) {
             }
             return isUsers(owner, design)
                     ? new CodePlace(firstLine(owner, hook), true)
-                    : new CodePlace("inherited from " + owner.getSimpleName(), false);
-        } catch (NoSuchMethodException | IOException e) {
+                    : new CodePlace(INHERITED + owner.getSimpleName(), false);
+        } catch (NoSuchMethodException e) {
             throw new IllegalStateException(e);
         }
     }
 
-    private static String firstLine(Class<?> owner, Method hook) throws IOException {
+    /** The bytecode of a class. It has no methods if its loader does not give its file. */
+    static ClassNode codeOf(Class<?> owner) {
         ClassNode type = new ClassNode();
         try (InputStream in = owner.getResourceAsStream("/" + Type.getInternalName(owner) + ".class")) {
             if (in != null) {
                 new ClassReader(in).accept(type, ClassReader.SKIP_FRAMES);
             }
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
+        return type;
+    }
+
+    private static String firstLine(Class<?> owner, Method hook) {
+        ClassNode type = codeOf(owner);
         for (MethodNode method : type.methods) {
             if (method.name.equals(hook.getName()) && method.desc.equals(Type.getMethodDescriptor(hook))) {
                 for (AbstractInsnNode instruction : method.instructions) {
@@ -82,11 +94,11 @@ record CodePlace(String text, boolean byUser) {
         return className.startsWith(CodePlace.class.getPackageName()) || className.startsWith("jdk.proxy");
     }
 
-    private static boolean isUsers(Class<?> type, Class<?> design) {
+    static boolean isUsers(Class<?> type, Class<?> design) {
         return type == design || Thrown.isForeign(type);
     }
 
-    private static String text(Class<?> type, @Nullable String file, int line) {
+    static String text(Class<?> type, @Nullable String file, int line) {
         return (file == null ? type.getSimpleName() : file) + (line > 0 ? ":" + line : "");
     }
 }

@@ -1,5 +1,7 @@
 package dev.pagetwin.checker.model.design.trace;
 
+import java.util.function.IntSupplier;
+
 import dev.pagetwin.checker.model.design.inspect.FieldValues;
 import dev.pagetwin.checker.model.twin.StepListener;
 import dev.pagetwin.impl.arch.ArchHooks;
@@ -53,6 +55,7 @@ public final class HookRecorder implements StepListener {
     /** The services that the running hook has called. */
     private List<TracedCall> services = new ArrayList<>();
 
+    private IntSupplier loggedEvents = () -> 0;
     private int unrecorded;
     private Level level = Level.NOTHING;
     private boolean inStep;
@@ -64,6 +67,11 @@ public final class HookRecorder implements StepListener {
     /** A recorder for a kernel of this size. */
     public HookRecorder(Bounds bounds) {
         this.text = new CallText(bounds);
+    }
+
+    /** Sets what counts the hardware events of the running step. */
+    public void countEventsBy(IntSupplier counter) {
+        loggedEvents = counter;
     }
 
     /** Starts to record the next step. */
@@ -156,7 +164,7 @@ public final class HookRecorder implements StepListener {
                         ending.threw(),
                         List.copyOf(services),
                         unrecorded,
-                        changes));
+ changes, inStep ? loggedEvents.getAsInt() : 0));
         return ending;
     }
 
@@ -203,6 +211,6 @@ public final class HookRecorder implements StepListener {
                 ending.threw(),
                 List.of(),
                 0,
-                List.of());
+ List.of(), inStep ? loggedEvents.getAsInt() : 0);
     }
 }

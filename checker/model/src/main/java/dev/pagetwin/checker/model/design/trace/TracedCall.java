@@ -13,6 +13,7 @@ import java.util.List;
  * @param services the services that a hook called
  * @param unrecorded the number of further service calls, as in an endless loop
  * @param changes the fields that a hook changed
+ * @param events the number of hardware events that the step had logged when the call returned
  */
 public record TracedCall(
         String name,
@@ -22,22 +23,23 @@ public record TracedCall(
         boolean threw,
         List<TracedCall> services,
         int unrecorded,
-        List<String> changes) {
+        List<String> changes,
+ int events) {
 
     /** Something that another CPU does between two calls. */
     static TracedCall ofOtherCpu(String text) {
         return new TracedCall(
-                "", text, "another CPU", /* byUser= */ false, /* threw= */ false, List.of(), 0, List.of());
-    }
-
-    /** Whether the hook called a service or changed a field. */
-    public boolean acted() {
-        return !services.isEmpty() || !changes.isEmpty();
+                "", text, "another CPU", /* byUser= */ false, /* threw= */ false, List.of(), 0, List.of(), 0);
     }
 
     /** Whether the design lacks this optional hook. */
     public boolean isMissing() {
         return place.equals(CodePlace.NOT_IMPLEMENTED.text());
+    }
+
+    /** Whether the design inherits this hook from pagetwin. */
+    public boolean isInherited() {
+        return place.startsWith(CodePlace.INHERITED);
     }
 
     /** Whether this is no call, but an event on another CPU. */

@@ -1,0 +1,111 @@
+package dev.pagetwin.checker.model.report;
+
+import java.util.Objects;
+import dev.pagetwin.checker.model.twin.Difference;
+import java.util.List;
+import dev.pagetwin.spec.op.compound.Raced;
+import dev.pagetwin.spec.op.access.Load;
+import java.util.Arrays;
+import dev.pagetwin.checker.model.twin.Divergence;
+import org.checkerframework.checker.nullness.qual.Nullable;
+import dev.pagetwin.checker.model.twin.Thrown;
+import dev.pagetwin.spec.op.catalog.Ops;
+import dev.pagetwin.spec.op.Op;
+import java.util.regex.Pattern;
+import dev.pagetwin.spec.op.access.Ldg;
+import dev.pagetwin.spec.Result;
+import java.util.regex.Matcher;
+import dev.pagetwin.checker.model.cex.Counterexample;
+
+/** Says in one sentence what a failure means for the program, such as "process A reads tag 0 at v0, but stored 1". */
+public final class FailureSentence {
+    private static final Pattern WRONG_READ = Pattern.compile("([A-Z]) reads wrong (tags|data) at (v[0-9]+)");
+    private static final Pattern LEAKED_FIELD = Pattern.compile("saved tags leak: (\\S+)");
+    private static final Pattern PROCESS = Pattern.compile("\\b[A-Z]\\b");
+    private static final Pattern DIGITS = Pattern.compile("[0-9a-f]+");
+
+    private FailureSentence() {}
+
+    /** The sentence, in lower case and without a full stop. It is about the kernel's state if no effect on the program is known. */
+    public static String of(Counterexample cex) {
+        Divergence failure = cex.divergence();
+        Counterexample.Step last = cex.steps().get(cex.steps().size() - 1);
+        String read = wrongValue(last, failure.implResult(""));
+        if (read != null) {
+            return read;
+        }
+        Counterexample.End end = cex.end();
+        if (end != null && Thrown.where(failure) == null) {
+            return ofHarm(end, failure);
+        }
+        String call = Ops.kindOf(last.op()).name();
+        if (failure.differences().isEmpty()) {
+            String rule = CexText.sentences(cex).values().stream().findFirst().orElse(String.join(", ", failure.broken()));
+            return call + " breaks a rule: " + rule.replaceFirst("\\.$", "");
+        }
+        Difference first = failure.differences().get(0);
+        String problem = Objects.requireNonNullElse(Thrown.where(failure), first.impl());
+        return switch (failure.failure()) {
+            case CRASH -> call + " does not complete: " + problem;
+            case REPRESENTATION -> call + " corrupts the kernel's state: " + problem;
+            case PROGRESS -> "after " + call + ", the kernel cannot finish its work: " + problem;
+            case DIVERGENCE, INVARIANT -> first.path().equals("result")
+                    ? call + " returns " + first.impl() + ", but must return " + first.spec()
+                    : "after " + call + ", " + first.words();
+        };
+    }
+
+    /** Describes a read that has returned another value; null for any other step. */
+    private static @Nullable String wrongValue(Counterexample.Step step, String found) {
+        String stored = step.result().text();
+        if (!DIGITS.matcher(found).matches() || !(step.result() instanceof Result.Value)) {
+            return null;
+        }
+        Op op = Raced.without(step.op());
+        if (op instanceof Ldg ldg) {
+            return reads(ldg.mm(), "tag " + found, ldg.va(), stored);
+        }
+        return op instanceof Load load ? reads(load.mm(), "the value " + found, load.va(), stored) : null;
+    }
+
+    private static String reads(Object process, String found, Object place, String stored) {
+        return "process " + process + " reads " + found + " at " + place
+                + (stored.equals("0") ? " instead of 0" : ", but stored " + stored);
+    }
+
+    private static String ofHarm(Counterexample.End end, Divergence failure) {
+        String words = end.harm().words();
+        Matcher read = WRONG_READ.matcher(words);
+        if (read.matches() && end.steps().isEmpty()) {
+            String withValues = withValues(read.group(1), read.group(2), read.group(3), failure.differences());
+            if (withValues != null) {
+                return withValues;
+            }
+        }
+        Matcher leak = LEAKED_FIELD.matcher(words);
+        return leak.matches()
+                ? "saved tags leak: no page needs " + leak.group(1) + " any more, but it is not freed"
+                : PROCESS.matcher(words).replaceFirst("process $0");
+    }
+
+    /** Returns null unless the differences leave no doubt about the page that the process reads. */
+    private static @Nullable String withValues(String process, String field, String va, List<Difference> differences) {
+        List<Difference> pages = differences.stream()
+                .filter(difference -> difference.path().matches("page p[0-9]+ / " + field))
+                .toList();
+        if (pages.size() != 1 || differences.stream().anyMatch(difference -> difference.path().startsWith("mm "))) {
+            return null;
+        }
+        String stored = pages.get(0).spec();
+        String found = pages.get(0).impl();
+        if (field.equals("data")) {
+            return reads(process, "the value " + found, va, stored);
+        }
+        int granule = Arrays.mismatch(stored.toCharArray(), found.toCharArray());
+        // A file cuts the tags of a large page short.
+        boolean isShown = granule >= 0 && granule < Math.min(stored.length(), found.length())
+                && DIGITS.matcher(stored.substring(0, granule + 1)).matches();
+        String place = stored.length() == 1 ? va : "granule " + granule + " of " + va;
+        return isShown ? reads(process, "tag " + found.charAt(granule), place, stored.substring(granule, granule + 1)) : null;
+    }
+}
