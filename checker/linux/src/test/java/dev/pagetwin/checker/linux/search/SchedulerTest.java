@@ -102,8 +102,8 @@ class SchedulerTest {
                 .replaying(FakeSearch.input("one", "setup; mmap; madvise.cold; read"))
                 .check(STEPS, Strategy.values());
         long longest = search.results.stream().mapToLong(JobResult::steps).max().orElseThrow();
-        // The rules on reclaim and mlock add 3 %, and may end with a whole job.
-        assertThat(search.count(Counter.STEPS)).isBetween(STEPS, STEPS * 103 / 100 + 2 * longest);
+        // The rules on reclaim and mlock add 2 %, and may end with a whole job.
+        assertThat(search.count(Counter.STEPS)).isBetween(STEPS, STEPS * 102 / 100 + 2 * longest);
         assertThat(search.rows()).allMatch(row -> row.run() > 0);
         assertThat(search.bugs()).isEmpty();
     }

@@ -71,7 +71,7 @@ public record SearchPlan(
                 new Share(Strategy.DIRECTED, 120, chains),
                 new Share(
                         Strategy.DIRECTED,
-                        3,
+                        2,
                         chosen.contains(Strategy.DIRECTED) ? new PagingChecks(corpus) : new RoundRobin()),
                 new Share(Strategy.REPLAY, 12, replay),
                 new Share(Strategy.FAULT_INJECTION, 10, faultInjection()),
