@@ -47,7 +47,6 @@
     <jazzer.version>0.30.0</jazzer.version>
     <jmustache.version>1.16</jmustache.version>
     <jqwik.version>1.9.3</jqwik.version>
-    <json-schema.version>1.8.2</json-schema.version>
     <jsoup.version>1.24.1</jsoup.version>
     <junit.version>5.14.5</junit.version>
     <kryo.version>5.6.2</kryo.version>
@@ -705,7 +704,6 @@
                     <!-- Of tests, which some builds leave out. -->
                     <dependency>org.assertj:assertj-core</dependency>
                     <dependency>com.tngtech.archunit:archunit</dependency>
-                    <dependency>dev.harrel:json-schema</dependency>
                     <dependency>org.jsoup:jsoup</dependency>
                     <dependency>org.junit.platform:junit-platform-launcher</dependency>
                     <!-- Writes the man pages during the build. -->

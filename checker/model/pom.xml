@@ -79,12 +79,6 @@
       <artifactId>selenium</artifactId>
       <scope>test</scope>
     </dependency>
-    <dependency>
-      <groupId>dev.harrel</groupId>
-      <artifactId>json-schema</artifactId>
-      <version>${json-schema.version}</version>
-      <scope>test</scope>
-    </dependency>
   </dependencies>
 
   <build>

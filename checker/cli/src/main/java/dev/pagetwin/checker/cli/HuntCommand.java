@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.cli;
 
+import dev.pagetwin.checker.model.report.FailureAdvice;
 import dev.pagetwin.checker.cli.options.BudgetOptions;
 import dev.pagetwin.checker.cli.options.Command;
 import dev.pagetwin.checker.cli.options.Converters;
@@ -22,7 +23,6 @@ import dev.pagetwin.checker.model.report.HuntReport;
 import dev.pagetwin.checker.model.report.Locations;
 import dev.pagetwin.checker.model.report.RecordedRun;
 import dev.pagetwin.checker.model.report.html.CexPage;
-import dev.pagetwin.checker.model.report.html.CexReportData;
 import dev.pagetwin.checker.model.report.html.RunPages;
 import dev.pagetwin.checker.model.report.html.Throughput;
 import dev.pagetwin.checker.model.twin.Compare;
@@ -158,14 +158,14 @@ final class HuntCommand extends Command {
         List<String> files = new ArrayList<>();
         if (cex != null) {
             TestResult test = ModelVerdicts.judge(new Hunted(
-                            bug.id(), /* found= */ true, cex.divergence().summary()))
-                    .withHtml(
-                            () -> CexPage.of(CexReportData.of(cex, RecordedRun.of(cex, bug.design()), caught.found())));
+                            bug.id(), /* found= */ true, cex.divergence().summary()));
             Path directory = out != null ? out : reports.html();
             Path file = directory == null ? null : directory.resolve(bug.id() + Counterexamples.ENDING);
             if (file != null && tryWrite(file, cex, reports.json())) {
                 files.add("written");
-                test = test.withCounterexample(file).withLocation(Locations.of(cex, file.toString()));
+                String replay = FailureAdvice.replayCommand(cex, bug.design(), file.toAbsolutePath().normalize().toString());
+                test = test.withCounterexample(file).withLocation(Locations.of(cex, file.toString()))
+                        .withHtml(() -> CexPage.ofFailure(cex, RecordedRun.of(cex, bug.design()), bug.design(), replay).html());
             }
             tests.add(test);
         } else if (!stop().requested()) {

@@ -2,6 +2,8 @@ package dev.pagetwin.checker.cli;
 
 import dev.pagetwin.checker.model.report.FailureSentence;
 
+import dev.pagetwin.checker.model.report.FailureAdvice;
+import java.nio.file.Files;
 import dev.pagetwin.checker.cli.options.Command;
 import dev.pagetwin.checker.cli.serve.Opening;
 import dev.pagetwin.checker.cli.serve.StepServer;
@@ -29,7 +31,6 @@ import dev.pagetwin.checker.model.report.CexText;
 import dev.pagetwin.checker.model.report.Itf;
 import dev.pagetwin.checker.model.report.RecordedRun;
 import dev.pagetwin.checker.model.report.html.CexPage;
-import dev.pagetwin.checker.model.report.html.CexReportData;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.DesignOutput;
 import java.nio.file.Path;
@@ -103,7 +104,9 @@ final class ShowCommand extends Command {
         Output.checkFile("--itf", itf);
         Output.checkFile("--c", program);
         KernelCex kernel = KernelMail.find(input.name(), input.bytes());
-        return kernel == null ? show(input.steps()) : show(kernel);
+        // The name of a bug works in any directory, as an absolute path does.
+        Path name = Files.exists(file) ? file.toAbsolutePath().normalize() : file;
+        return kernel == null ? show(input.steps(), name.toString()) : show(kernel);
     }
 
     private int serve() {
@@ -138,7 +141,7 @@ final class ShowCommand extends Command {
         return ExitCode.PASS;
     }
 
-    private int show(CexFile read) {
+    private int show(CexFile read, String name) {
         Counterexample cex = read.counterexample();
         boolean files = Stream.of(html, itf, program).anyMatch(Objects::nonNull);
         if (html == null && itf == null && (json || root().quiet() || program != null)) {
@@ -157,7 +160,8 @@ final class ShowCommand extends Command {
         if (design != null) {
             DesignOutput.show(cex.bounds(), design, cex.compare(), cex.ops());
         }
-        write(html, () -> CexPage.of(CexReportData.of(cex, recording)));
+        String replay = FailureAdvice.replayCommand(cex, design, name);
+        write(html, () -> CexPage.ofFailure(cex, recording, design, replay).html());
         write(itf, () -> Json.text(Itf.of(cex, withAllStates(cex, design, recording))) + "\n");
         write(program, () -> source);
         if (json) {

@@ -127,7 +127,7 @@ class ArchiveIT {
             assertThat(pages.getPath("dev/pagetwin/checker/model/twin/Twin.html"))
                     .content()
                     .contains("implMachine")
-                    .doesNotContain("oracle()");
+                    .doesNotContain("implementation()");
         }
     }
 

@@ -10,7 +10,6 @@ import dev.pagetwin.checker.model.report.CexText;
 import dev.pagetwin.checker.model.report.FailureAdvice;
 import dev.pagetwin.checker.model.report.RecordedRun;
 import dev.pagetwin.checker.model.report.html.CexPage;
-import dev.pagetwin.checker.model.report.html.CexReportData;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.DesignOutput;
 import java.io.IOException;
@@ -39,7 +38,8 @@ lines.addAll(CexText.steps(cex, recording));
 lines.add("");
         try {
             Counterexamples.save(file, cex);
-            AtomicFile.write(page, CexPage.of(CexReportData.of(cex, recording)).getBytes(StandardCharsets.UTF_8));
+            String replay = FailureAdvice.replayCommand(cex, design, file.toString());
+            AtomicFile.write(page, CexPage.ofFailure(cex, recording, design, replay).html().getBytes(StandardCharsets.UTF_8));
             lines.addAll(FailureAdvice.lines(cex, recording, design, file));
 lines.add("written to " + file + ", with a report in " + page.getFileName());
         } catch (IOException e) {

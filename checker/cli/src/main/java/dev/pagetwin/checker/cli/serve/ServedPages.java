@@ -1,82 +1,45 @@
 package dev.pagetwin.checker.cli.serve;
 
-import dev.pagetwin.checker.cli.site.Flowcharts;
+import dev.pagetwin.checker.model.report.FailureAdvice;
+import dev.pagetwin.checker.common.text.Phrases;
+import dev.pagetwin.checker.model.twin.Design;
+import dev.pagetwin.checker.model.cex.Counterexample;
+import dev.pagetwin.checker.model.cex.Counterexamples;
 import dev.pagetwin.checker.common.report.Templates;
-import dev.pagetwin.checker.model.cex.OpText;
-import dev.pagetwin.checker.model.report.RecordedRun;
-import dev.pagetwin.checker.model.report.diagram.Arrow;
-import dev.pagetwin.checker.model.report.diagram.ArrowTraces;
-import dev.pagetwin.checker.model.report.diagram.Diagram;
-import dev.pagetwin.checker.model.report.diagram.Projection;
-import dev.pagetwin.checker.model.report.diagram.SeenOnLinux;
 import dev.pagetwin.checker.model.report.html.CexPage;
-import dev.pagetwin.spec.Bounds;
-import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.catalog.Finishing;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.StringJoiner;
-import java.util.TreeSet;
 
 /** Renders the step-by-step page with its controls, and the part of them that depends on the current step. */
 final class ServedPages {
-    private record Drawing(String id, String title, List<String> mermaid) {}
-
     private record PageChoice(String name, boolean chosen) {}
 
     private record FailingEnding(String failure, String address) {}
 
-    private final List<Drawing> drawings;
-
-    ServedPages(Bounds bounds) {
-        Flowcharts charts = new Flowcharts(ArrowTraces.recorded(), SeenOnLinux.recorded());
-        List<Diagram> diagrams = new ArrayList<>(List.of(Diagram.SAVED_TAGS, Diagram.PTE, Diagram.PAGE, Diagram.SLOT));
-        if (bounds.cont() > 0) {
-            diagrams.add(0, Diagram.CONTPTE);
-        }
-        if (!bounds.regions().isEmpty()) {
-            diagrams.add(0, Diagram.TAG_STORAGE);
-        }
-        drawings = diagrams.stream()
-                .map(diagram -> new Drawing(
-                        diagram.id(),
-                        diagram.title(),
-                        charts.mermaid(diagram).lines().toList()))
-                .toList();
-    }
+    private ServedPages() {}
 
     /** @param error why the run lacks some steps of its address; empty if it has all */
-    String page(ChosenRun run, String error) {
-        String controls = Templates.page(
-                ServedPages.class, "controls", Map.<String, Object>of("drawings", drawings, "error", error), "");
-        RecordedRun recording = run.recording();
-        return run.hasFailed()
-                ? CexPage.served(run.counterexample(), recording, controls)
-                : CexPage.served(
-                        run.opening().designName(), run.steps(), recording, history(run.ops(), recording), controls);
+    static String page(ChosenRun run, String error) {
+        String controls = Templates.page(ServedPages.class, "controls", Map.<String, Object>of("error", error), "");
+        return report(run).withControls(controls).html();
     }
 
-    /** What each step does, and the arrows that it takes. */
-    private static List<String> history(List<Op> ops, RecordedRun recording) {
-        List<String> sentences = new ArrayList<>();
-        Projection before = Projection.of(recording, 0);
-        for (Op op : ops) {
-            Projection after = Projection.of(recording, sentences.size() + 1);
-            StringJoiner sentence = new StringJoiner(". ", "", ".").add(OpText.phrase(op));
-            for (Arrow arrow : new TreeSet<>(before.arrowsTo(after))) {
-                if (arrow.diagram() != Diagram.OVERVIEW) {
-                    sentence.add(arrow.diagram().title() + ": " + arrow.label());
-                }
-            }
-            sentences.add(sentence.toString());
-            before = after;
+    private static CexPage report(ChosenRun run) {
+        Design design = run.opening().design();
+        if (run.hasFailed()) {
+            Counterexample cex = run.counterexample();
+            String replay = FailureAdvice.replayCommand(cex, design, cex.id() + Counterexamples.ENDING);
+            return CexPage.ofFailure(cex, run.recording(), design, replay);
         }
-        return sentences;
+        String title = run.ops().isEmpty()
+                ? "An empty machine for " + run.opening().designName()
+                : "No failure in " + Phrases.count(run.ops().size(), "step") + " of " + run.opening().designName();
+        return CexPage.ofPassing(title, "by-hand", run.steps(), run.recording(), design);
     }
 
-    /** What can follow the run, and where the chosen page is after it. */
+    /** What can follow the run. */
     static String next(ChosenRun run, Surroundings near, StepQuery query) {
         Map<String, Object> model = new HashMap<>();
         model.put("failed", run.hasFailed());
@@ -86,9 +49,6 @@ final class ServedPages {
                 Surroundings.all(run.machine()).stream()
                         .map(page -> new PageChoice(page.name(), page.name().equals(near.name())))
                         .toList());
-        model.put(
-                "marks",
-                Projection.ofPage(run.recording(), near.mm(), near.va()).entrySet());
         model.put("unfinished", String.join(", ", Finishing.unfinished(run.machine())));
         if (!run.hasFailed()) {
             model.put("next", NextSteps.of(near));

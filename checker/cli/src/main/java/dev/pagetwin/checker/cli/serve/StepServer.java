@@ -13,7 +13,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import com.sun.net.httpserver.Headers;
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
-import dev.pagetwin.checker.cli.site.Flowcharts;
 import dev.pagetwin.checker.common.host.Resource;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.result.Output;
@@ -52,7 +51,6 @@ public final class StepServer implements AutoCloseable {
     private static final int SECONDS_TO_CANCEL = 3;
 
     private final Opening opening;
-    private final ServedPages pages;
     private final HttpServer server;
     private final String root;
     private final ExecutorService threads = Executors.newFixedThreadPool(THREADS);
@@ -62,7 +60,6 @@ public final class StepServer implements AutoCloseable {
         byte[] token = new byte[TOKEN_BYTES];
         new SecureRandom().nextBytes(token);
         this.opening = opening;
-        this.pages = new ServedPages(opening.bounds());
         this.server = server;
         this.root = "/" + HexFormat.of().formatHex(token) + "/";
     }
@@ -162,14 +159,7 @@ public final class StepServer implements AutoCloseable {
             case "download" -> download(exchange, replay(query));
             case "controls.js" ->
                 send(exchange, HTTP_OK, "text/javascript", Resource.text(StepServer.class, "controls.js"));
-            case "controls.css" ->
-                send(
-                        exchange,
-                        HTTP_OK,
-                        "text/css",
-                        Resource.text(Flowcharts.class, "drawing.css")
-                                + Resource.text(StepServer.class, "controls.css"));
-            case "mermaid.js" -> send(exchange, HTTP_OK, "text/javascript", Flowcharts.mermaidScript());
+            case "controls.css" -> send(exchange, HTTP_OK, "text/css", Resource.text(StepServer.class, "controls.css"));
             default ->
                 send(
                         exchange,
@@ -192,7 +182,7 @@ public final class StepServer implements AutoCloseable {
         } catch (BadInput e) {
             error = lineOf(e);
         }
-        send(exchange, HTTP_OK, HTML, pages.page(run, error));
+        send(exchange, HTTP_OK, HTML, ServedPages.page(run, error));
     }
 
     private static void download(HttpExchange exchange, ChosenRun run) throws IOException {

@@ -94,7 +94,7 @@ public record Flowcharts(ArrowTraces traces, List<SeenOnLinux> kernels) {
     }
 
     /** The script that draws them, with its licence. */
-    public static String mermaidScript() {
+    static String mermaidScript() {
         String properties = Resource.text(Flowcharts.class, "/META-INF/maven/org.webjars.npm/mermaid/pom.properties");
         String version = properties.replaceFirst("(?s).*version=(\\S+).*", "$1");
         String webjar = "/META-INF/resources/webjars/mermaid/" + version;

@@ -17,7 +17,6 @@ import dev.pagetwin.checker.model.report.diagram.Projection;
 import dev.pagetwin.checker.model.report.diagram.SeenOnLinux;
 import dev.pagetwin.checker.model.report.diagram.Sighting;
 import dev.pagetwin.checker.model.report.html.CexPage;
-import dev.pagetwin.checker.model.report.html.CexReportData;
 import dev.pagetwin.checker.model.report.html.PassingRun;
 import dev.pagetwin.spec.core.TaggedSwap;
 import dev.pagetwin.spec.op.catalog.OpKind;
@@ -29,7 +28,6 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -145,7 +143,7 @@ public final class SpecSite {
             if (bug != null && linked.contains(cex.id())) {
                 add(
                         "counterexamples/" + cex.id() + ".html",
-                        CexPage.of(CexReportData.of(cex, RecordedRun.of(cex, bug.design()))));
+                        CexPage.ofFailure(cex, RecordedRun.of(cex, bug.design()), bug.design(), "pagetwin replay " + cex.id()).html());
             }
         }
         index.put("properties", kinds.entrySet());
@@ -197,9 +195,9 @@ public final class SpecSite {
         return new OperationView(rule(trace.operation()), trace, page, steps, charts.releases(arrow, name));
     }
 
-    /** The history of the page is the run's way through one diagram. */
+    /** The remarks on the steps are the run's way through one diagram. */
     private void addTrace(String page, String title, PassingRun run, Diagram diagram) {
-        SortedMap<Integer, String> history = new TreeMap<>();
+        Map<Integer, String> remarks = new TreeMap<>();
         for (int step = 1; step <= run.steps().size(); step++) {
             String arrows =
                     Projection.of(run.recording(), step - 1).arrowsTo(Projection.of(run.recording(), step)).stream()
@@ -207,10 +205,10 @@ public final class SpecSite {
                             .map(Arrow::label)
                             .collect(Collectors.joining("; "));
             if (!arrows.isEmpty()) {
-                history.put(step, Ops.kindOf(run.steps().get(step - 1).op()) + ": " + arrows);
+                remarks.put(step, diagram.title() + ": " + arrows);
             }
         }
-        add(page, run.html(title, history));
+        add(page, run.html(title, remarks));
     }
 
     private RuleView rule(OpKind operation) {

@@ -2,8 +2,6 @@
 // Makes the step-by-step page live. The server renders everything; the steps are in the address, and nowhere else.
 (() => {
   const byId = id => document.getElementById(id);
-  const diagrams = byId("diagrams");
-  const controls = byId("controls");
   const line = byId("line");
   const next = byId("next");
   const STOPPED = "The server has stopped. Start pagetwin show --serve again, and keep the part of this address from the question mark on.";
@@ -49,17 +47,13 @@
   // ---- the run
 
   function adoptRun() {
-    const data = JSON.parse(byId("data").textContent);
-    steps = data.steps.map(([op, args]) => `${data.texts[op]} ${data.texts[args]}`.trim());
+    // The steps after a failure only explain it.
+    steps = [...document.querySelectorAll("#steps [data-line]:not(.fails ~ *)")].map(item => item.dataset.line);
     // The address keeps only what the server has accepted.
     if (byId("error").textContent) history.replaceState(null, "", address("", steps.length, {page: ""}));
     setReplacedSteps([]);
     shownQuery = location.search;
-    const operations = byId("steps").parentElement;
-    const hooks = byId("trace")?.closest("section");
-    // On a narrow screen the controls are part of the page, right below the steps.
-    document.querySelector("main").prepend(...[operations, controls, hooks, diagrams].filter(Boolean));
-    showRun(0);
+    showRun();
     if (document.activeElement === document.body) line.focus({preventScroll: true});
   }
 
@@ -71,9 +65,7 @@
       history.replaceState(null, "", "#step-" + at);
       history.pushState(null, "", response.url);
     }
-    // The controls outlive the part of the page that holds them.
-    document.body.append(controls);
-    for (const part of ["title", "header", "main", "#data"]) document.querySelector(part).replaceWith(page.querySelector(part));
+    for (const part of ["title", "header", "nav", "#detail", "#source", "#data"]) document.querySelector(part).replaceWith(page.querySelector(part));
     say("", page.getElementById("error").textContent);
     adoptRun();
   }
@@ -113,9 +105,7 @@
     offeredFor = url;
     const pages = next.querySelector("select");
     byId("page").innerHTML = pages.innerHTML;
-    byId("page-name").textContent = pages.value;
     filter();
-    markDiagrams();
   }
 
   const wordsOf = text => text.toLowerCase().split(/\s+/).filter(Boolean);
@@ -164,32 +154,6 @@
     stops[stops.indexOf(document.activeElement) + by]?.focus();
   }
 
-  // ---- diagrams
-
-  async function drawDiagrams() {
-    mermaid.initialize({
-      startOnLoad: false,
-      theme: "base",
-      themeVariables: {fontFamily: "system-ui, sans-serif", fontSize: "16px"},
-      flowchart: {nodeSpacing: 12, rankSpacing: 24, padding: 8, curve: "monotoneX"},
-    });
-    for (const figure of diagrams.querySelectorAll("figure")) {
-      figure.querySelector(".drawing").innerHTML = (await mermaid.render("svg-" + figure.id, figure.dataset.mermaid)).svg;
-    }
-    markDiagrams();
-    document.body.classList.add("drawn");
-  }
-
-  function markDiagrams() {
-    for (const figure of diagrams.querySelectorAll("figure")) {
-      const mark = [...next.querySelectorAll("data")].find(data => figure.id === "diagram-" + data.dataset.diagram);
-      // A diagram that has no part in the page would only push the others out of view.
-      figure.hidden = !mark && figure.querySelector("svg") !== null;
-      figure.querySelector("figcaption span").textContent = mark?.textContent ?? "";
-      for (const node of figure.querySelectorAll(".node")) node.classList.toggle("here", node.id.includes(`-${mark?.value}-`));
-    }
-  }
-
   // ---- search and download
 
   /** Shows the progress, and returns the other lines of the answer by their first words. */
@@ -232,21 +196,20 @@
     // A link alone would show an error as a failed download, without its reason.
     const name = (await request(url)).headers.get("Content-Disposition").split("filename=")[1];
     Object.assign(document.createElement("a"), {href: url, download: name}).click();
-    say(`To run it again: pagetwin replay ${name}, with your --design if you gave one.`);
+    say(byId("replay") ? "" : `To run it again: pagetwin replay ${name}, with your --design if you gave one.`);
   }
 
   // ---- input handling
 
   document.addEventListener("step", event => {
-    at = event.detail;
-    const item = byId("step-" + at);
-    byId("sentence").textContent = at > 0 ? document.querySelector("#history .now")?.lastChild.textContent ?? "" : "";
-    if (item) byId("steps").scrollTop = item.offsetTop - byId("steps").clientHeight / 2;
+    at = Math.min(event.detail, steps.length);
+    byId("at").textContent = at;
     enqueue(offer);
   });
   document.addEventListener("keydown", event => {
     if (event.ctrlKey || event.metaKey || event.altKey) return;
-    const choosing = event.target === line || next.contains(event.target);
+    // In the empty field, the arrow keys still move the selection.
+    const choosing = event.target === line && line.value !== "" || next.contains(event.target);
     if (event.key === "n" && !event.target.matches("input")) line.focus();
     else if (event.key === "Enter" && event.target === line) takeTyped();
     else if (event.key === "ArrowDown" && choosing) moveFocus(1);
@@ -274,7 +237,6 @@
   byId("resume").addEventListener("click", () => enqueue(resume));
   byId("download").addEventListener("click", () => enqueue(download));
   window.addEventListener("popstate", () => enqueue(() => location.search === shownQuery || load(location.href, false)));
-  document.addEventListener("DOMContentLoaded", () => drawDiagrams().catch(error => say("", "The diagrams cannot be drawn: " + error.message)));
   window.addEventListener("load", () => line.focus({preventScroll: true}));
   adoptRun();
 })();

@@ -13,7 +13,6 @@ import dev.pagetwin.checker.model.report.Itf;
 import dev.pagetwin.checker.model.report.Locations;
 import dev.pagetwin.checker.model.report.RecordedRun;
 import dev.pagetwin.checker.model.report.html.CexPage;
-import dev.pagetwin.checker.model.report.html.CexReportData;
 import dev.pagetwin.checker.model.twin.Design;
 import java.io.IOException;
 import java.util.Arrays;
@@ -57,7 +56,7 @@ final class ShowTarget implements FuzzTarget {
         switch (Math.floorMod(Arrays.hashCode(input), 3)) {
             case 0 -> text(cex, recording);
             case 1 -> documents(cex, recording);
-            default -> WellFormed.page(CexPage.of(CexReportData.of(cex, recording)), cex.title());
+            default -> WellFormed.page(CexPage.ofFailure(cex, recording, design, cex.title()).html(), null);
         }
         return true;
     }

@@ -9,16 +9,12 @@ import dev.pagetwin.checker.common.stop.Stop;
 import dev.pagetwin.checker.model.bug.SeededBug;
 import dev.pagetwin.checker.model.bug.SeededBugs;
 import dev.pagetwin.checker.model.cex.OpText;
-import dev.pagetwin.checker.model.report.diagram.DiagramState;
-import dev.pagetwin.checker.model.report.diagram.Projection;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.catalog.OpKind;
 import dev.pagetwin.spec.op.catalog.Ops;
 import dev.pagetwin.spec.op.swap.Reclaim;
-import dev.pagetwin.spec.state.MmId;
-import dev.pagetwin.spec.state.Va;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -51,27 +47,6 @@ class ChosenRunTest {
 
     private static NearestFailure search(ChosenRun run, long entries) {
         return NearestFailure.search(run, Surroundings.of(run, ""), entries, progress -> {}, Stop.NEVER);
-    }
-
-    @Test
-    void theDiagramsFollowAPageThroughSwapAndMunmap() {
-        ChosenRun run = open(null, "mmap mte=yes", "stg va=v0 tag=7", "madvise.pageout", "fork child=B");
-        assertThat(Projection.ofPage(run.recording(), MmId.of(0), Va.of(0)))
-                .containsEntry(DiagramState.SAVED_SHARED, "s4")
-                .containsEntry(DiagramState.PTE_SWAP, "A v0");
-
-        run.choose("exit mm=B", "");
-        run.choose("munmap", "");
-        assertThat(Projection.ofPage(run.recording(), MmId.of(0), Va.of(0)))
-                .containsEntry(DiagramState.SAVED_NONE, "s4")
-                .containsEntry(DiagramState.PAGE_FREE, "p0");
-    }
-
-    @Test
-    void theDiagramsShowAFoldedBlock() {
-        ChosenRun run = open(null, "mmap len=4", "store data=1");
-        assertThat(Projection.ofPage(run.recording(), MmId.of(0), Va.of(2)))
-                .containsEntry(DiagramState.CONT_FOLDED, "A v0 to v3");
     }
 
     @Test

@@ -16,7 +16,6 @@ import dev.pagetwin.checker.model.report.FailureAdvice;
 import dev.pagetwin.checker.model.report.Locations;
 import dev.pagetwin.checker.model.report.RecordedRun;
 import dev.pagetwin.checker.model.report.html.CexPage;
-import dev.pagetwin.checker.model.report.html.CexReportData;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.DesignOutput;
 import dev.pagetwin.checker.model.twin.Divergence;
@@ -79,13 +78,15 @@ return ModelVerdicts.judge(new Diverged(file.name(), sentence))
     private static TestResult write(Counterexample cex, Design design, List<String> origin, RunContext context) {
         DesignOutput.show(cex.bounds(), design, cex.compare(), cex.ops());
         RecordedRun run = RecordedRun.of(cex, design);
-        List<String> notes = new ArrayList<>(design.failureNotes(cex.bounds(), cex.compare(), cex.ops()));
+        List<String> designNotes = design.failureNotes(cex.bounds(), cex.compare(), cex.ops());
+        List<String> notes = new ArrayList<>(designNotes);
         notes.addAll(origin);
         Path file = context.out().resolve(cex.id() + Counterexamples.ENDING);
         String steps = "\n" + String.join("\n", CexText.steps(cex, run)) + "\n\n";
         String detail = steps + String.join("\n", notes);
         notes.addAll(FailureAdvice.lines(cex, run, design, file));
-        TestResult test = of(cex).withHtml(() -> CexPage.of(CexReportData.of(cex, run)));
+        String replay = FailureAdvice.replayCommand(cex, design, file.toAbsolutePath().normalize().toString());
+        TestResult test = of(cex).withHtml(() -> CexPage.ofFailure(cex, run, design, replay).withAdvice(designNotes).html());
         return context.tryWrite(() -> CexFiles.write(file, cex))
                 ? test.withDetail(steps + String.join("\n", notes))
                         .withCounterexample(file)

@@ -1,7 +1,6 @@
 package dev.pagetwin.checker.model.report;
 
 import com.google.gson.annotations.SerializedName;
-import dev.pagetwin.checker.common.report.Json;
 import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.cex.OpText;
 import dev.pagetwin.checker.model.twin.Divergence;
@@ -21,20 +20,11 @@ public record CexJson(
         String minimal,
         String source,
         List<String> description,
-        @Json.OmitNull @Nullable List<StepJson> steps,
+        List<StepJson> steps,
         DivergenceJson divergence,
         @Nullable HarmJson harm,
         String why) {
     public static CexJson of(Counterexample cex) {
-        return of(cex, cex.steps().stream().map(StepJson::of).toList());
-    }
-
-    /** For the HTML report, which has its own encoding of the steps. */
-    public static CexJson withoutSteps(Counterexample cex) {
-        return of(cex, null);
-    }
-
-    private static CexJson of(Counterexample cex, @Nullable List<StepJson> steps) {
         Counterexample.End end = cex.end();
         return new CexJson(
                 cex.id(),
@@ -47,7 +37,7 @@ public record CexJson(
                 cex.minimal().text(),
                 cex.source(),
                 cex.description(),
-                steps,
+                cex.steps().stream().map(StepJson::of).toList(),
                 DivergenceJson.of(cex.divergence()),
                 end == null ? null : HarmJson.of(cex, end),
                 cex.why());

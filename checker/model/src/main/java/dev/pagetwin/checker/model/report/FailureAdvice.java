@@ -49,13 +49,22 @@ public final class FailureAdvice {
 
     /** The line with the command that replays a file. */
     public static String replay(Counterexample cex, Design design, Path file) {
-        String line = "to replay: " + launcher() + " replay "
-                + quoted(file.toAbsolutePath().normalize());
+        return "to replay: " + replayCommand(cex, design, file.toAbsolutePath().normalize().toString());
+    }
+
+    /**
+     * The command that replays a file.
+     *
+     * @param design null if it is not at hand
+     */
+    public static String replayCommand(Counterexample cex, @Nullable Design design, String file) {
+        String command = launcher() + " replay " + quoted(file);
         if (design instanceof UserDesign own && isUsers(own)) {
-            return line + (cex.compare() == Compare.STATE ? " --strict" : "") + " --design " + quoted(own.fullName())
+            return command + (cex.compare() == Compare.STATE ? " --strict" : "") + " --design " + quoted(own.fullName())
                     + classpath(own);
         }
-        return line;
+        boolean isNamedByFile = cex.bug() != null || design != null && isOurs(design);
+        return isNamedByFile ? command : command + "  # add the options that choose " + cex.design();
     }
 
     private static boolean isUsers(Design design) {

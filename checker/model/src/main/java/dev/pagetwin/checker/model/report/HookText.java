@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.model.report;
 
+import org.checkerframework.checker.nullness.qual.Nullable;
 import dev.pagetwin.checker.model.twin.Divergence;
 
 import dev.pagetwin.checker.common.text.Phrases;
@@ -19,7 +20,7 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /** Prints the design's part in a step: its hooks, and under each the services that it called and the fields that it changed. */
-final class HookText {
+public final class HookText {
     /** A longer loop is shown by its first call, its last, and a few that are about the failure. */
     private static final int REPEATS = 4;
 
@@ -29,28 +30,56 @@ final class HookText {
 
     private final Focus focus;
     private final boolean failing;
-    private final List<String> lines = new ArrayList<>();
+    private final List<Row> rows = new ArrayList<>();
+
+    /**
+     * A call, a changed field, or a remark.
+     *
+     * @param nested whether the row belongs to the hook above it
+     * @param place the file and line of a call, or why it has none; empty for other rows
+     */
+    public record Row(boolean nested, String text, String place) {}
 
     private HookText(Focus focus, boolean failing) {
         this.focus = focus;
         this.failing = failing;
     }
 
-    /** @param failing whether this is the failing step, which also shows the service calls of inherited hooks */
+    /** The {@link #rows} as text, with each place at the right margin. */
     static List<String> lines(String indent, TracedStep step, Focus focus, Divergence failure, boolean failing) {
+        List<String> lines = new ArrayList<>();
+        for (Row row : rows(step, focus, failure, failing)) {
+            String margin = row.nested() ? indent + INDENT : indent;
+            List<String> wrapped = Wrap.words(margin + INDENT + INDENT, row.text());
+            lines.add(margin + wrapped.get(0).strip());
+            lines.addAll(wrapped.subList(1, wrapped.size()));
+            if (!row.place().isEmpty()) {
+                addPlace(lines, row.place());
+            }
+        }
+        return lines;
+    }
+
+    /**
+     * What a report shows of a step.
+     *
+     * @param failure the failure of the run; null if it passes
+     * @param failing whether this is the failing step, which also shows the service calls of inherited hooks
+     */
+    public static List<Row> rows(TracedStep step, Focus focus, @Nullable Divergence failure, boolean failing) {
         HookText text = new HookText(focus, failing);
         // The checker reads every PTE after each step, so only the failing step can have read a wrong one.
-        boolean showsReads = failing && !failure.differences().isEmpty();
+        boolean showsReads = failing && failure != null && !failure.differences().isEmpty();
         // Most hooks are optional. But a leak may show some steps after the one that should have freed something.
-        boolean showsMissing = failing || Evidence.isLeak(failure);
+        boolean showsMissing = failing || failure == null || Evidence.isLeak(failure);
         List<TracedCall> hooks = withoutRereads(step.hooks(), HookText::onlyReadsPtes).stream()
                 .filter(hook -> showsReads || !onlyReadsPtes(hook))
                 .filter(hook -> showsMissing || !hook.isMissing())
                 .filter(hook -> failing || !isRoutine(hook))
                 .toList();
-        text.abridge(indent, hooks, hook -> text.hook(indent, hook, /* withServices= */ !onlyReadsPtes(hook)));
-        text.queries(indent, step.queries());
-        return text.lines;
+        text.abridge(/* nested= */ false, hooks, hook -> text.hook(hook, /* withServices= */ !onlyReadsPtes(hook)));
+        text.queries(step.queries());
+        return text.rows;
     }
 
     /** Whether a hook that the design inherits has run none of the design's code, and changed none of its fields. */
@@ -77,7 +106,7 @@ final class HookText {
                 && hook.services().stream().allMatch(HookText::readsPte);
     }
 
-    private void queries(String indent, List<TracedCall> queries) {
+    private void queries(List<TracedCall> queries) {
         List<TracedCall> shown = Stream.concat(
                         queries.stream().filter(TracedCall::threw),
                         queries.stream().filter(query -> focus.isAbout(query.text())))
@@ -85,31 +114,31 @@ final class HookText {
                 .limit(QUERIES_SHOWN)
                 .toList();
         if (!shown.isEmpty()) {
-            lines.add(indent + "then the checker asks:");
-            shown.forEach(query -> hook(indent, query, /* withServices= */ true));
+            rows.add(new Row(/* nested= */ false, "then the checker asks:", ""));
+            shown.forEach(query -> hook(query, /* withServices= */ true));
         }
     }
 
-    private void hook(String indent, TracedCall hook, boolean withServices) {
-        call(indent, hook.text(), hook.place());
-        String inner = indent + INDENT;
+    private void hook(TracedCall hook, boolean withServices) {
+        rows.add(new Row(/* nested= */ false, hook.text(), hook.place()));
         if (withServices
                 && (failing || hook.byUser() || hook.services().stream().anyMatch(TracedCall::byUser))) {
-            abridge(
-                    inner,
-                    withoutRereads(hook.services(), HookText::readsPte),
-                    service -> call(inner, (service.isOfOtherCpu() ? "" : "env.") + service.text(), service.place()));
+            abridge(/* nested= */ true, withoutRereads(hook.services(), HookText::readsPte), this::service);
         }
-        leftOut(inner, hook.unrecorded(), "more service call");
+        leftOut(/* nested= */ true, hook.unrecorded(), "more service call");
         hook.changes().stream()
                 .sorted(Comparator.comparing(change -> !focus.isAboutField(change)))
                 .limit(CHANGES_SHOWN)
-                .forEach(change -> wrap(inner, change));
-        leftOut(inner, hook.changes().size() - CHANGES_SHOWN, "more changed value");
+                .forEach(change -> rows.add(new Row(/* nested= */ true, change, "")));
+        leftOut(/* nested= */ true, hook.changes().size() - CHANGES_SHOWN, "more changed value");
+    }
+
+    private void service(TracedCall service) {
+        rows.add(new Row(/* nested= */ true, (service.isOfOtherCpu() ? "" : "env.") + service.text(), service.place()));
     }
 
     /** Prints the calls, but not every round of a loop. */
-    private void abridge(String indent, List<TracedCall> calls, Consumer<TracedCall> print) {
+    private void abridge(boolean nested, List<TracedCall> calls, Consumer<TracedCall> print) {
         Map<List<String>, List<Integer>> alike = new HashMap<>();
         for (int i = 0; i < calls.size(); i++) {
             alike.computeIfAbsent(path(calls.get(i)), key -> new ArrayList<>()).add(i);
@@ -127,7 +156,7 @@ final class HookText {
         }
         int next = 0;
         for (int i : shown) {
-            leftOut(indent, i - next, "similar call");
+            leftOut(nested, i - next, "similar call");
             print.accept(calls.get(i));
             next = i + 1;
         }
@@ -141,9 +170,7 @@ final class HookText {
                 .toList();
     }
 
-    /** Prints a call with its place at the right margin. */
-    private void call(String indent, String text, String place) {
-        wrap(indent, text);
+    private static void addPlace(List<String> lines, String place) {
         if (lines.get(lines.size() - 1).length() + INDENT.length() + place.length() > Wrap.WIDTH) {
             lines.add("");
         }
@@ -151,15 +178,9 @@ final class HookText {
         lines.add(last + " ".repeat(Math.max(0, Wrap.WIDTH - last.length() - place.length())) + place);
     }
 
-    private void wrap(String indent, String text) {
-        List<String> wrapped = Wrap.words(indent + INDENT + INDENT, text);
-        lines.add(indent + wrapped.get(0).strip());
-        lines.addAll(wrapped.subList(1, wrapped.size()));
-    }
-
-    private void leftOut(String indent, int count, String noun) {
+    private void leftOut(boolean nested, int count, String noun) {
         if (count > 0) {
-            lines.add(indent + "... " + Phrases.count(count, noun));
+            rows.add(new Row(nested, "... " + Phrases.count(count, noun), ""));
         }
     }
 }

@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.model.report;
 
+import java.util.stream.IntStream;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Collectors;
@@ -16,7 +17,7 @@ public record Lane(LaneKind kind, String name, List<Change> changes) {
     /** Whether the implementation ever differs from the specification. */
     boolean differs() {
         return changes.stream()
-                .flatMap(change -> change.attributes().stream())
+                .flatMap(change -> change.after().stream())
                 .anyMatch(attribute -> attribute.impl() != null);
     }
 
@@ -27,11 +28,14 @@ public record Lane(LaneKind kind, String name, List<Change> changes) {
         return kept.isEmpty() ? Optional.empty() : Optional.of(new Lane(kind, name, kept));
     }
 
-    /** The attributes that changed at a step. */
-    public record Change(int step, List<Attribute> attributes) {
-        /** The change as one line. */
-        public String text() {
-            return attributes.stream().map(Attribute::text).collect(Collectors.joining(", "));
+    /** All attributes of the object, before and after a step that has changed some. */
+    public record Change(int step, List<Attribute> before, List<Attribute> after) {
+        /** The attributes that changed, as one line. */
+        String text() {
+            return IntStream.range(0, after.size())
+                    .filter(i -> !after.get(i).equals(before.get(i)))
+                    .mapToObj(i -> after.get(i).text())
+                    .collect(Collectors.joining(", "));
         }
     }
 
@@ -43,7 +47,7 @@ public record Lane(LaneKind kind, String name, List<Change> changes) {
      */
     public record Attribute(String spec, @Nullable String impl) {
         /** The value, or both values if they differ. */
-        public String text() {
+        String text() {
             return impl == null ? spec : "[spec " + spec + " | impl " + impl + "]";
         }
     }

@@ -1,12 +1,11 @@
 package dev.pagetwin.checker.model.report;
 
-import dev.pagetwin.checker.common.result.Output;
 
 /** The type of object that a timeline follows. */
 public enum LaneKind {
-    MM("address space"),
+    MM("process"),
     CALL("call in progress"),
-    PTE("page table entry"),
+    PTE("PTE"),
     PAGE("page frame"),
     SLOT("swap slot"),
     SAVED_TAGS("saved tags"),
@@ -25,11 +24,6 @@ public enum LaneKind {
 
     LaneKind(String words) {
         this.words = words;
-    }
-
-    /** A one-word identifier for JSON. */
-    public String id() {
-        return Output.lower(this).replace('_', '-');
     }
 
     /** The display name. */

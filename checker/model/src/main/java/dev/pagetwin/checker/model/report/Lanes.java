@@ -24,9 +24,13 @@ public final class Lanes {
 
     /** An object's attributes in specification and implementation. */
     private record Held(List<String> spec, @Nullable List<String> impl) {
-        Attribute attribute(int i) {
-            String same = spec.get(i);
-            return new Attribute(same, impl == null || impl.get(i).equals(same) ? null : impl.get(i));
+        List<Attribute> attributes() {
+            List<Attribute> attributes = new ArrayList<>();
+            for (int i = 0; i < spec.size(); i++) {
+                String same = spec.get(i);
+                attributes.add(new Attribute(same, impl == null || impl.get(i).equals(same) ? null : impl.get(i)));
+            }
+            return attributes;
         }
 
         boolean split() {
@@ -63,7 +67,7 @@ public final class Lanes {
     }
 
     /** A sentence on the states and timelines that a report leaves out; empty if there are none. */
-    public static String leftOut(RecordedRun recording, int hiddenLanes) {
+    private static String leftOut(RecordedRun recording, int hiddenLanes) {
         List<String> parts = new ArrayList<>();
         if (recording.firstStep() > 0) {
             parts.add("the changes before step " + (recording.firstStep() + 1));
@@ -105,9 +109,10 @@ public final class Lanes {
         Map<LaneKind.Key, Boolean> split = new LinkedHashMap<>();
         for (RecordedRun.Frame frame : frames.subList(1, frames.size())) {
             view.apply(frame).forEach((lane, now) -> {
-                List<Attribute> attributes = changes(before.getOrDefault(lane, now), now);
-                if (!attributes.isEmpty()) {
-                    found.computeIfAbsent(lane, name -> new ArrayList<>()).add(new Change(frame.step(), attributes));
+                Held old = before.getOrDefault(lane, now);
+                if (!old.equals(now) && !old.attributes().equals(now.attributes())) {
+                    found.computeIfAbsent(lane, name -> new ArrayList<>())
+                            .add(new Change(frame.step(), old.attributes(), now.attributes()));
                 }
                 split.merge(lane, now.split(), Boolean::logicalOr);
                 before.put(lane, now);
@@ -149,15 +154,5 @@ public final class Lanes {
         ContpteLanes.blocks(frame)
                 .forEach((block, bits) -> held.put(LaneKind.CONTPTE.named(block), new Held(List.of(bits), null)));
         return held;
-    }
-
-    private static List<Attribute> changes(Held old, Held now) {
-        List<Attribute> changes = new ArrayList<>();
-        for (int i = 0; i < now.spec().size(); i++) {
-            if (!old.attribute(i).equals(now.attribute(i))) {
-                changes.add(now.attribute(i));
-            }
-        }
-        return changes;
     }
 }

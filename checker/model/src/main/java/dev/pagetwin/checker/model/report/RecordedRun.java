@@ -14,7 +14,6 @@ import dev.pagetwin.spec.Accounting;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.monitor.HardwareEvent;
-import dev.pagetwin.spec.monitor.Monitor;
 import dev.pagetwin.spec.op.Op;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -29,7 +28,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param frames the states at boot, then after each step; for a large run, only after the last steps
  * @param divergence the failure, or null if the replay passed
  * @param focus the steps and objects that matter
- * @param calls the design's part in each step of the focus that calls it, by step number
+ * @param calls the design's part in each step that calls it, by step number; of the steps without a frame, only those of the focus
  * @param progressCheck the further steps in which the progress check found a user's design stuck or leaking
  */
 public record RecordedRun(
@@ -48,7 +47,6 @@ public record RecordedRun(
      * @param spec the specification's state
      * @param impl the implementation's state, or null if unreadable
      * @param implOnly implementation-only state; empty if unreadable
-     * @param applied how often the precondition of each invariant and {@link Monitor} was met so far, by name
      * @param events the hardware events of the step
      */
     public record Frame(
@@ -56,7 +54,6 @@ public record RecordedRun(
             Side spec,
             @Nullable Side impl,
             ImplOnlyState implOnly,
-            Map<String, Long> applied,
             List<HardwareEvent> events) {}
 
     /** A state and its reference counts. */
@@ -115,8 +112,8 @@ public record RecordedRun(
                 frames.add(frame(traced, step));
             }
             Op op = ops.get(step++);
-            HookRecorder.Level level =
-                    focus.steps().contains(step) ? HookRecorder.Level.DETAILS : HookRecorder.Level.NOTHING;
+            boolean isShown = step > firstFrame || focus.steps().contains(step);
+            HookRecorder.Level level = isShown ? HookRecorder.Level.DETAILS : HookRecorder.Level.NOTHING;
             TracedStep stepCalls = traced.step(op, ops.size(), step == ops.size() ? HookRecorder.Level.QUERIES : level);
             if (!stepCalls.equals(TracedStep.EMPTY)) {
                 calls.put(step, stepCalls);
@@ -129,7 +126,6 @@ public record RecordedRun(
     private static Frame frame(TracedTwin traced, int step) {
         Twin twin = traced.twin();
         Machine spec = twin.machine();
-        Map<String, Long> applied = twin.oracle().applied();
         Side specSide = new Side(spec, Accounting.of(spec));
         Side impl = traced.unlessItThrows(
                 () -> new Side(twin.implMachine(), twin.implementation().accounting(spec)));
@@ -145,7 +141,6 @@ public record RecordedRun(
                 specSide,
                 Objects.equals(specSide, impl) ? specSide : impl,
                 implOnly,
-                applied,
                 twin.implementation().events());
     }
 

@@ -14,14 +14,12 @@ import dev.pagetwin.spec.monitor.Monitors;
 import dev.pagetwin.spec.op.compound.Bulk;
 import java.util.ArrayList;
 import java.util.EnumMap;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.IntConsumer;
-import java.util.function.ObjLongConsumer;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import org.checkerframework.checker.nullness.qual.Nullable;
@@ -178,12 +176,6 @@ public final class Oracle {
         return invariants[invariant];
     }
 
-    /** How often the precondition of each invariant and monitor was met, by name. */
-    public Map<String, Long> applied() {
-        Map<String, Long> counts = new HashMap<>();
-        forEachCount(counts::put);
-        return counts;
-    }
 
     /**
      * One bit for each of {@link Monitors#ALL} whose precondition the last events met, and then one for each of {@link
@@ -203,16 +195,12 @@ public final class Oracle {
 
     /** Reports the coverage counts. */
     void report(Observer observer) {
-        forEachCount(observer::judged);
-        blocks.forEach(observer::changed);
-    }
-
-    private void forEachCount(ObjLongConsumer<String> visitor) {
         for (int i = 0; i < invariants.length; i++) {
-            visitor.accept(Invariants.ALL.get(i).name(), invariants[i]);
+            observer.judged(Invariants.ALL.get(i).name(), invariants[i]);
         }
         for (int i = 0; i < monitors.length; i++) {
-            visitor.accept(Monitors.ALL.get(i).name(), monitors[i]);
+            observer.judged(Monitors.ALL.get(i).name(), monitors[i]);
         }
+        blocks.forEach(observer::changed);
     }
 }

@@ -135,16 +135,6 @@ public final class Twin {
     }
 
     /**
-     * The counts of how often each property has applied.
-     *
-     * @hidden
-     */
-    @API(status = API.Status.INTERNAL)
-    public Oracle oracle() {
-        return oracle;
-    }
-
-    /**
      * How the two sides are compared.
      *
      * @hidden

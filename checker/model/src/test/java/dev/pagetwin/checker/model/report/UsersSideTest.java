@@ -10,7 +10,6 @@ import dev.pagetwin.checker.model.cex.Texts;
 import dev.pagetwin.checker.model.design.CompiledDesigns;
 import dev.pagetwin.checker.model.design.UserDesign;
 import dev.pagetwin.checker.model.report.html.CexPage;
-import dev.pagetwin.checker.model.report.html.CexReportData;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
 import java.io.IOException;
@@ -67,7 +66,7 @@ class UsersSideTest {
                         + 1);
     }
 
-    private record Report(Counterexample cex, RecordedRun recording) {
+    private record Report(Counterexample cex, RecordedRun recording, Design design) {
         static Report of(String name, Compare compare, String steps) throws Exception {
             Design design = UserDesign.load("example." + name, List.of(classes));
             Counterexample cex = CompiledDesigns.run(design, compare, steps);
@@ -75,7 +74,7 @@ class UsersSideTest {
             assertThat(Texts.clean(recording.divergence()))
                     .as("recording changes nothing")
                     .isEqualTo(cex.divergence());
-            return new Report(cex, recording);
+            return new Report(cex, recording, design);
         }
 
         /** The text in one line. */
@@ -86,7 +85,7 @@ class UsersSideTest {
         }
 
         String html() {
-            return CexPage.of(CexReportData.of(cex, recording));
+            return CexPage.ofFailure(cex, recording, design, "").html();
         }
     }
 
@@ -188,6 +187,6 @@ class UsersSideTest {
                 .doesNotContain("slot=s4)");
         assertThat(report.html())
                 .hasSizeLessThan(150_000)
-                .contains("saved[1001]: none", "Left out: the changes before step");
+                .contains("saved[1001]: none", "Not recorded for this step.");
     }
 }

@@ -13,7 +13,6 @@ import dev.pagetwin.spec.state.Pte;
 import dev.pagetwin.spec.state.SlotId;
 import dev.pagetwin.spec.state.Va;
 import java.util.ArrayList;
-import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -68,52 +67,6 @@ public final class Projection {
         return m.bounds().cont() > 0 ? of(m, frame.implOnly().words()) : of(m);
     }
 
-    /**
-     * Where one page is at the end of a run: the name of its PTE, frame, swap slot and blocks, by their states. The frame and the
-     * slot are the last ones that the address has had, so that it shows what became of them.
-     */
-    public static Map<DiagramState, String> ofPage(RecordedRun run, MmId mm, Va va) {
-        RecordedRun.Frame end = run.after(run.lastStep());
-        Machine m = end.spec().machine();
-        Map<DiagramState, String> objects = new EnumMap<>(DiagramState.class);
-        objects.put(m.alive(mm) ? pte(m.mm(mm), va) : DiagramState.PTE_NONE, mm + " " + va);
-
-        Pfn frame = null;
-        SlotId slot = null;
-        for (RecordedRun.Frame earlier : run.frames()) {
-            PagePlace place = PagePlace.of(earlier.spec().machine(), mm, va);
-            if (place.frame() != null) {
-                frame = place.frame();
-            }
-            if (place.slot() != null) {
-                slot = place.slot();
-            }
-        }
-        if (slot != null) {
-            objects.put(slot(m, slot), slot.symbol());
-            objects.put(savedTags(m, slot), slot.symbol());
-        }
-        if (frame != null) {
-            putIfShown(objects, page(m, frame), frame.symbol());
-            Pfn block = m.region(frame) == null ? m.blockAround(frame) : m.block(frame);
-            if (block != null) {
-                objects.put(tagStorage(m, block), block.symbol());
-            }
-        }
-
-        int size = m.bounds().cont();
-        Va first = Va.of(va.index() & -size);
-        if (size > 0 && m.bounds().inRange(first, size)) {
-            List<Va> block = m.bounds().vaIds().subList(first.index(), first.index() + size);
-            putIfShown(
-                    objects,
-                    contpte(m, mm, block, end.implOnly().words()),
-                    mm + " " + first + " to " + first.plus(size - 1)
-                            + (isTorn(end, mm, va) ? ", with PTE_CONT in only a part" : ""));
-        }
-        return objects;
-    }
-
     /** Whether the implementation has set {@code PTE_CONT} in some, but not all, PTEs of an address's contpte block. */
     public static boolean isTorn(RecordedRun.Frame frame, MmId mm, Va va) {
         int size = frame.spec().machine().bounds().cont();
@@ -123,12 +76,6 @@ public final class Projection {
                 .filter(PteCodec::isCont)
                 .count();
         return marked > 0 && marked < size;
-    }
-
-    private static void putIfShown(Map<DiagramState, String> objects, @Nullable DiagramState state, String name) {
-        if (state != null) {
-            objects.put(state, name);
-        }
     }
 
     /** The arrow of each object whose state differs in {@code after}, a machine of the same size. */

@@ -5,302 +5,198 @@ import dev.pagetwin.checker.common.report.Templates;
 import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.cex.OpText;
+import dev.pagetwin.checker.model.design.UserDesign;
+import dev.pagetwin.checker.model.design.trace.TracedStep;
 import dev.pagetwin.checker.model.report.CexText;
-import dev.pagetwin.checker.model.report.Lane;
-import dev.pagetwin.checker.model.report.Lanes;
+import dev.pagetwin.checker.model.report.FailureAdvice;
+import dev.pagetwin.checker.model.report.HookText;
 import dev.pagetwin.checker.model.report.RecordedRun;
-import dev.pagetwin.checker.model.report.StepsText;
+import dev.pagetwin.checker.model.report.html.SourceExcerpts.Piece;
+import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.Difference;
 import dev.pagetwin.checker.model.twin.Divergence;
-import dev.pagetwin.checker.model.twin.FailureClass;
-import dev.pagetwin.checker.model.twin.Thrown;
+import dev.pagetwin.spec.Result;
+import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.catalog.Ops;
 import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
-import java.util.Objects;
-import java.util.TreeMap;
 import java.util.stream.Collectors;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Renders a counterexample as a self-contained HTML report, readable offline and without JavaScript. The script adds
- * stepping, driven by the embedded JSON.
+ * Renders a run as one screen in one HTML file: the verdict, the steps, and the hook calls, state and source of the selected step.
+ * The template has everything but the state, which {@code cex.js} draws from {@link StateData}.
  */
 public final class CexPage {
-    /** The number of final steps in the static HTML; the script renders earlier ones. */
-    static final int WINDOW = 80;
+    /** More would push the hook calls out of view. The table of the state marks the others too. */
+    private static final int DIFFERENCES_SHOWN = 3;
 
-    /** More would push the steps out of view. The table of the state has all. */
-    private static final int DIFFERENCES_SHOWN = 4;
+    private record HookRow(boolean nested, String text, List<Piece> place) {}
 
-    private final CexReportData report;
-    private final int last;
-    private final int first;
+    private final RecordedRun recording;
+    private final @Nullable Design design;
+    private final SourceExcerpts sources;
+    private final List<Map<String, Object>> steps = new ArrayList<>();
+    private final List<List<Piece>> advice = new ArrayList<>();
+    private final Map<String, Object> model = new HashMap<>();
 
-    /** The step of the first recorded state. */
-    private final int statesFrom;
-
-    private CexPage(CexReportData report) {
-        this.report = report;
-        this.last = report.steps();
-        this.statesFrom = report.recording().firstStep();
-        this.first = Math.max(Math.max(1, Math.min(last, statesFrom + 1)), last - WINDOW + 1);
+    private CexPage(RecordedRun recording, @Nullable Design design) {
+        this.recording = recording;
+        this.design = design;
+        this.sources = new SourceExcerpts(design);
     }
 
     /**
-     * Renders the HTML report. Deterministic.
+     * The page of a failure.
      *
-     * @throws IllegalArgumentException if the data has no counterexample
+     * @param design the design that was recorded; null if the recording has only the specification's states
+     * @param replay the command that replays the failure
      */
-    public static String of(CexReportData report) {
-        CexPage page = new CexPage(report);
-        Counterexample cex = report.cex();
-        if (cex == null) {
-            throw new IllegalArgumentException("the run has no failure");
-        }
-        return page.render(page.failure(cex));
+    public static CexPage ofFailure(Counterexample cex, RecordedRun recording, @Nullable Design design, String replay) {
+        CexPage page = new CexPage(recording, design);
+        page.addVerdict(cex, replay);
+        page.addSteps(cex);
+        page.addBackground(cex);
+        return design == null ? page : page.withAdvice(FailureAdvice.source(cex, recording, design));
     }
 
-    /** Renders a run without a failure. */
-    static String ofTrace(CexReportData report, String title, Map<String, String> about) {
-        return new CexPage(report)
-                .render(Map.of(
-                        "failure",
-                        false,
-                        "design",
-                        "the reference implementation",
-                        "title",
-                        title,
-                        "about",
-                        about.entrySet()));
+    /** The page of steps on which a design agrees with the specification. */
+    public static CexPage ofPassing(
+            String title, String preset, List<Counterexample.Step> steps, RecordedRun recording, Design design) {
+        CexPage page = new CexPage(recording, design);
+        page.model.put("failure", false);
+        page.model.put("title", title);
+        page.model.put("about", CexText.aboutMachine(preset, recording.after(0).spec().machine().bounds()).entrySet());
+        steps.forEach(page::addTaken);
+        return page;
     }
 
-    /** Renders a failure for a server, which adds the HTML of its controls. */
-    public static String served(Counterexample cex, RecordedRun recording, String controls) {
-        CexPage page = new CexPage(CexReportData.served(cex, cex.steps(), recording, List.of()));
-        Map<String, Object> model = page.failure(cex);
+    /** Adds lines above the source. The first place that any advice names is shown and marked at first. */
+    public CexPage withAdvice(List<String> lines) {
+        lines.forEach(line -> advice.add(sources.link(line.strip())));
+        return this;
+    }
+
+    /** Adds a remark to some steps, by their numbers from 1. */
+    CexPage withRemarks(Map<Integer, String> remarks) {
+        remarks.forEach((number, remark) -> steps.get(number - 1).put("remark", remark));
+        return this;
+    }
+
+    /** Makes this the live page, by the HTML of a server's controls. */
+    public CexPage withControls(String controls) {
         model.put("controls", controls);
-        return page.render(model);
+        return this;
     }
 
-    /**
-     * Renders steps that pass for a server, which adds the HTML of its controls.
-     *
-     * @param history a sentence for each step
-     */
-    public static String served(
-            String design,
-            List<Counterexample.Step> steps,
-            RecordedRun recording,
-            List<String> history,
-            String controls) {
-        List<History.Sentence> sentences = new ArrayList<>();
-        history.forEach(text -> sentences.add(new History.Sentence(sentences.size() + 1, text)));
-        Map<String, Object> model = new HashMap<>();
-        model.put("failure", false);
-        model.put("design", design);
-        model.put(
-                "title", steps.isEmpty() ? "An empty machine" : "No failure in " + Phrases.count(steps.size(), "step"));
-        model.put(
-                "about",
-                CexText.aboutMachine(
-                                "by-hand", recording.after(0).spec().machine().bounds())
-                        .entrySet());
-        model.put("controls", controls);
-        return new CexPage(CexReportData.served(null, steps, recording, sentences)).render(model);
+    /** Renders the page. The result depends only on the run and on the design's source files. */
+    public String html() {
+        model.put("steps", steps);
+        model.put("advice", advice);
+        model.put("excerpts", sources.read());
+        model.put("hasHooks", design instanceof UserDesign);
+        model.put("data", Templates.data(StateData.of(recording)));
+        return Templates.page(CexPage.class, "cex", model, "cex.js", "cex.css");
     }
 
-    private Map<String, Object> failure(Counterexample cex) {
-        Map<String, Object> model = new HashMap<>();
+    private void addVerdict(Counterexample cex, String replay) {
+        Divergence failure = cex.divergence();
         model.put("failure", true);
-        model.put("title", cex.isUntitled() ? "A failure of " + cex.design() : cex.title());
-        model.put("id", cex.id());
-        model.put("verdict", verdict(cex));
-        List<Difference> differences = cex.divergence().differences();
-        int moreDifferences = differences.size() - DIFFERENCES_SHOWN;
-        model.put(
-                "differences",
-                differences.stream()
-                        .limit(DIFFERENCES_SHOWN)
-                        .map(Difference::brief)
-                        .toList());
-        model.put("moreDifferences", moreDifferences > 0 ? Phrases.count(moreDifferences, "more difference") : "");
-        model.put("where", Objects.requireNonNullElse(Thrown.where(cex.divergence()), ""));
-        model.put("hasTrace", statesFrom > 0 || !report.recording().calls().isEmpty());
-        model.put("trace", StepsText.lines(cex, report.recording()));
-        model.put("why", cex.why());
-        model.put("expected", CexText.sentences(cex).entrySet());
-        model.put("rationales", CexText.rationales(cex).entrySet());
-        model.put("description", paragraphs(cex));
-        model.put("again", replayNote(cex));
-        model.put("about", CexText.about(cex).entrySet());
-        model.put("found", report.found().stream().map(OpText::of).toList());
-        model.put("removed", report.found().isEmpty() ? "" : removed(cex));
-        model.put("minimal", cex.minimal().text());
-        model.put("involved", String.join(", ", History.involved(cex)));
-        return model;
+        model.put("title", failure.summary());
+        model.put("replay", replay);
+        model.put("warning", warning(failure));
+        Map<String, String> sentences = CexText.sentences(cex);
+        model.put("broken", failure.broken().stream().map(rule -> Map.entry(rule, sentences.getOrDefault(rule, ""))).toList());
+        List<Difference> differences = failure.differences();
+        model.put("differences", differences.stream().limit(DIFFERENCES_SHOWN).map(Difference::brief).toList());
+        int more = differences.size() - DIFFERENCES_SHOWN;
+        model.put("moreDifferences", more > 0 ? Phrases.count(more, "more difference") : "");
     }
 
-    private String render(Map<String, Object> heading) {
-        Map<String, Object> model = new HashMap<String, Object>(heading);
-        model.put("last", last);
-        model.put("first", first);
-        model.put("cut", first > statesFrom + 1);
-        model.put("lanesLeftOut", Lanes.leftOut(report.recording(), report.hiddenLanes()));
-        int moreFields = report.states().leftOut();
-        model.put("moreFields", moreFields > 0 ? Phrases.count(moreFields, "more field") : "");
-        model.put(
-                "history",
-                report.history().stream()
-                        .filter(sentence -> sentence.step() >= first)
-                        .toList());
-        model.put("steps", steps());
-        model.put("lanes", lanes());
-        model.put("changed", parts(true));
-        model.put("unchanged", parts(false));
-        model.put("whole", report.states().whole());
-        List<List<EnabledOps>> enabled = report.possible();
-        model.put("enabled", enabled.isEmpty() ? List.of() : enabled.get(enabled.size() - 1));
-        model.put("counted", !report.possible().isEmpty());
-        model.put("most", EnabledOps.MAX);
-        model.put("properties", properties());
-        model.put("unexercised", report.unexercised());
-        model.put("data", Templates.data(CexReportJson.of(report)));
-        return Templates.page(CexPage.class, "cex", model, "cex.js");
-    }
-
-    private static String verdict(Counterexample cex) {
-        Divergence end = cex.divergence();
-        String atStep = end.failure() == FailureClass.INVARIANT ? " an invariant at step " : " at step ";
-        String breaks = end.broken().isEmpty() ? "" : " and breaks " + String.join(", ", end.broken());
-        // A bug of the specification ends a run as an internal error, and gets no page.
-        return "The implementation is wrong: it " + (end.failure() == FailureClass.REPRESENTATION ? "is " : "")
-                + end.failure().verdict() + atStep + end.step() + breaks;
-    }
-
-    /** A warning if the replay differs from the recorded failure; otherwise empty. */
-    private String replayNote(Counterexample cex) {
-        Divergence now = report.recording().divergence();
-        if (CexReportJson.matchesRecording(cex, report.recording())) {
+    /** Says so if the states are not those of the failure; otherwise empty. */
+    private String warning(Divergence recorded) {
+        if (design == null) {
+            return "Shown as recorded, not replayed: the states are the specification's. Give show the design to see its own.";
+        }
+        Divergence now = recording.divergence();
+        if (now != null && now.step() == recorded.step() && now.failure() == recorded.failure()) {
             return "";
         }
-        return "On replay, " + (now == null ? "the implementation matches the specification" : "it " + now.summary())
-                + ".";
+        return "On replay, " + (now == null ? "the implementation matches the specification" : "it " + now.summary()) + ".";
     }
 
-    // ---- steps and timelines
+    private void addBackground(Counterexample cex) {
+        // The title and the description of a new file only repeat its steps.
+        String description = cex.description().stream().map(String::strip).collect(Collectors.joining(" "));
+        model.put("subject", cex.isUntitled() ? "" : cex.title());
+        model.put("description", cex.isUntitled() ? "" : description);
+        model.put("why", cex.why());
+        model.put("rationales", CexText.rationales(cex).entrySet());
+        model.put("about", CexText.about(cex).entrySet());
+    }
 
-    private List<Map<String, Object>> steps() {
-        List<Map<String, Object>> rows = new ArrayList<>();
-        for (int step = first; step <= last; step++) {
-            Counterexample.Step taken = report.taken().get(step - 1);
-            Map<String, Object> row = new HashMap<>();
-            row.put("n", step);
-            row.put("op", Ops.kindOf(taken.op()).name());
-            row.put("args", OpText.args(taken.op()));
-            row.put("result", taken.result().text());
-            Counterexample cex = report.cex();
-            row.put("impl", cex != null && step == last ? cex.divergence().implResult("") : "");
-            rows.add(row);
+    private void addSteps(Counterexample cex) {
+        int failing = cex.steps().size();
+        cex.steps().subList(0, failing - 1).forEach(this::addTaken);
+        Counterexample.Step last = cex.steps().get(failing - 1);
+        Map<String, Object> failed = addStep(last.op(), callsOfNextStep(), /* fails= */ true);
+        String expected = last.result().text();
+        String found = cex.divergence().implResult(expected);
+        failed.put("result", found.equals(expected) ? shown(last.result()) : found + ", expected " + expected);
+
+        for (RecordedRun.LaterStep later : recording.progressCheck()) {
+            addStep(later.op(), later.calls(), /* fails= */ false);
         }
-        return rows;
-    }
-
-    private List<Map<String, Object>> lanes() {
-        List<Map<String, Object>> rows = new ArrayList<>();
-        for (Lane lane : report.lanes()) {
-            Map<Integer, Lane.Change> changes = new LinkedHashMap<>();
-            lane.changes().forEach(change -> changes.put(change.step(), change));
-            List<Map<String, Object>> cells = new ArrayList<>();
-            int gap = 0;
-            for (int step = first; step <= last; step++) {
-                Lane.Change change = changes.get(step);
-                if (change == null) {
-                    gap++;
-                    continue;
-                }
-                gap(gap, cells);
-                gap = 0;
-                cells.add(Map.of("gap", false, "attributes", change.attributes()));
-            }
-            gap(gap, cells);
-            rows.add(Map.of("name", lane.name(), "kind", lane.kind().words(), "cells", cells));
-        }
-        return rows;
-    }
-
-    private static void gap(int columns, List<Map<String, Object>> cells) {
-        if (columns > 0) {
-            cells.add(Map.of("gap", true, "span", columns));
+        introduce(failing, "The check of progress goes on:");
+        Counterexample.End end = cex.end();
+        if (end != null && !end.steps().isEmpty()) {
+            int first = steps.size();
+            end.steps().forEach(this::addTaken);
+            introduce(first, "The program sees it after these steps:");
+            steps.get(steps.size() - 1).put("remark", end.harm().words());
         }
     }
 
-    // ---- the last step's state
-
-    /** The state fields that changed or differ at the last step, or all others. */
-    private List<Map<String, Object>> parts(boolean changed) {
-        States.StepState now = report.states().stepStates().get(last - statesFrom);
-        States.StepState before = report.states().stepStates().get(Math.max(0, last - statesFrom - 1));
-        List<Map<String, Object>> rows = new ArrayList<>();
-        for (String path : report.states().paths()) {
-            Map<String, String> other = now.impl();
-            String spec = now.spec().get(path);
-            String impl = other == null ? "cannot be read" : other.get(path);
-            boolean split = !Objects.equals(spec, impl);
-            boolean moved = !Objects.equals(before.spec().get(path), spec);
-            boolean present = spec != null || (other != null && impl != null);
-            if (present && changed == (split || moved)) {
-                Map<String, Object> row = new HashMap<>();
-                row.put("path", path);
-                row.put("before", orNone(before.spec().get(path)));
-                row.put("spec", orNone(spec));
-                row.put("impl", split ? orNone(impl) : "the same");
-                row.put("word", now.words().getOrDefault(path, ""));
-                row.put("split", split);
-                row.put("moved", moved);
-                rows.add(row);
-            }
+    private void introduce(int index, String heading) {
+        if (index < steps.size()) {
+            steps.get(index).put("heading", heading);
         }
-        return rows;
     }
 
-    private static String orNone(@Nullable String text) {
-        return text == null ? "none" : text;
+    private void addTaken(Counterexample.Step step) {
+        addStep(step.op(), callsOfNextStep(), /* fails= */ false).put("result", shown(step.result()));
     }
 
-    // ---- enabled operations and property results
+    private static String shown(Result result) {
+        return result.equals(Result.OK) ? "" : result.text();
+    }
 
-    private List<Map<String, Object>> properties() {
-        List<Map<String, Object>> rows = new ArrayList<>();
-        for (Marks row : report.exercised()) {
-            List<Map<String, Object>> marks = new ArrayList<>();
-            for (Marks.Mark mark : row.marks().subList(first - statesFrom, last - statesFrom + 1)) {
-                marks.add(Map.of("sign", mark.shown, "class", mark.name().toLowerCase(Locale.ROOT)));
-            }
-            rows.add(Map.of("property", row, "marks", marks));
+    /** Null if the calls were not recorded. */
+    private @Nullable TracedStep callsOfNextStep() {
+        int number = steps.size() + 1;
+        boolean hasFrame = number > recording.firstStep() && number <= recording.lastStep();
+        return recording.calls().getOrDefault(number, hasFrame ? TracedStep.EMPTY : null);
+    }
+
+    private Map<String, Object> addStep(Op op, @Nullable TracedStep calls, boolean fails) {
+        List<HookRow> hooks = new ArrayList<>();
+        for (HookText.Row row : HookText.rows(calls == null ? TracedStep.EMPTY : calls, recording.focus(), recording.divergence(), fails)) {
+            hooks.add(new HookRow(row.nested(), row.text(), sources.link(row.place())));
         }
-        return rows;
-    }
-
-    /** Joins consecutive description lines into paragraphs. */
-    private static List<String> paragraphs(Counterexample cex) {
-        String text = cex.description().stream().map(String::strip).collect(Collectors.joining("\n"));
-        return List.of(text.strip().replaceAll("(?<=.)\n(?=.)", " ").split("\n+"));
-    }
-
-    /** Lists how many operations of each kind shrinking removed. */
-    private String removed(Counterexample cex) {
-        Map<String, Integer> counts = new TreeMap<>();
-        report.found().forEach(op -> counts.merge(Ops.kindOf(op).name(), 1, Integer::sum));
-        cex.ops().forEach(op -> counts.merge(Ops.kindOf(op).name(), -1, Integer::sum));
-        return counts.entrySet().stream()
-                .filter(e -> e.getValue() > 0)
-                .map(e -> e.getValue() + " " + e.getKey())
-                .collect(Collectors.joining(", "));
+        Map<String, Object> step = new HashMap<>(Map.of("result", "", "remark", "", "heading", ""));
+        step.put("n", steps.size() + 1);
+        step.put("line", OpText.of(op));
+        step.put("op", Ops.kindOf(op).name());
+        step.put("args", OpText.args(op));
+        step.put("phrase", OpText.phrase(op));
+        step.put("function", Ops.kindOf(op).kernelFunction());
+        step.put("fails", fails);
+        step.put("isRecorded", calls != null);
+        step.put("hooks", hooks);
+        steps.add(step);
+        return step;
     }
 
     /** The link from a run's report to that of a counterexample in the same directory. */

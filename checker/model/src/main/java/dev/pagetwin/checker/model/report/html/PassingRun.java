@@ -1,8 +1,8 @@
 package dev.pagetwin.checker.model.report.html;
 
+import java.util.Map;
 import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.design.Designs;
-import dev.pagetwin.checker.model.report.CexText;
 import dev.pagetwin.checker.model.report.RecordedRun;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Divergence;
@@ -11,7 +11,6 @@ import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.preset.Preset;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.SortedMap;
 
 /** Steps on which the specification and the reference implementation agree, for the page that shows counterexamples. */
 public record PassingRun(Preset preset, List<Counterexample.Step> steps, RecordedRun recording) {
@@ -37,12 +36,9 @@ public record PassingRun(Preset preset, List<Counterexample.Step> steps, Recorde
     /**
      * Renders the step-by-step page.
      *
-     * @param history a sentence for each step that matters, by its number from 1
+     * @param remarks a sentence for each step that matters, by its number from 1
      */
-    public String html(String title, SortedMap<Integer, String> history) {
-        List<History.Sentence> sentences = new ArrayList<>();
-        history.forEach((step, text) -> sentences.add(new History.Sentence(step, text)));
-        return CexPage.ofTrace(
-                CexReportData.of(this, sentences), title, CexText.aboutMachine(preset.name(), preset.bounds()));
+    public String html(String title, Map<Integer, String> remarks) {
+        return CexPage.ofPassing(title, preset.name(), steps, recording, Designs.reference()).withRemarks(remarks).html();
     }
 }

@@ -1,20 +1,19 @@
 package dev.pagetwin.checker.model.report.html;
 
+import dev.pagetwin.checker.model.design.Designs;
+import dev.pagetwin.checker.model.twin.Design;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import org.junit.jupiter.api.io.TempDir;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.google.gson.JsonObject;
-import com.google.gson.JsonParser;
-import dev.harrel.jsonschema.Validator;
-import dev.harrel.jsonschema.ValidatorFactory;
-import dev.harrel.jsonschema.providers.GsonNode;
 import dev.pagetwin.checker.common.host.Resource;
 import dev.pagetwin.checker.common.report.Templates;
 import dev.pagetwin.checker.common.report.Text;
 import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.cex.Counterexamples;
 import dev.pagetwin.checker.model.report.RecordedRun;
-import dev.pagetwin.checker.model.twin.Compare;
-import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
@@ -31,16 +30,8 @@ import org.junit.jupiter.api.Test;
 
 /** Tests the HTML of a counterexample report. {@code PagesInBrowserTest} tests its behaviour. */
 class CexPageTest {
-    private static final int MAX_BYTES = 320_000;
-    private static final Pattern DATA =
-            Pattern.compile("<script type=\"application/json\" id=\"data\">(.*?)</script>", Pattern.DOTALL);
+    private static final int MAX_BYTES = 200_000;
     private static final Pattern TAG = Pattern.compile("</?([a-z0-9]+)\\b");
-
-    private static JsonObject data(String page) {
-        Matcher block = DATA.matcher(page);
-        assertThat(block.find()).isTrue();
-        return JsonParser.parseString(block.group(1)).getAsJsonObject();
-    }
 
     private static int bytes(String page) {
         return page.getBytes(StandardCharsets.UTF_8).length;
@@ -48,24 +39,14 @@ class CexPageTest {
 
     @Test
     @Tag("slow")
-    void everyReportIsSmallSelfContainedAndShowsBothSides() throws Exception {
-        Validator validator = new ValidatorFactory()
-                .withJsonNodeFactory(new GsonNode.Factory())
-                .createValidator();
-        URI schema = validator.registerSchema(Resource.text(CexPage.class, "schema.json"));
-        assertThat(validator.validate(schema, "{}").getErrors()).isNotEmpty();
+    void everyReportIsSmallAndSelfContained() throws Exception {
         for (Counterexample cex : Pages.committed()) {
-            CexReportData report = Pages.report(cex);
-            String page = CexPage.of(report);
-            cellsAreSplitWhereTheSidesDifferAndOnlyThere(cex, report);
+            String page = Pages.page(cex);
             assertThat(bytes(page)).as(cex.id()).isLessThan(MAX_BYTES);
             assertThat(page)
                     .as(cex.id())
-                    .contains(" at step " + cex.steps().size(), "id=\"step-1\"")
-                    .doesNotContain("://", " src=", "@import", "url(", "Run again for this page");
-            assertThat(validator.validate(schema, data(page)).getErrors())
-                    .as(cex.id())
-                    .isEmpty();
+                    .contains("id=\"step-1\"", "<div id=\"detail-" + cex.steps().size() + "\">")
+                    .doesNotContain("://", " src=", "@import", "url(", "On replay");
         }
     }
 
@@ -77,56 +58,47 @@ class CexPageTest {
 
     @Test
     void theReportMatchesTheCounterexample() throws Exception {
-        String page = Pages.page(Pages.of("unuse-forgets-restore"));
-        assertThat(page)
-                .contains("<h1 dir=\"auto\">swapoff maps a page again with tag 0 instead of the saved one</h1>")
-                .contains("The implementation is wrong: it diverges at step 10 and breaks ProgramReadsItsTags")
+        assertThat(Pages.page(Pages.of("unuse-forgets-restore")))
                 .contains(
-                        "<span class=\"spec\"><b>spec</b> tags 1</span> <span class=\"impl\"><b>impl</b> tags 0</span>")
-                .contains("p0 is exclusive, has tags 1 in the specification but has tags 0 in the implementation.")
-                .contains("<code>0x")
-                .contains("10 of 48 steps, shortest possible.");
-    }
-
-    private static void cellsAreSplitWhereTheSidesDifferAndOnlyThere(Counterexample cex, CexReportData report) {
-        RecordedRun.Frame end = report.recording().frames().get(report.steps());
-        boolean differs = end.impl() != null && !end.spec().equals(end.impl());
-        Set<Integer> split = new TreeSet<>();
-        report.lanes()
-                .forEach(lane -> lane.changes().stream()
-                        .filter(change -> change.attributes().stream().anyMatch(attribute -> attribute.impl() != null))
-                        .forEach(change -> split.add(change.step())));
-        // Where states are compared, the first difference ends the run.
-        if (cex.compare() == Compare.STATE) {
-            assertThat(split).as(cex.id()).isSubsetOf(differs ? Set.of(report.steps()) : Set.of());
-        }
+                        "swapoff maps a page again with tag 0 instead of the saved one",
+                        ">pagetwin replay unuse-forgets-restore</code>",
+                        "<b>page p0 / tags</b>: found <code class=\"impl\">0</code>, expected <code class=\"spec\">1</code>",
+                        "Breaks <b>ProgramReadsItsTags</b>: ",
+                        "[\"tags 1\",\"tags 0\"]",
+                        "shortest possible")
+                .containsOnlyOnce("class=\"fails\"");
     }
 
     @Test
-    void brokenPropertyIsMarkedAtTheLastStepAndNowhereElse() throws Exception {
-        CexReportData report = Pages.report(Pages.of("unuse-forgets-restore"));
-        for (Marks row : report.marks()) {
-            boolean broken =
-                    Set.of("ProgramReadsItsTags", "TagStateIsWellFormed").contains(row.name());
-            assertThat(row.broken()).as(row.name()).isEqualTo(broken);
-            assertThat(row.marks()).hasSize(11);
-            assertThat(row.marks().subList(0, 10)).doesNotContain(Marks.Mark.BROKEN);
-        }
+    void aRunThatWasNotReplayedSaysSo() throws Exception {
+        Counterexample cex = Pages.of("unuse-forgets-restore");
+        RecordedRun ofReference = RecordedRun.of(cex, Designs.reference());
+        assertThat(CexPage.ofFailure(cex, ofReference, null, "").html()).contains("Shown as recorded, not replayed");
+        assertThat(CexPage.ofFailure(cex, ofReference, Designs.reference(), "").html())
+                .contains("On replay, the implementation matches the specification.");
     }
 
     @Test
-    void everyOperationIsListedAsEnabledOrRejected() throws Exception {
-        CexReportData report = Pages.report(Pages.of("unuse-forgets-restore"));
-        assertThat(report.possible()).hasSize(10);
-        for (List<EnabledOps> kinds : report.possible()) {
-            assertThat(kinds).isNotEmpty().allSatisfy(kind -> {
-                int stopped = kind.stopped().values().stream().mapToInt(n -> n).sum();
-                assertThat(kind.possible() + stopped).as(kind.name()).isEqualTo(kind.combinations());
-            });
-        }
-        assertThat(report.possible().get(9))
-                .anySatisfy(kind -> assertThat(kind)
-                        .isEqualTo(new EnabledOps("unuse", 2, 1, List.of("mm=A va=v0"), Map.of("no-such-mm", 1))));
+    void embedsTheLinesNearEachPlaceOrSaysWhyItCannot(@TempDir Path project) throws Exception {
+        Design design = WrongDesign.TAG_STORAGE.compile(project);
+        Path source = WrongDesign.TAG_STORAGE.source(project);
+        Files.writeString(source, "\n".repeat(30) + "// far below", StandardOpenOption.APPEND);
+        assertThat(WrongDesign.TAG_STORAGE.page(design))
+                .contains("if (--users[block] &lt;&#x3D; 1) env.releaseBlock(block);", "--design example.CountedBlocks")
+                .doesNotContain("far below");
+
+        Files.writeString(source, "class CountedBlocks {}");
+        assertThat(WrongDesign.TAG_STORAGE.page(design)).contains("CountedBlocks.java has no line 33. Compile it again.");
+
+        Files.delete(source);
+        assertThat(WrongDesign.TAG_STORAGE.page(design)).contains("Found no CountedBlocks.java near the class path");
+    }
+
+    @Test
+    void aFailureOfTheReferenceShowsTheFileOfItsStep() throws Exception {
+        Counterexample cex = Pages.of("unuse-forgets-restore").withBug(null);
+        RecordedRun recording = RecordedRun.of(cex, Designs.reference());
+        assertThat(CexPage.ofFailure(cex, recording, Designs.reference(), "").html()).contains("class Unuse ");
     }
 
     // ---- bad text
@@ -146,10 +118,6 @@ class CexPageTest {
         String page = Pages.page(cex);
         assertThat(String.join("", description)).hasSizeGreaterThan(10_000);
         assertThat(tags(page)).isEqualTo(tags(Pages.page(Pages.described(plain, "plain", List.of("plain"), "plain"))));
-        JsonObject about = data(page).getAsJsonObject("counterexample");
-        assertThat(about.get("title").getAsString()).isEqualTo(HOSTILE);
-        assertThat(about.get("why").getAsString()).isEqualTo(HOSTILE);
-        assertThat(about.getAsJsonArray("description")).hasSize(140);
         assertThat(bytes(page)).isLessThan(MAX_BYTES);
     }
 
@@ -169,7 +137,7 @@ class CexPageTest {
     @Test
     void onlyOurOwnTextIsUnescapedInTemplates() {
         Set<String> raw = new TreeSet<>();
-        Stream.of("head", "cex", "part", "run", "sections").forEach(name -> {
+        Stream.of("head", "cex", "piece", "run", "sections").forEach(name -> {
             Matcher triple = Pattern.compile("\\{\\{(\\{|&)\\s*([^}]*)}")
                     .matcher(Resource.text(
                             Set.of("head", "run", "sections").contains(name) ? Templates.class : CexPage.class,
@@ -193,25 +161,6 @@ class CexPageTest {
                         "bounds   tiny-unuse mms=26 vas=1024 pages=1024 slots=1024 granules=256 tags=16 data=2");
         String page = Pages.page(Counterexamples.parse("large.cex", text));
         assertThat(bytes(page)).isLessThan(MAX_BYTES);
-        assertThat(page).contains("p0 is exclusive", "Other fields that change during the run", "they were not tried");
-    }
-
-    @Test
-    @Tag("slow")
-    void longRunIsStillASmallPage() {
-        Counterexample cex = Pages.longRun(2000);
-        assertThat(cex.steps()).hasSizeGreaterThan(2000);
-        String page = Pages.page(cex);
-        assertThat(bytes(page)).isLessThan(MAX_BYTES);
-        assertThat(data(page).getAsJsonArray("steps")).hasSize(cex.steps().size());
-        assertThat(page).contains("stepping shows the others");
-    }
-
-    @Test
-    void anInvariantOfStepsIsMarkedToo() throws Exception {
-        assertThat(Pages.report(Pages.of("unmap-ignores-mlock")).marks())
-                .filteredOn(Marks::broken)
-                .extracting(Marks::name)
-                .containsExactly("MlockedPageStays");
+        assertThat(page).contains("\"name\":\"p0\"").doesNotContain("\"name\":\"p1\"");
     }
 }

@@ -69,11 +69,8 @@ public final class Pages {
 
     /** The HTML report of a counterexample. */
     public static String page(Counterexample cex) {
-        return CexPage.of(report(cex));
-    }
-
-    static CexReportData report(Counterexample cex) {
-        return CexReportData.of(cex, RecordedRun.of(cex, design(cex)));
+        Design design = design(cex);
+        return CexPage.ofFailure(cex, RecordedRun.of(cex, design), design, "pagetwin replay " + cex.id()).html();
     }
 
     /** The HTML report of a search that found three bugs and missed one. */

@@ -1,5 +1,8 @@
 package dev.pagetwin.checker.model.report.html;
 
+import java.util.Locale;
+import java.util.stream.Stream;
+import org.junit.jupiter.params.provider.EnumSource;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.pagetwin.checker.common.report.RunPage;
@@ -16,11 +19,11 @@ import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests HTML reports in a real browser. Runs only in the {@code browser} Maven profile. */
 @Tag("browser")
 class PagesInBrowserTest {
+    private static final int HEIGHT = 800;
     private static final List<String> SCHEMES = List.of("light", "dark");
 
     @TempDir(cleanup = CleanupMode.NEVER)
@@ -49,99 +52,104 @@ class PagesInBrowserTest {
         return file.toUri().toString();
     }
 
+    private static String open(WrongDesign wrong, Path project) throws Exception {
+        return open(wrong.name(), wrong.page(wrong.compile(project)), "");
+    }
+
+    private static String selected() {
+        return browser.text("#steps [aria-current=step] .n");
+    }
+
+    private static int count(String selector) {
+        return browser.eval("document.querySelectorAll('" + selector + "').length").getAsInt();
+    }
+
+    /** Whether a reader sees the element without scrolling: no pane clips it, and nothing covers it. */
+    private static boolean isInView(String element) {
+        return browser.eval("(e => { const box = e.getBoundingClientRect();"
+                        + " return e.contains(document.elementFromPoint(box.x + box.width / 2, box.y + box.height / 2)); })("
+                        + element + ")")
+                .getAsBoolean();
+    }
+
+    private static void assertIsOneScreen(int width) {
+        assertThat(browser.eval("[document.body.scrollWidth, document.body.scrollHeight].join('x')").getAsString())
+                .isEqualTo(width + "x" + HEIGHT);
+    }
+
     @ParameterizedTest
-    @ValueSource(strings = {"unuse-forgets-restore", "adi-save-does-nothing", "cow-map-forgets-pte-same"})
-    void readerStepsFollowsALinkFindsAndReadsBothValues(String bug) throws Exception {
-        Counterexample cex = Pages.of(bug);
-        int last = cex.steps().size();
-        browser.size(1280, 900);
-        String address = open(bug, Pages.page(cex), "");
-        assertThat(browser.text("#at")).isEqualTo("step " + last + " of " + last);
+    @EnumSource
+    void theFirstScreenHasTheVerdictTheFailingStepAndTheWrongLine(WrongDesign wrong, @TempDir Path project) throws Exception {
+        String page = wrong.page(wrong.compile(project));
+        for (int width : List.of(1280, 700)) {
+            browser.size(width, HEIGHT);
+            String address = open(wrong.name(), page, "");
+            browser.picture(pictures().resolve(wrong.name().toLowerCase(Locale.ROOT) + "-" + width + ".png"));
+            assertIsOneScreen(width);
+            for (String part : List.of("h1", "#replay", ".fails[aria-current] a", "#detail .first", ".excerpt .to-open")) {
+                assertThat(isInView("document.querySelector('" + part + "')")).as("%s at %d", part, width).isTrue();
+            }
+            String wrongLine = "[...document.querySelectorAll('.excerpt code')].find(line => line.textContent.trim() === '"
+                    + wrong.wrongLine + "')";
+            assertThat(width < 1280 || isInView(wrongLine)).as(wrong.wrongLine).isTrue();
+            assertThat(browser.requests()).containsOnly(address);
+            assertThat(browser.errors()).isEmpty();
+        }
+    }
 
-        browser.press("ArrowLeft");
-        browser.press("ArrowLeft");
-        assertThat(browser.text("#at")).isEqualTo("step " + (last - 2) + " of " + last);
-        assertThat(browser.text("#steps [aria-current=step] .n")).isEqualTo(String.valueOf(last - 2));
-        assertThat(browser.text("#lanes th[aria-current=step] .n")).isEqualTo(String.valueOf(last - 2));
-        browser.await("location.hash === '#step-" + (last - 2) + "'");
-        browser.press("ArrowRight");
-        assertThat(browser.text("#at")).isEqualTo("step " + (last - 1) + " of " + last);
+    @Test
+    void callsStateAndSourceFollowTheSelection(@TempDir Path project) throws Exception {
+        browser.size(1280, HEIGHT);
+        String address = open(WrongDesign.SWAP, project);
+        assertThat(selected()).isEqualTo("10");
+        assertThat(browser.text("#state .differs")).contains("p0", "tags 0", "(spec: tags 7");
 
-        browser.eval("location.hash = '#step-2'");
-        browser.await("document.querySelector('#at').innerText === 'step 2 of " + last + "'");
+        Stream.of("ArrowUp", "ArrowLeft", "ArrowUp", "ArrowUp", "ArrowUp", "ArrowDown").forEach(browser::press);
+        assertThat(selected()).isEqualTo("6");
+        assertThat(browser.text("#detail")).contains("prepareToSwap(pfn=p0, slot=s0)", "saved[0]: none").doesNotContain("swapRestore");
+        assertThat(browser.text(".excerpt .shown")).contains("env().tagged(pfn)");
+        assertThat(count("#state .differs")).isZero();
+        browser.await("location.hash === '#step-6'");
+
+        browser.click("#detail-6 li:nth-child(4) button");
+        assertThat(browser.text(".excerpt .shown")).contains("env().readTags(pfn, tags);");
+
+        browser.click("#step-5 a");
+        assertThat(browser.text("#state .changed del")).startsWith("-> p0 rw");
+        assertThat(browser.text("#state .changed ins")).startsWith("-> swap s0");
+
+        browser.press("Home");
+        browser.press("ArrowUp");
+        assertThat(selected()).isEqualTo("1");
         browser.open(address + "#step-3");
-        assertThat(browser.text("#at")).isEqualTo("step 3 of " + last);
-
-        String op = browser.text("#step-" + last + " .op");
-        browser.press("/");
-        browser.type(op);
-        assertThat(browser.eval(
-                                "[...document.querySelectorAll('#steps li:not([hidden]) .op')].every(e => e.innerText === "
-                                        + "'" + op + "')")
-                        .getAsBoolean())
-                .isTrue();
-        assertThat(browser.text("#found")).endsWith(" found");
-        browser.press("Enter");
-        assertThat(browser.text("#steps [aria-current=step] .op")).isEqualTo(op);
-        browser.press("Escape");
-        assertThat(browser.eval("document.querySelectorAll('#steps li[hidden]').length")
-                        .getAsInt())
-                .isZero();
-
-        browser.eval("location.hash = '#step-" + last + "'");
-        browser.await("document.querySelector('#at').innerText.startsWith('step " + last + " ')");
-        var difference = cex.divergence().differences().get(0);
-        assertThat(browser.text(".first .split .spec")).isEqualToIgnoringCase("spec " + difference.spec());
-        assertThat(browser.text(".first .split .impl")).isEqualToIgnoringCase("impl " + difference.impl());
-        assertThat(browser.eval("document.querySelectorAll('#changed tr.differs').length")
-                        .getAsInt())
-                .isPositive();
-
-        assertThat(browser.requests()).containsOnly(address);
+        assertThat(browser.text("#state ins")).startsWith("tags 7");
         assertThat(browser.errors()).isEmpty();
     }
 
     @Test
-    void laneCellShowsBothValues() throws Exception {
-        open("split", Pages.page(Pages.of("unuse-forgets-restore")), "");
-        assertThat(browser.text("#lanes td .split .spec")).isEqualToIgnoringCase("spec tags 1");
-        assertThat(browser.text("#lanes td .split .impl")).isEqualToIgnoringCase("impl tags 0");
+    void thePtesOfABlockAreFoldedUntilAClick(@TempDir Path project) throws Exception {
+        browser.size(1280, HEIGHT);
+        open(WrongDesign.CONTPTE, project);
+        browser.press("ArrowUp");
+        assertThat(browser.text("#state .fold")).isEqualTo("15 more like it, A v1 to A v15");
+        int folded = count("#state .changed");
+        browser.click("#state .fold button");
+        assertThat(count("#state .changed")).isEqualTo(folded + 15);
     }
 
     @ParameterizedTest
-    @CsvSource({"1280", "400"})
-    void pageIsAccessibleInBothSchemesAndFitsItsWidth(int width) throws Exception {
-        browser.size(width, 900);
-        for (String scheme : SCHEMES) {
-            browser.scheme(scheme);
-            open("accessible", Pages.page(Pages.of("unuse-forgets-restore")), "#step-6");
-            browser.eval("document.querySelectorAll('details').forEach(d => { d.open = true; })");
-            assertThat(browser.accessibilityViolations())
-                    .as("%s, %d", scheme, width)
-                    .isEmpty();
-            assertThat(browser.eval("document.documentElement.scrollWidth").getAsInt())
-                    .isLessThanOrEqualTo(width);
-            browser.eval("document.querySelectorAll('details').forEach(d => { d.open = false; }); scrollTo(0, 0)");
-            browser.picture(pictures().resolve("cex-" + width + "-" + scheme + ".png"));
-        }
+    @CsvSource({"1280, light", "700, dark", "400, light"})
+    void pageIsAccessible(int width, String scheme, @TempDir Path project) throws Exception {
+        browser.size(width, HEIGHT);
+        browser.scheme(scheme);
+        open(WrongDesign.SWAP, project);
+        browser.picture(pictures().resolve("swap-" + width + "-" + scheme + ".png"));
+        assertThat(browser.accessibilityViolations()).isEmpty();
+        assertIsOneScreen(width);
+        open("seeded", Pages.page(Pages.of("unuse-forgets-restore")), "");
+        browser.picture(pictures().resolve("seeded-" + width + "-" + scheme + ".png"));
+        assertThat(browser.accessibilityViolations()).isEmpty();
         browser.scheme("light");
-    }
-
-    /** The timelines grow with the run and scroll to the selected step. */
-    @ParameterizedTest
-    @ValueSource(strings = {"unuse-forgets-restore", "adi-save-does-nothing", "convert-forgets-dirty"})
-    void differencesFitAPhoneScreen(String bug) throws Exception {
-        browser.size(400, 900);
-        open("small-" + bug, Pages.page(Pages.of(bug)), "");
-        String seen = "(e => { const r = e.getBoundingClientRect(); return r.left >= 0 && r.right <= 400 "
-                + "&& e.scrollWidth <= e.clientWidth + 1; })";
-        assertThat(browser.eval("document.querySelectorAll('.split, tr.differs td').length")
-                        .getAsInt())
-                .isPositive();
-        assertThat(browser.eval("[...document.querySelectorAll('.first, .split, #changed td')].filter(e => !" + seen
-                                + "(e)).map(e => e.outerHTML).join()")
-                        .getAsString())
-                .isEmpty();
     }
 
     @ParameterizedTest
@@ -186,61 +194,37 @@ class PagesInBrowserTest {
     }
 
     @Test
-    void theScriptRendersTheSameAsTheTemplate() throws Exception {
-        browser.size(1280, 900);
-        String page = Pages.page(Pages.of("unuse-forgets-restore"));
-        browser.scripts(false);
-        open("still", page, "");
-        List<String> parts = List.of("#changed", "#unchanged", "#possible");
-        List<String> still = parts.stream().map(PagesInBrowserTest::rows).toList();
-        assertThat(browser.eval("document.querySelector('.bar').hidden").getAsBoolean())
-                .isTrue();
-        assertThat(browser.text("main")).contains("p0 is exclusive", "reclaim.writeback", "ProgramReadsItsTags");
-        browser.scripts(true);
-        open("still", page, "");
-        assertThat(parts.stream().map(PagesInBrowserTest::rows).toList()).isEqualTo(still);
-    }
-
-    private static String rows(String part) {
-        return browser.eval("[...document.querySelectorAll('" + part + " tr')].map(tr => [...tr.cells].map(c => "
-                        + "c.textContent).join('|')).join('\\n')")
-                .getAsString();
-    }
-
-    @Test
     void hostileTextIsEscaped() throws Exception {
         String hostile = "<img src=x onerror=\"document.title='run'\"> </script><script>document.title='run'</script>"
                 + " '\"`& \u05e9\u05dc\u05d5\u05dd";
         Counterexample cex = Pages.described(
                 Pages.of("unuse-forgets-restore"), hostile, Collections.nCopies(120, "<b>" + "y".repeat(90)), hostile);
+        browser.size(1280, HEIGHT);
         String address = open("hostile", Pages.page(cex), "");
         browser.press("ArrowLeft");
-        assertThat(browser.text("h1")).isEqualTo(hostile);
-        assertThat(browser.eval("document.title").getAsString()).isEqualTo(hostile);
-        assertThat(browser.eval("document.querySelectorAll('img, b b, h1 *, .description b').length")
-                        .getAsInt())
-                .isZero();
-        assertThat(browser.text(".description")).hasSizeGreaterThan(10_000);
-        assertThat(browser.eval("document.documentElement.scrollWidth").getAsInt())
-                .isLessThanOrEqualTo(1280);
+        assertThat(browser.text("#subject")).isEqualTo(hostile);
+        assertThat(browser.eval("document.title").getAsString()).isNotEqualTo("run");
+        assertThat(count("img, b b, #subject *, #description *")).isZero();
+        assertThat(browser.text("#description")).hasSizeGreaterThan(10_000);
+        assertIsOneScreen(1280);
         assertThat(browser.requests()).containsOnly(address);
         assertThat(browser.errors()).isEmpty();
     }
 
     @Test
     void readerStepsThroughALongRun() throws Exception {
-        browser.size(1280, 900);
+        browser.size(1280, HEIGHT);
         Counterexample cex = Pages.longRun(2000);
-        int last = cex.steps().size();
         open("long", Pages.page(cex), "");
-        int presses = 20;
+        int presses = 40;
         for (int i = 0; i < presses; i++) {
-            browser.press("ArrowLeft");
+            browser.press("ArrowUp");
         }
-        assertThat(browser.text("#at")).isEqualTo("step " + (last - presses) + " of " + last);
+        assertThat(selected()).isEqualTo(String.valueOf(cex.steps().size() - presses));
+        assertThat(isInView("document.querySelector('[aria-current]')")).isTrue();
         browser.eval("location.hash = '#step-7'");
-        browser.await("document.querySelector('#at').innerText === 'step 7 of " + last + "'");
-        assertThat(browser.text("#steps [aria-current=step] .n")).isEqualTo("7");
+        browser.await("document.querySelector('[aria-current]').id === 'step-7'");
+        assertThat(isInView("document.querySelector('[aria-current]')")).isTrue();
         assertThat(browser.errors()).isEmpty();
     }
 }

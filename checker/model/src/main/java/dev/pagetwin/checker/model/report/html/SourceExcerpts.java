@@ -1,0 +1,140 @@
+package dev.pagetwin.checker.model.report.html;
+
+import dev.pagetwin.checker.common.result.Output;
+import dev.pagetwin.checker.model.design.UserDesign;
+import dev.pagetwin.checker.model.twin.Design;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableSet;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/** Collects the places that a report names, such as {@code BySlot.java:21}, and reads the source lines around them. */
+final class SourceExcerpts {
+    private static final Pattern PLACE = Pattern.compile("((?:[\\w-]+/)*[\\w$]+\\.java)(?::([0-9]{1,9}))?");
+
+    /** The lines on each side of a place: together about one screen. */
+    private static final int CONTEXT = 20;
+
+    /** The lines that are shown of a file which is named without a line. */
+    private static final int WITHOUT_LINE = 200;
+
+    /** Gradle's {@code build/classes/java/main} is this far below its project. */
+    private static final int LEVELS_UP = 4;
+
+    private static final List<String> SOURCE_ROOTS = List.of("", "src/main/java", "src/test/java", "src");
+
+    /** A piece of text. If it is a place, it has that place's file and line; the line is 0 if it names none. */
+    record Piece(String text, String file, int line) {}
+
+    /** A source line, and whether lines are left out before it. */
+    record Line(int number, String text, boolean followsGap) {}
+
+    /** What is shown of a file. {@code origin} is its path, or why it has no lines. */
+    record Excerpt(String file, String origin, List<Line> lines) {}
+
+    private final @Nullable Design design;
+    private final Map<String, NavigableSet<Integer>> linesByFile = new LinkedHashMap<>();
+
+    SourceExcerpts(@Nullable Design design) {
+        this.design = design;
+    }
+
+    /** Splits a text into its places and the rest, and remembers the places. */
+    List<Piece> link(String text) {
+        List<Piece> pieces = new ArrayList<>();
+        int end = 0;
+        for (Matcher place = PLACE.matcher(text); place.find(); end = place.end()) {
+            String file = String.valueOf(place.group(1));
+            String digits = place.group(2);
+            int line = digits == null ? 0 : Integer.parseInt(digits);
+            linesByFile.computeIfAbsent(file, name -> new TreeSet<>()).add(line);
+            pieces.add(new Piece(text.substring(end, place.start()), "", 0));
+            pieces.add(new Piece(place.group(), file, line));
+        }
+        pieces.add(new Piece(text.substring(end), "", 0));
+        return pieces;
+    }
+
+    /** An excerpt of each file that has been linked. */
+    List<Excerpt> read() {
+        List<Excerpt> excerpts = new ArrayList<>();
+        linesByFile.forEach((file, places) -> excerpts.add(excerpt(file, places)));
+        return excerpts;
+    }
+
+    private Excerpt excerpt(String file, NavigableSet<Integer> places) {
+        Path path = find(file);
+        if (path == null) {
+            return new Excerpt(file, "Found no " + file + " near the class path or the working directory.", List.of());
+        }
+        List<String> text;
+        try {
+            text = new String(Files.readAllBytes(path), StandardCharsets.UTF_8).lines().toList();
+        } catch (IOException e) {
+            return new Excerpt(file, path + " cannot be read: " + Output.reason(e), List.of());
+        }
+        if (places.last() > text.size()) {
+            return new Excerpt(file, path + " has no line " + places.last() + ". Compile it again.", List.of());
+        }
+        List<Line> lines = new ArrayList<>();
+        int previous = 0;
+        for (int number = 1; number <= text.size(); number++) {
+            boolean isNear = !places.subSet(number - CONTEXT, number + CONTEXT + 1).isEmpty();
+            if (isNear || places.contains(0) && number <= WITHOUT_LINE) {
+                lines.add(new Line(number, text.get(number - 1).replace("\t", "    "), number > previous + 1));
+                previous = number;
+            }
+        }
+        return new Excerpt(file, path.toString(), lines);
+    }
+
+    /** A class file names neither the directory nor the package of its source, so this tries the usual layouts. */
+    private @Nullable Path find(String file) {
+        List<Path> starts = new ArrayList<>();
+        Set<String> packages = new LinkedHashSet<>();
+        if (design instanceof UserDesign users && !file.contains("/")) {
+            starts.addAll(users.classpath());
+            for (Class<?> type = users.type(); type != null; type = type.getSuperclass()) {
+                packages.add(type.getPackageName().replace('.', '/'));
+            }
+        } else {
+            starts.add(Path.of(System.getProperty("pagetwin.root", "")));
+        }
+        starts.add(Path.of(""));
+        packages.add("");
+        for (Path start : starts) {
+            Path directory = start.toAbsolutePath().normalize();
+            for (int level = 0; level <= LEVELS_UP && directory != null; level++) {
+                Path found = findIn(directory, packages, file);
+                if (found != null) {
+                    return found;
+                }
+                directory = directory.getParent();
+            }
+        }
+        return null;
+    }
+
+    private static @Nullable Path findIn(Path project, Set<String> packages, String file) {
+        for (String packageDirectory : packages) {
+            for (String root : SOURCE_ROOTS) {
+                Path candidate = project.resolve(root).resolve(packageDirectory).resolve(file);
+                if (Files.isRegularFile(candidate)) {
+                    return candidate;
+                }
+            }
+        }
+        return null;
+    }
+}

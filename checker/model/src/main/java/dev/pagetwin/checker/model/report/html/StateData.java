@@ -1,0 +1,74 @@
+package dev.pagetwin.checker.model.report.html;
+
+import dev.pagetwin.checker.model.report.Lane;
+import dev.pagetwin.checker.model.report.LaneKind;
+import dev.pagetwin.checker.model.report.Lanes;
+import dev.pagetwin.checker.model.report.RecordedRun;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+
+/**
+ * The JSON from which {@code cex.js} draws the state before and after any step.
+ *
+ * @param from the first step with a recorded state; 0 is boot
+ * @param to the last
+ * @param isReadable whether the design's state can be read after the last step
+ * @param objects the PTEs, pages, slots and so on that change between these steps
+ * @param leftOut by step, the number of further objects that it changes
+ */
+record StateData(int from, int to, boolean isReadable, List<Timeline> objects, Map<Integer, Integer> leftOut) {
+    /** A step such as a fork of 1,024 pages would otherwise add megabytes. */
+    private static final int MAX_OBJECTS = 200;
+
+    /**
+     * The values of one object. An attribute is a text, or else the specification's and the design's.
+     *
+     * @param isEvent whether a value lasts only for its step, as a TLB flush does
+     * @param isSuspect whether the failure is about this object
+     * @param values all attributes, at first and after each step that changes any, by step
+     */
+    record Timeline(String name, String kind, boolean isEvent, boolean isSuspect, Map<Integer, List<Object>> values) {}
+
+    static StateData of(RecordedRun recording) {
+        List<Lane> changed = Lanes.of(recording);
+        List<Lane> shown = Lanes.mostRelevant(changed, recording.focus(), MAX_OBJECTS);
+        Set<Lane> kept = new HashSet<>(shown);
+        Map<Integer, Integer> leftOut = new TreeMap<>();
+        for (Lane lane : changed) {
+            if (!kept.contains(lane)) {
+                lane.changes().forEach(change -> leftOut.merge(change.step(), 1, Integer::sum));
+            }
+        }
+        return new StateData(
+                recording.firstStep(),
+                recording.lastStep(),
+                recording.after(recording.lastStep()).impl() != null,
+                shown.stream().map(lane -> timeline(lane, recording)).toList(),
+                leftOut);
+    }
+
+    private static Timeline timeline(Lane lane, RecordedRun recording) {
+        Map<Integer, List<Object>> values = new TreeMap<>();
+        values.put(recording.firstStep(), attributes(lane.changes().get(0).before()));
+        lane.changes().forEach(change -> values.put(change.step(), attributes(change.after())));
+        return new Timeline(
+                lane.name(),
+                lane.kind().words(),
+                lane.kind() == LaneKind.TLB,
+                recording.focus().isAbout(lane.name()),
+                values);
+    }
+
+    private static List<Object> attributes(List<Lane.Attribute> attributes) {
+        List<Object> texts = new ArrayList<>();
+        for (Lane.Attribute attribute : attributes) {
+            String impl = attribute.impl();
+            texts.add(impl == null ? attribute.spec() : List.of(attribute.spec(), impl));
+        }
+        return texts;
+    }
+}
