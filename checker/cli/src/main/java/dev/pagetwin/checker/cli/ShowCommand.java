@@ -99,13 +99,14 @@ final class ShowCommand extends Command {
         if (file == null) {
             throw new BadInput("show: found no FILE, expected a counterexample, or --serve");
         }
-        CexFiles.Input input = CexFiles.input(file);
+        Path given = file;
+        CexFiles.Input input = CexFiles.input(given);
+        // The name of a bug works in any directory, as an absolute path does.
+        Path name = Files.exists(given) ? given.toAbsolutePath().normalize() : given;
         Output.checkFile("--html", html);
         Output.checkFile("--itf", itf);
         Output.checkFile("--c", program);
         KernelCex kernel = KernelMail.find(input.name(), input.bytes());
-        // The name of a bug works in any directory, as an absolute path does.
-        Path name = Files.exists(file) ? file.toAbsolutePath().normalize() : file;
         return kernel == null ? show(input.steps(), name.toString()) : show(kernel);
     }
 

@@ -93,7 +93,10 @@ class ExportsTest {
     void reportsAreReproducible() throws IOException {
         hunt(temp);
         for (String name : List.of("junit.xml", "pages/" + BUG + ".html", "pages/" + BUG + ".cex")) {
-            assertThat(temp.resolve(name)).as(name).hasSameBinaryContentAs(hunted.resolve(name));
+            // The page's replay command names its own directory.
+            assertThat(Files.readString(temp.resolve(name)).replace(temp.toString(), hunted.toString()))
+                    .as(name)
+                    .isEqualTo(Files.readString(hunted.resolve(name)));
         }
     }
 

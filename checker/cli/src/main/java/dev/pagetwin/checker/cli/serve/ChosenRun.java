@@ -135,11 +135,6 @@ final class ChosenRun {
         return run.recorded().failure();
     }
 
-    /** The failure in one line. Call only if the run {@link #hasFailed}. */
-    String failure() {
-        return divergence().summary();
-    }
-
     void requireNoFailure() {
         if (run.hasFailed()) {
             throw new BadInput("the run has failed at step " + run.ops().size() + "; go back to an earlier step");

@@ -16,7 +16,7 @@ import java.util.Map;
 final class ServedPages {
     private record PageChoice(String name, boolean chosen) {}
 
-    private record FailingEnding(String failure, String address) {}
+    private record FailingEnding(int step, String address) {}
 
     private ServedPages() {}
 
@@ -56,7 +56,7 @@ final class ServedPages {
             model.put(
                     "failingEnding",
                     ended.hasFailed()
-                            ? List.of(new FailingEnding(ended.failure(), query.addressOf(ended)))
+                            ? List.of(new FailingEnding(ended.ops().size(), query.addressOf(ended)))
                             : List.of());
         }
         return Templates.page(ServedPages.class, "next", model, "");

@@ -56,9 +56,17 @@ final class ShowTarget implements FuzzTarget {
         switch (Math.floorMod(Arrays.hashCode(input), 3)) {
             case 0 -> text(cex, recording);
             case 1 -> documents(cex, recording);
-            default -> WellFormed.page(CexPage.ofFailure(cex, recording, design, cex.title()).html(), null);
+            default -> page(cex, recording, design);
         }
         return true;
+    }
+
+    /** The title stands in for the replay command, which every page shows. */
+    private static void page(Counterexample cex, RecordedRun recording, Design design) {
+        String html = CexPage.ofFailure(cex, recording, design, cex.title()).html();
+        if (!WellFormed.page(html, null).expectFirst("#replay").wholeText().equals(cex.title())) {
+            throw new AssertionError("the page has changed the text " + cex.title() + " in:\n" + html);
+        }
     }
 
     private static void text(Counterexample cex, RecordedRun recording) {

@@ -32,7 +32,7 @@ class ServeInBrowserTest {
     @BeforeAll
     static void startBrowser() throws Exception {
         browser = Browser.start("chromium", profile);
-        browser.size(1440, 900);
+        browser.size(1280, 800);
     }
 
     @AfterAll
@@ -54,7 +54,7 @@ class ServeInBrowserTest {
     }
 
     private static void awaitIdle() throws InterruptedException {
-        browser.await("document.querySelector('body.drawn #next[aria-busy=false]') !== null");
+        browser.await("document.querySelector('#next[aria-busy=false]') !== null");
     }
 
     private static void awaitText(String selector, String text) throws InterruptedException {
@@ -73,17 +73,19 @@ class ServeInBrowserTest {
     }
 
     @Test
-    void forksBeforeSwapoffSearchesAndDownloadsTheFailure(@TempDir Path downloads) throws Exception {
+    void forksDuringSwapoffSearchesAndDownloadsTheFailure(@TempDir Path downloads) throws Exception {
         open(Path.of("unuse-forgets-restore"));
-        press("ArrowLeft", "ArrowLeft");
+        press("ArrowUp", "ArrowLeft");
         enter("fork");
-        assertThat(browser.text("h1")).isEqualTo("No failure in 10 steps");
-        assertThat(browser.text("#diagram-saved-tags .node.here p")).contains("2+ swap entries");
+        assertThat(browser.text("h1")).startsWith("No failure in 10 steps");
+        assertThat(browser.text("#state")).contains("B v0", "-> swap s0");
         assertThat(browser.accessibilityViolations()).isEmpty();
 
         browser.click("#search");
         awaitText("#news", "the nearest failure from step 10 is at step 12.");
-        assertThat(browser.text(".verdict")).contains("ProgramReadsItsTags");
+        assertThat(browser.text("#step-11")).startsWith("swapoff, from step 8, goes on:");
+        assertThat(browser.text("#detail .first")).contains("ProgramReadsItsTags");
+        assertThat(browser.eval("document.body.scrollHeight").getAsInt()).isEqualTo(800);
 
         browser.downloadTo(downloads);
         browser.click("#download");
@@ -101,12 +103,12 @@ class ServeInBrowserTest {
         assertThat(browser.requests()).allMatch(request -> request.startsWith(server.address()));
 
         browser.eval("history.go(-2)");
-        awaitText("#at", "step 8 of 10");
-        assertThat(browser.text("#step-9")).contains("swapoff");
+        awaitText("#h-next", "after step 8?");
+        assertThat(browser.text("#step-10")).contains("unuse", "fails");
 
         browser.click("#line");
         enter("munmap");
-        assertThat(browser.text("#sentence")).contains("no saved tags");
+        assertThat(browser.text("#state table")).contains("s0 tag buffer", "present, tags 1", "none");
         browser.click("#resume");
         awaitText("#error", "unuse mm=A va=v0 is not possible");
     }

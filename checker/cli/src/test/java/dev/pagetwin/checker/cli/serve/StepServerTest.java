@@ -135,8 +135,10 @@ class StepServerTest {
     @Test
     void aDesignThatThrowsIsAFailureWithItsHookAndLine() throws IOException {
         Document page = Jsoup.parse(get(""));
-        assertThat(page.select(".banner").text()).contains("at step 10", "<no> tags");
-        assertThat(page.select("#trace").text()).contains("swapRestore(slot=s0, pfn=p0)", "StepServerTest.java:");
+        assertThat(page.select("h1").text()).contains("FAIL", "<no> tags");
+        assertThat(page.select("#step-10.fails")).hasSize(1);
+        assertThat(page.select(".excerpt").text()).contains("throw new IllegalStateException(\"<no> tags\");");
+        assertThat(page.select("#detail-10 .hooks").text()).contains("swapRestore(slot=s0, pfn=p0)", "StepServerTest.java:");
     }
 
     @Test
@@ -171,7 +173,7 @@ class StepServerTest {
         assertThat(get("next?steps=" + MMAP)).doesNotContain("If the run ends here");
 
         Document next = Jsoup.parse(get("next?steps=" + steps));
-        assertThat(next.text()).containsPattern("If the run ends here, .* crashes at step 7");
+        assertThat(next.text()).containsPattern("If the run ends here, .* fails at step 7");
         Document ended = Jsoup.parse(get(next.select("a").attr("href").replace("./", "")));
         assertThat(ended.select("#steps .op").eachText()).endsWith("swap-in.lookup", "swap-in.map");
     }

@@ -77,9 +77,9 @@ class SpecSiteInBrowserTest {
 
         follow(unuse + " .trace", "traces");
         assertThat(browser.text("#steps [aria-current=step] .op")).isEqualTo("unuse");
-        assertThat(browser.text("#history .now")).contains("swap entry → present");
+        assertThat(browser.text("#detail")).contains("swap entry → present");
         browser.press("ArrowLeft");
-        assertThat(browser.text("#at")).isEqualTo("step 6 of 7");
+        assertThat(browser.text("#steps [aria-current=step] .n")).isEqualTo("6");
         assertThat(browser.errors()).isEmpty();
         assertThat(browser.requests()).allMatch(address -> address.startsWith("file:"));
     }
@@ -113,7 +113,7 @@ class SpecSiteInBrowserTest {
         open(SpecSite.INDEX);
         String invariant = browser.text(".properties a");
         follow(".properties a", "counterexamples");
-        assertThat(browser.text(".verdict")).contains("breaks", invariant);
+        assertThat(browser.text("#detail .first")).contains("Breaks " + invariant);
     }
 
     @ParameterizedTest

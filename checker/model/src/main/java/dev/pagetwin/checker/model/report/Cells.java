@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.model.report;
 
+import dev.pagetwin.spec.state.Pfn;
 import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.model.twin.ReportedMachine;
 import dev.pagetwin.checker.model.twin.RunLengths;
@@ -49,7 +50,7 @@ final class Cells {
                         pin(space == null ? null : space.pins().get(va)));
             }
         }
-        m.pages().forEach((pfn, page) -> out.page(pfn.symbol(), page, m.folios().get(pfn)));
+        m.pages().forEach((pfn, page) -> out.page(pfn.symbol(), use(m, pfn), page, m.folios().get(pfn)));
         m.slots()
                 .forEach((id, slot) -> out.put(
                         LaneKind.SLOT,
@@ -145,12 +146,19 @@ final class Cells {
         return "pinned " + pin.page() + (pin.write() ? " rw" : " ro") + (pin.placed() ? "" : " elsewhere");
     }
 
-    private void page(String lane, Page page, @Nullable Folio folio) {
+    private static String use(Machine m, Pfn pfn) {
+        if (m.free(pfn)) {
+            return "free";
+        }
+        return m.folios().has(pfn) ? "allocated" : "in folio " + m.head(pfn);
+    }
+
+    private void page(String lane, String use, Page page, @Nullable Folio folio) {
         SlotId slot = folio == null ? null : folio.slot();
         put(
                 LaneKind.PAGE,
                 lane,
-                folio == null ? "free" : "allocated",
+                use,
                 page.exclusive() ? "exclusive" : "not exclusive",
                 "data " + Integer.toHexString(page.data()),
                 tags(page),

@@ -37,8 +37,13 @@ public final class HookText {
      *
      * @param nested whether the row belongs to the hook above it
      * @param place the file and line of a call, or why it has none; empty for other rows
+     * @param byUser whether that place is in the user's code
      */
-    public record Row(boolean nested, String text, String place) {}
+    public record Row(boolean nested, String text, String place, boolean byUser) {
+        private Row(boolean nested, String text) {
+            this(nested, text, "", /* byUser= */ false);
+        }
+    }
 
     private HookText(Focus focus, boolean failing) {
         this.focus = focus;
@@ -114,13 +119,13 @@ public final class HookText {
                 .limit(QUERIES_SHOWN)
                 .toList();
         if (!shown.isEmpty()) {
-            rows.add(new Row(/* nested= */ false, "then the checker asks:", ""));
+            rows.add(new Row(/* nested= */ false, "then the checker asks:"));
             shown.forEach(query -> hook(query, /* withServices= */ true));
         }
     }
 
     private void hook(TracedCall hook, boolean withServices) {
-        rows.add(new Row(/* nested= */ false, hook.text(), hook.place()));
+        rows.add(new Row(/* nested= */ false, hook.text(), hook.place(), hook.byUser()));
         if (withServices
                 && (failing || hook.byUser() || hook.services().stream().anyMatch(TracedCall::byUser))) {
             abridge(/* nested= */ true, withoutRereads(hook.services(), HookText::readsPte), this::service);
@@ -129,12 +134,12 @@ public final class HookText {
         hook.changes().stream()
                 .sorted(Comparator.comparing(change -> !focus.isAboutField(change)))
                 .limit(CHANGES_SHOWN)
-                .forEach(change -> rows.add(new Row(/* nested= */ true, change, "")));
+                .forEach(change -> rows.add(new Row(/* nested= */ true, change)));
         leftOut(/* nested= */ true, hook.changes().size() - CHANGES_SHOWN, "more changed value");
     }
 
     private void service(TracedCall service) {
-        rows.add(new Row(/* nested= */ true, (service.isOfOtherCpu() ? "" : "env.") + service.text(), service.place()));
+        rows.add(new Row(/* nested= */ true, (service.isOfOtherCpu() ? "" : "env.") + service.text(), service.place(), service.byUser()));
     }
 
     /** Prints the calls, but not every round of a loop. */
@@ -180,7 +185,7 @@ public final class HookText {
 
     private void leftOut(boolean nested, int count, String noun) {
         if (count > 0) {
-            rows.add(new Row(nested, "... " + Phrases.count(count, noun), ""));
+            rows.add(new Row(nested, "... " + Phrases.count(count, noun)));
         }
     }
 }

@@ -4,14 +4,14 @@ package dev.pagetwin.checker.model.report;
 /** The type of object that a timeline follows. */
 public enum LaneKind {
     MM("process"),
-    CALL("call in progress"),
+    CALL("in progress"),
     PTE("PTE"),
     PAGE("page frame"),
     SLOT("swap slot"),
     SAVED_TAGS("saved tags"),
-    TAG_BLOCK("block of tag storage"),
-    CONTPTE("contpte block"),
-    TLB("TLB flushes"),
+    TAG_BLOCK("tag block"),
+    CONTPTE("block"),
+    TLB("flushes"),
     OFFSET("page of the shared file"),
     DEVICE("swap device"),
     LEAKED_TAGS("leaked tag storage"),
@@ -26,7 +26,7 @@ public enum LaneKind {
         this.words = words;
     }
 
-    /** The display name. */
+    /** The words that follow an object's name in the HTML report, unless the name has them. */
     public String words() {
         return words;
     }
@@ -36,7 +36,7 @@ public enum LaneKind {
     }
 
     /** Whether one timeline of this type covers many pages. */
-    boolean isSummary() {
+    public boolean isSummary() {
         return this == TAG_BLOCK || this == CONTPTE || this == TLB;
     }
 }

@@ -10,7 +10,6 @@ import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.cex.OpText;
 import dev.pagetwin.checker.model.design.trace.TracedStep;
 import dev.pagetwin.spec.Bounds;
-import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.catalog.Ops;
 import dev.pagetwin.spec.state.Id;
 import java.util.ArrayList;

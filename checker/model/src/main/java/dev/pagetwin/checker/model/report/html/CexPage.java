@@ -1,5 +1,8 @@
 package dev.pagetwin.checker.model.report.html;
 
+import dev.pagetwin.checker.model.report.FailureSentence;
+import dev.pagetwin.checker.model.twin.Thrown;
+import dev.pagetwin.checker.model.twin.StepGroups;
 import dev.pagetwin.checker.common.report.RunPage;
 import dev.pagetwin.checker.common.report.Templates;
 import dev.pagetwin.checker.common.text.Phrases;
@@ -33,12 +36,13 @@ public final class CexPage {
     /** More would push the hook calls out of view. The table of the state marks the others too. */
     private static final int DIFFERENCES_SHOWN = 3;
 
-    private record HookRow(boolean nested, String text, List<Piece> place) {}
+    private record HookRow(boolean nested, boolean isGap, String text, List<Piece> place) {}
 
     private final RecordedRun recording;
     private final @Nullable Design design;
     private final SourceExcerpts sources;
     private final List<Map<String, Object>> steps = new ArrayList<>();
+    private final List<Op> ops = new ArrayList<>();
     private final List<List<Piece>> advice = new ArrayList<>();
     private final Map<String, Object> model = new HashMap<>();
 
@@ -93,6 +97,7 @@ public final class CexPage {
 
     /** Renders the page. The result depends only on the run and on the design's source files. */
     public String html() {
+        groupByCall();
         model.put("steps", steps);
         model.put("advice", advice);
         model.put("excerpts", sources.read());
@@ -101,15 +106,30 @@ public final class CexPage {
         return Templates.page(CexPage.class, "cex", model, "cex.js", "cex.css");
     }
 
+    /** Indents the later steps of a call, and names the call where another has come in between. */
+    private void groupByCall() {
+        List<Integer> firstSteps = StepGroups.of(recording.frames().get(0).spec().machine().bounds(), ops).firstSteps();
+        for (int i = 0; i < steps.size(); i++) {
+            int first = firstSteps.get(i);
+            boolean isResumed = first != i && firstSteps.get(i - 1) != first;
+            steps.get(i).put("continuesCall", first != i);
+            steps.get(i).put("resumes", isResumed ? Ops.kindOf(ops.get(first)).path() + ", from step " + (first + 1) : "");
+        }
+    }
+
     private void addVerdict(Counterexample cex, String replay) {
         Divergence failure = cex.divergence();
         model.put("failure", true);
-        model.put("title", failure.summary());
+        model.put("title", FailureSentence.of(cex));
         model.put("replay", replay);
         model.put("warning", warning(failure));
         Map<String, String> sentences = CexText.sentences(cex);
         model.put("broken", failure.broken().stream().map(rule -> Map.entry(rule, sentences.getOrDefault(rule, ""))).toList());
-        List<Difference> differences = failure.differences();
+        // The step's own line has a wrong result, and the first sentence an exception.
+        List<Difference> differences = failure.differences().stream()
+                .skip(Thrown.where(failure) == null ? 0 : 1)
+                .filter(difference -> !difference.path().equals("result"))
+                .toList();
         model.put("differences", differences.stream().limit(DIFFERENCES_SHOWN).map(Difference::brief).toList());
         int more = differences.size() - DIFFERENCES_SHOWN;
         model.put("moreDifferences", more > 0 ? Phrases.count(more, "more difference") : "");
@@ -177,19 +197,22 @@ public final class CexPage {
     private @Nullable TracedStep callsOfNextStep() {
         int number = steps.size() + 1;
         boolean hasFrame = number > recording.firstStep() && number <= recording.lastStep();
-        return recording.calls().getOrDefault(number, hasFrame ? TracedStep.EMPTY : null);
+        return hasFrame ? recording.calls().getOrDefault(number, TracedStep.EMPTY) : recording.calls().get(number);
     }
 
     private Map<String, Object> addStep(Op op, @Nullable TracedStep calls, boolean fails) {
         List<HookRow> hooks = new ArrayList<>();
         for (HookText.Row row : HookText.rows(calls == null ? TracedStep.EMPTY : calls, recording.focus(), recording.divergence(), fails)) {
-            hooks.add(new HookRow(row.nested(), row.text(), sources.link(row.place())));
+            List<Piece> place = row.byUser() ? sources.link(row.place()) : List.of(Piece.plain(row.place()));
+            hooks.add(new HookRow(row.nested(), row.text().startsWith("... "), row.text(), place));
         }
+        String name = Ops.kindOf(op).name();
+        ops.add(op);
         Map<String, Object> step = new HashMap<>(Map.of("result", "", "remark", "", "heading", ""));
         step.put("n", steps.size() + 1);
         step.put("line", OpText.of(op));
-        step.put("op", Ops.kindOf(op).name());
-        step.put("args", OpText.args(op));
+        step.put("op", name);
+        step.put("args", OpText.brief(op).substring(name.length()).strip());
         step.put("phrase", OpText.phrase(op));
         step.put("function", Ops.kindOf(op).kernelFunction());
         step.put("fails", fails);

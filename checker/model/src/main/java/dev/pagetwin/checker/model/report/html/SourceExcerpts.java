@@ -35,7 +35,11 @@ final class SourceExcerpts {
     private static final List<String> SOURCE_ROOTS = List.of("", "src/main/java", "src/test/java", "src");
 
     /** A piece of text. If it is a place, it has that place's file and line; the line is 0 if it names none. */
-    record Piece(String text, String file, int line) {}
+    record Piece(String text, String file, int line) {
+        static Piece plain(String text) {
+            return new Piece(text, "", 0);
+        }
+    }
 
     /** A source line, and whether lines are left out before it. */
     record Line(int number, String text, boolean followsGap) {}
@@ -59,10 +63,10 @@ final class SourceExcerpts {
             String digits = place.group(2);
             int line = digits == null ? 0 : Integer.parseInt(digits);
             linesByFile.computeIfAbsent(file, name -> new TreeSet<>()).add(line);
-            pieces.add(new Piece(text.substring(end, place.start()), "", 0));
+            pieces.add(Piece.plain(text.substring(end, place.start())));
             pieces.add(new Piece(place.group(), file, line));
         }
-        pieces.add(new Piece(text.substring(end), "", 0));
+        pieces.add(Piece.plain(text.substring(end)));
         return pieces;
     }
 

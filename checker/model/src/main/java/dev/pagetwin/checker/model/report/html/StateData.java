@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.model.report.html;
 
+import java.util.Comparator;
 import dev.pagetwin.checker.model.report.Lane;
 import dev.pagetwin.checker.model.report.LaneKind;
 import dev.pagetwin.checker.model.report.Lanes;
@@ -47,7 +48,10 @@ record StateData(int from, int to, boolean isReadable, List<Timeline> objects, M
                 recording.firstStep(),
                 recording.lastStep(),
                 recording.after(recording.lastStep()).impl() != null,
-                shown.stream().map(lane -> timeline(lane, recording)).toList(),
+                // A block sums up many pages, and so comes before them. A call in progress matters least.
+                shown.stream()
+                        .sorted(Comparator.comparing((Lane lane) -> !lane.kind().isSummary()).thenComparing(lane -> lane.kind() == LaneKind.CALL))
+                        .map(lane -> timeline(lane, recording)).toList(),
                 leftOut);
     }
 

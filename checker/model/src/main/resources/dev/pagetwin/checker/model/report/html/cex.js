@@ -12,7 +12,7 @@ function showRun() {
   const data = JSON.parse(byId("data").textContent); // See StateData.java.
   const items = findAll("#steps li");
   const failing = items.find(item => item.matches(".fails"));
-  const toOpen = document.querySelector("#advice [data-file]");
+  const [toOpen, ...alsoToOpen] = findAll("#advice [data-file]");
   let selected = 0;
 
   function make(tag, className, ...children) {
@@ -22,12 +22,17 @@ function showRun() {
     return element;
   }
 
-  /** Scrolls a pane, and not the page, unless the element is well in view. */
-  function reveal(element, pane) {
-    const top = element.offsetTop - pane.scrollTop;
+  /** Scrolls a pane, and not the page, unless the element is well in view. The view takes in those `others` that fit. */
+  function reveal(element, pane, others = []) {
+    let top = element.offsetTop;
+    let bottom = top + element.offsetHeight;
+    for (const other of others.filter(other => other?.parentElement === pane)) {
+      const wider = [Math.min(top, other.offsetTop), Math.max(bottom, other.offsetTop + other.offsetHeight)];
+      if (wider[1] - wider[0] < pane.clientHeight * 0.9) [top, bottom] = wider;
+    }
     const margin = pane.clientHeight / 5;
-    if (top < margin || top + element.offsetHeight > pane.clientHeight - margin) {
-      pane.scrollTop = element.offsetTop - (pane.clientHeight - element.offsetHeight) / 2;
+    if (top < pane.scrollTop + margin || bottom > pane.scrollTop + pane.clientHeight - margin) {
+      pane.scrollTop = (top + bottom - pane.clientHeight) / 2;
     }
   }
 
@@ -46,49 +51,46 @@ function showRun() {
     return object.values[steps.findLast(changed => changed <= step)];
   }
 
-  /** One side of a row. `tag` marks the attributes that are not as on the other side. */
-  function cell(attributes, others, tag) {
-    const parts = [];
-    attributes.forEach((attribute, i) => {
-      if (differs(attribute)) {
-        parts.push([make("mark", "", attribute[1]), " ", make("span", "spec", `(spec: ${attribute[0]})`)]);
-      } else if (!same(attribute, others[i])) {
-        parts.push([make(tag, "", attribute)]);
-      } else if (!ABSENT.test(attribute)) {
-        parts.push([make("span", "", attribute)]);
-      }
-    });
-    return make("td", "", ...parts.flatMap((part, i) => i === 0 ? part : [", ", ...part]));
+  function value(attribute, tag) {
+    if (!differs(attribute)) return make("td", "", make(tag, "", attribute));
+    return make("td", "", make("mark", "", attribute[1]), make("span", "spec", "spec: " + attribute[0]));
   }
 
-  function row(object, before, after) {
-    const name = make("th", "", object.name, make("span", "kind", object.kind));
-    name.scope = "row";
-    const isSame = same(before, after);
-    const cells = [cell(before, after, "del"), cell(after, before, "ins")].slice(isSame ? 1 : 0);
-    cells[0].colSpan = isSame ? 2 : 1;
-    const element = make("tr", isSame ? "same" : "changed", name, ...cells);
+  const across = (colSpan, content) => make("tr", "", Object.assign(make("td", "", content), {colSpan}));
+
+  /** A row for each attribute that changes or is not the specification's, and one row for all others. */
+  function group(object, before, after) {
+    const rows = [];
+    const constant = [];
+    after.forEach((attribute, i) => {
+      if (differs(attribute) || !same(attribute, before[i])) rows.push(make("tr", "", value(before[i], "del"), value(attribute, "ins")));
+      else if (!ABSENT.test(attribute)) constant.push(attribute);
+    });
+    if (constant.length > 0) rows.push(across(2, (rows.length > 0 ? "still " : "") + constant.join(", ")));
+    const kind = object.name.includes(object.kind) ? "" : object.kind;
+    rows[0].prepend(Object.assign(make("th", "", object.name, " ", make("span", "kind", kind)), {scope: "rowgroup", rowSpan: rows.length}));
+    const element = make("tbody", same(before, after) ? "" : "changed", ...rows);
     element.classList.toggle("differs", after.some(differs));
     return element;
   }
 
-  /** A row that a click replaces by the given ones. */
-  function fold(label, rows) {
+  /** A line that a click replaces by the given groups. */
+  function fold(label, groups) {
     const button = make("button", "", label);
-    const element = make("tr", "fold", Object.assign(make("td", "", button), {colSpan: 3}));
+    const element = make("tbody", "fold", across(3, button));
     button.addEventListener("click", () => {
-      element.replaceWith(...rows);
+      element.replaceWith(...groups);
       byId("detail").focus({preventScroll: true});
     });
     return element;
   }
 
   /** Of many neighbours that differ only in their numbers, as the PTEs of a block do, this shows the first. */
-  function withoutRepeats(rows) {
+  function withoutRepeats(groups) {
     const shape = element => element.textContent.replace(/(?<![a-z])([opsv])\d+/g, "$1");
-    const nameOf = element => element.cells[0].firstChild.textContent;
+    const nameOf = element => element.querySelector("th").firstChild.textContent;
     const runs = [];
-    for (const element of rows) {
+    for (const element of groups) {
       if (runs.length > 0 && shape(runs.at(-1)[0]) === shape(element)) runs.at(-1).push(element);
       else runs.push([element]);
     }
@@ -96,10 +98,10 @@ function showRun() {
       : [first, fold(`${others.length} more like it, ${nameOf(others[0])} to ${nameOf(others.at(-1))}`, others)]);
   }
 
-  function table(headings, rows) {
+  function table(headings, groups) {
     const cells = headings.map(heading => Object.assign(make("th", "", heading), {scope: "col"}));
     cells.at(-1).colSpan = 4 - cells.length;
-    return make("table", "", make("thead", "", make("tr", "", ...cells)), make("tbody", "", ...rows));
+    return make("table", "", make("thead", "", make("tr", "", ...cells)), ...groups);
   }
 
   function stateOf(step) {
@@ -116,9 +118,9 @@ function showRun() {
       const after = valueAfter(object, step);
       const before = valueAfter(object, object.isEvent ? data.from : step - 1);
       const isUnused = after.every(attribute => ABSENT.test(attribute)) || ["free", "hole", "does not exist"].includes(after[0]);
-      if (after.some(differs)) wrong.push(row(object, before, after));
-      else if (!same(before, after)) changed.push(row(object, before, after));
-      else if (!isUnused) (object.isSuspect ? suspects : others).push(row(object, before, after));
+      if (after.some(differs)) wrong.push(group(object, before, after));
+      else if (!same(before, after)) changed.push(group(object, before, after));
+      else if (!isUnused) (object.isSuspect ? suspects : others).push(group(object, before, after));
     }
     const parts = [];
     if (wrong.length + changed.length > 0) {
@@ -150,7 +152,7 @@ function showRun() {
     markLines("shown", [place]);
     // A file that is named without a line opens below its imports.
     const line = lineOf(place) ?? findAll("[data-line]", excerpt).find(other => /^(public |final )*class /.test(other.textContent));
-    if (line) reveal(line, line.parentElement);
+    if (line) reveal(line, line.parentElement, place === toOpen ? alsoToOpen.map(lineOf) : []);
   }
 
   // ---- the selection
@@ -175,9 +177,12 @@ function showRun() {
 
     const calls = findAll("[data-file]", byId("detail-" + selected));
     markLines("called", calls);
+    markLines("suspect", item === failing ? alsoToOpen : []);
     markLines("shown", []);
     const place = item === failing && toOpen ? toOpen : calls[0];
     if (place) showSource(place);
+    const blamed = byId("detail-" + selected).querySelector(".to-open");
+    if (blamed) reveal(blamed, blamed.parentElement);
     document.dispatchEvent(new CustomEvent("step", {detail: selected}));
   }
 
@@ -220,10 +225,12 @@ function showRun() {
     byId("copy").textContent = document.execCommand("copy") ? "Copied" : "Press Ctrl-C";
   });
 
-  if (toOpen) {
-    markLines("to-open", [toOpen]);
-    findAll(".hooks [data-file]").filter(call => call.textContent === toOpen.textContent)
-      .forEach(call => call.closest("li").classList.add("to-open"));
+  markLines("to-open", toOpen ? [toOpen] : []);
+  const isOneFile = findAll(".excerpt").length === 1;
+  for (const call of findAll(".hooks [data-file]")) {
+    const isToOpen = call.dataset.file === toOpen?.dataset.file && call.dataset.line === toOpen.dataset.line;
+    call.closest("li").classList.toggle("to-open", isToOpen);
+    if (isOneFile) call.textContent = "line " + call.dataset.line;
   }
   show(stepIn(location.hash) ?? numberOf(failing ?? items.at(-1)));
 }

@@ -1,5 +1,11 @@
 package dev.pagetwin.checker.model.report.html;
 
+import java.util.Map;
+import dev.pagetwin.checker.model.design.CompiledDesigns;
+import dev.pagetwin.checker.model.design.UserDesign;
+import dev.pagetwin.checker.model.twin.Design;
+import dev.pagetwin.checker.model.twin.Compare;
+import dev.pagetwin.checker.model.report.RecordedRun;
 import java.util.Locale;
 import java.util.stream.Stream;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -86,7 +92,7 @@ class PagesInBrowserTest {
             String address = open(wrong.name(), page, "");
             browser.picture(pictures().resolve(wrong.name().toLowerCase(Locale.ROOT) + "-" + width + ".png"));
             assertIsOneScreen(width);
-            for (String part : List.of("h1", "#replay", ".fails[aria-current] a", "#detail .first", ".excerpt .to-open")) {
+            for (String part : List.of("h1", "#replay", ".fails[aria-current] a", ".excerpt .to-open")) {
                 assertThat(isInView("document.querySelector('" + part + "')")).as("%s at %d", part, width).isTrue();
             }
             String wrongLine = "[...document.querySelectorAll('.excerpt code')].find(line => line.textContent.trim() === '"
@@ -102,7 +108,7 @@ class PagesInBrowserTest {
         browser.size(1280, HEIGHT);
         String address = open(WrongDesign.SWAP, project);
         assertThat(selected()).isEqualTo("10");
-        assertThat(browser.text("#state .differs")).contains("p0", "tags 0", "(spec: tags 7");
+        assertThat(browser.text("#state .differs")).contains("p0", "tags 0", "spec: tags 7");
 
         Stream.of("ArrowUp", "ArrowLeft", "ArrowUp", "ArrowUp", "ArrowUp", "ArrowDown").forEach(browser::press);
         assertThat(selected()).isEqualTo("6");
@@ -115,8 +121,8 @@ class PagesInBrowserTest {
         assertThat(browser.text(".excerpt .shown")).contains("env().readTags(pfn, tags);");
 
         browser.click("#step-5 a");
-        assertThat(browser.text("#state .changed del")).startsWith("-> p0 rw");
-        assertThat(browser.text("#state .changed ins")).startsWith("-> swap s0");
+        assertThat(browser.text("#state del")).startsWith("-> p0 rw");
+        assertThat(browser.text("#state ins")).startsWith("-> swap s0");
 
         browser.press("Home");
         browser.press("ArrowUp");
@@ -127,11 +133,28 @@ class PagesInBrowserTest {
     }
 
     @Test
+    void theStepsOfTheProgressCheckFollowTheFailingStep(@TempDir Path classes) throws Exception {
+        CompiledDesigns.compile(classes, Map.of("ByAddress", CompiledDesigns.example("ByAddress")));
+        Design design = UserDesign.load("example.ByAddress", List.of(classes));
+        Counterexample cex = CompiledDesigns.run(design, Compare.PROGRESS, CompiledDesigns.SWAP_OUT);
+        browser.size(1280, HEIGHT);
+        open("progress", CexPage.ofFailure(cex, RecordedRun.of(cex, design), design, "a command").html(), "");
+        assertThat(browser.text(".fails + li")).startsWith("The check of progress goes on:");
+        browser.eval("[...document.querySelectorAll('#steps .op')].find(op => op.innerText === 'zap').click()");
+        browser.picture(pictures().resolve("progress.png"));
+        assertThat(browser.text("#detail")).contains("zapPte(", "not implemented", "Recorded only for steps 1 to ");
+        browser.click("#copy");
+        assertThat(browser.eval("getSelection().toString()").getAsString()).isEqualTo("a command");
+        assertThat(browser.errors()).isEmpty();
+    }
+
+    @Test
     void thePtesOfABlockAreFoldedUntilAClick(@TempDir Path project) throws Exception {
         browser.size(1280, HEIGHT);
         open(WrongDesign.CONTPTE, project);
         browser.press("ArrowUp");
         assertThat(browser.text("#state .fold")).isEqualTo("15 more like it, A v1 to A v15");
+        assertThat(browser.text("#state")).contains("in folio p0", "14 more like it, p2 to p15");
         int folded = count("#state .changed");
         browser.click("#state .fold button");
         assertThat(count("#state .changed")).isEqualTo(folded + 15);
