@@ -127,8 +127,8 @@ class ChosenRunTest {
     void theLivePageOfAFailureOpensOnItsPageAndSaysWhy(String bug, String page) {
         ChosenRun run = before(bug, 0);
         assertThat(Surroundings.of(run, "").name()).isEqualTo(page);
-        assertThat(new ServedPages(run.opening().bounds()).page(run, ""))
-                .contains("The implementation is wrong", "<b>Why</b>", "<b>Should hold</b>")
+        assertThat(ServedPages.page(run, ""))
+                .contains(">FAIL</b>", "<b>Why:</b>", "Breaks <b>")
                 .doesNotContain("matches the specification");
     }
 

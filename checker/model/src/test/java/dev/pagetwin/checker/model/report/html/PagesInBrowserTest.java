@@ -153,7 +153,7 @@ class PagesInBrowserTest {
         browser.size(1280, HEIGHT);
         open(WrongDesign.CONTPTE, project);
         browser.press("ArrowUp");
-        assertThat(browser.text("#state .fold")).isEqualTo("15 more like it, A v1 to A v15");
+        assertThat(browser.text("#state .fold button")).isEqualTo("15 more like it, A v1 to A v15");
         assertThat(browser.text("#state")).contains("in folio p0", "14 more like it, p2 to p15");
         int folded = count("#state .changed");
         browser.click("#state .fold button");
