@@ -1,6 +1,5 @@
 package dev.pagetwin.checker.cli;
 
-import dev.pagetwin.checker.model.report.FailureAdvice;
 import dev.pagetwin.checker.cli.options.BudgetOptions;
 import dev.pagetwin.checker.cli.options.Command;
 import dev.pagetwin.checker.cli.options.Converters;
@@ -19,6 +18,7 @@ import dev.pagetwin.checker.model.cex.Counterexamples;
 import dev.pagetwin.checker.model.cex.Minimal;
 import dev.pagetwin.checker.model.check.Failures;
 import dev.pagetwin.checker.model.explain.Hunt;
+import dev.pagetwin.checker.model.report.FailureAdvice;
 import dev.pagetwin.checker.model.report.HuntReport;
 import dev.pagetwin.checker.model.report.Locations;
 import dev.pagetwin.checker.model.report.RecordedRun;
@@ -157,15 +157,18 @@ final class HuntCommand extends Command {
         Counterexample cex = caught.counterexample();
         List<String> files = new ArrayList<>();
         if (cex != null) {
-            TestResult test = ModelVerdicts.judge(new Hunted(
-                            bug.id(), /* found= */ true, cex.divergence().summary()));
+            TestResult test = ModelVerdicts.judge(
+                    new Hunted(bug.id(), /* found= */ true, cex.divergence().summary()));
             Path directory = out != null ? out : reports.html();
             Path file = directory == null ? null : directory.resolve(bug.id() + Counterexamples.ENDING);
             if (file != null && tryWrite(file, cex, reports.json())) {
                 files.add("written");
-                String replay = FailureAdvice.replayCommand(cex, bug.design(), file.toAbsolutePath().normalize().toString());
-                test = test.withCounterexample(file).withLocation(Locations.of(cex, file.toString()))
-                        .withHtml(() -> CexPage.ofFailure(cex, RecordedRun.of(cex, bug.design()), bug.design(), replay).html());
+                String replay = FailureAdvice.replayCommand(
+                        cex, bug.design(), file.toAbsolutePath().normalize().toString());
+                test = test.withCounterexample(file)
+                        .withLocation(Locations.of(cex, file.toString()))
+                        .withHtml(() -> CexPage.ofFailure(cex, RecordedRun.of(cex, bug.design()), bug.design(), replay)
+                                .html());
             }
             tests.add(test);
         } else if (!stop().requested()) {

@@ -1,9 +1,5 @@
 package dev.pagetwin.checker.cli;
 
-import dev.pagetwin.checker.model.report.FailureSentence;
-
-import dev.pagetwin.checker.model.report.FailureAdvice;
-import java.nio.file.Files;
 import dev.pagetwin.checker.cli.options.Command;
 import dev.pagetwin.checker.cli.serve.Opening;
 import dev.pagetwin.checker.cli.serve.StepServer;
@@ -28,11 +24,14 @@ import dev.pagetwin.checker.model.check.Failures;
 import dev.pagetwin.checker.model.design.Designs;
 import dev.pagetwin.checker.model.report.CexJson;
 import dev.pagetwin.checker.model.report.CexText;
+import dev.pagetwin.checker.model.report.FailureAdvice;
+import dev.pagetwin.checker.model.report.FailureSentence;
 import dev.pagetwin.checker.model.report.Itf;
 import dev.pagetwin.checker.model.report.RecordedRun;
 import dev.pagetwin.checker.model.report.html.CexPage;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.DesignOutput;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Objects;

@@ -34,14 +34,16 @@ final class FailureReport {
         Path file = directory.resolve(cex.id() + Counterexamples.ENDING).toAbsolutePath();
         Path page = file.resolveSibling(cex.id() + ".html");
         List<String> lines = new ArrayList<>(List.of(""));
-lines.addAll(CexText.steps(cex, recording));
-lines.add("");
+        lines.addAll(CexText.steps(cex, recording));
+        lines.add("");
         try {
             Counterexamples.save(file, cex);
             String replay = FailureAdvice.replayCommand(cex, design, file.toString());
-            AtomicFile.write(page, CexPage.ofFailure(cex, recording, design, replay).html().getBytes(StandardCharsets.UTF_8));
+            AtomicFile.write(
+                    page,
+                    CexPage.ofFailure(cex, recording, design, replay).html().getBytes(StandardCharsets.UTF_8));
             lines.addAll(FailureAdvice.lines(cex, recording, design, file));
-lines.add("written to " + file + ", with a report in " + page.getFileName());
+            lines.add("written to " + file + ", with a report in " + page.getFileName());
         } catch (IOException e) {
             lines.add("cannot write to " + directory + ": " + Output.reason(e));
         }

@@ -1,12 +1,12 @@
 package dev.pagetwin.checker.cli.serve;
 
-import dev.pagetwin.checker.model.report.FailureAdvice;
+import dev.pagetwin.checker.common.report.Templates;
 import dev.pagetwin.checker.common.text.Phrases;
-import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.cex.Counterexamples;
-import dev.pagetwin.checker.common.report.Templates;
+import dev.pagetwin.checker.model.report.FailureAdvice;
 import dev.pagetwin.checker.model.report.html.CexPage;
+import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.spec.op.catalog.Finishing;
 import java.util.HashMap;
 import java.util.List;
@@ -35,7 +35,8 @@ final class ServedPages {
         }
         String title = run.ops().isEmpty()
                 ? "An empty machine for " + run.opening().designName()
-                : "No failure in " + Phrases.count(run.ops().size(), "step") + " of " + run.opening().designName();
+                : "No failure in " + Phrases.count(run.ops().size(), "step") + " of "
+                        + run.opening().designName();
         return CexPage.ofPassing(title, "by-hand", run.steps(), run.recording(), design);
     }
 

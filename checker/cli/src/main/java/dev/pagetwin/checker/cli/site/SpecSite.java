@@ -143,7 +143,12 @@ public final class SpecSite {
             if (bug != null && linked.contains(cex.id())) {
                 add(
                         "counterexamples/" + cex.id() + ".html",
-                        CexPage.ofFailure(cex, RecordedRun.of(cex, bug.design()), bug.design(), "pagetwin replay " + cex.id()).html());
+                        CexPage.ofFailure(
+                                        cex,
+                                        RecordedRun.of(cex, bug.design()),
+                                        bug.design(),
+                                        "pagetwin replay " + cex.id())
+                                .html());
             }
         }
         index.put("properties", kinds.entrySet());

@@ -138,7 +138,8 @@ class StepServerTest {
         assertThat(page.select("h1").text()).contains("FAIL", "<no> tags");
         assertThat(page.select("#step-10.fails")).hasSize(1);
         assertThat(page.select(".excerpt").text()).contains("throw new IllegalStateException(\"<no> tags\");");
-        assertThat(page.select("#detail-10 .hooks").text()).contains("swapRestore(slot=s0, pfn=p0)", "StepServerTest.java:");
+        assertThat(page.select("#detail-10 .hooks").text())
+                .contains("swapRestore(slot=s0, pfn=p0)", "StepServerTest.java:");
     }
 
     @Test

@@ -36,8 +36,10 @@ public final class Templates {
     }
 
     /** Renders a template with a stylesheet of its own, which follows the common one. */
-    public static String page(Class<?> owner, String template, Map<String, Object> model, String script, String stylesheet) {
-        String style = Resource.text(Templates.class, "page.css") + (stylesheet.isEmpty() ? "" : Resource.text(owner, stylesheet));
+    public static String page(
+            Class<?> owner, String template, Map<String, Object> model, String script, String stylesheet) {
+        String style = Resource.text(Templates.class, "page.css")
+                + (stylesheet.isEmpty() ? "" : Resource.text(owner, stylesheet));
         String code = script.isEmpty() ? "" : Resource.text(owner, script);
         Map<String, Object> variables = new HashMap<String, Object>(model);
         variables.putIfAbsent("controls", "");

@@ -1,7 +1,5 @@
 package dev.pagetwin.checker.model.check;
 
-import dev.pagetwin.checker.model.report.FailureSentence;
-
 import dev.pagetwin.checker.common.report.RunPage;
 import dev.pagetwin.checker.common.result.RunContext;
 import dev.pagetwin.checker.common.result.TestResult;
@@ -13,6 +11,7 @@ import dev.pagetwin.checker.model.cex.Counterexamples;
 import dev.pagetwin.checker.model.design.Designs;
 import dev.pagetwin.checker.model.report.CexText;
 import dev.pagetwin.checker.model.report.FailureAdvice;
+import dev.pagetwin.checker.model.report.FailureSentence;
 import dev.pagetwin.checker.model.report.Locations;
 import dev.pagetwin.checker.model.report.RecordedRun;
 import dev.pagetwin.checker.model.report.html.CexPage;
@@ -56,7 +55,7 @@ public final class Failures {
         lines.add("");
         lines.addAll(FailureAdvice.source(failure, recording, design));
         String sentence = FailureSentence.of(failure.withEnd(Counterexample.End.of(failure, design)));
-return ModelVerdicts.judge(new Diverged(file.name(), sentence))
+        return ModelVerdicts.judge(new Diverged(file.name(), sentence))
                 .withSignature(file.counterexample().id() + ": " + divergence.words())
                 .withDetail(String.join("\n", lines))
                 .withLocation(Locations.of(divergence, file.name()));
@@ -84,8 +83,11 @@ return ModelVerdicts.judge(new Diverged(file.name(), sentence))
         String steps = "\n" + String.join("\n", CexText.steps(cex, run)) + "\n\n";
         String detail = steps + String.join("\n", notes);
         notes.addAll(FailureAdvice.lines(cex, run, design, file));
-        String replay = FailureAdvice.replayCommand(cex, design, file.toAbsolutePath().normalize().toString());
-        TestResult test = of(cex).withHtml(() -> CexPage.ofFailure(cex, run, design, replay).withAdvice(designNotes).html());
+        String replay = FailureAdvice.replayCommand(
+                cex, design, file.toAbsolutePath().normalize().toString());
+        TestResult test = of(cex).withHtml(() -> CexPage.ofFailure(cex, run, design, replay)
+                .withAdvice(designNotes)
+                .html());
         return context.tryWrite(() -> CexFiles.write(file, cex))
                 ? test.withDetail(steps + String.join("\n", notes))
                         .withCounterexample(file)

@@ -1,6 +1,5 @@
 package dev.pagetwin.checker.model.report;
 
-import dev.pagetwin.spec.state.Pfn;
 import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.model.twin.ReportedMachine;
 import dev.pagetwin.checker.model.twin.RunLengths;
@@ -13,6 +12,7 @@ import dev.pagetwin.spec.state.FileEntry;
 import dev.pagetwin.spec.state.Folio;
 import dev.pagetwin.spec.state.Mm;
 import dev.pagetwin.spec.state.Page;
+import dev.pagetwin.spec.state.Pfn;
 import dev.pagetwin.spec.state.PinnedPage;
 import dev.pagetwin.spec.state.Pte;
 import dev.pagetwin.spec.state.SlotId;
@@ -50,7 +50,9 @@ final class Cells {
                         pin(space == null ? null : space.pins().get(va)));
             }
         }
-        m.pages().forEach((pfn, page) -> out.page(pfn.symbol(), use(m, pfn), page, m.folios().get(pfn)));
+        m.pages()
+                .forEach((pfn, page) ->
+                        out.page(pfn.symbol(), use(m, pfn), page, m.folios().get(pfn)));
         m.slots()
                 .forEach((id, slot) -> out.put(
                         LaneKind.SLOT,

@@ -62,7 +62,9 @@ final class ContpteLanes {
             }
             if (!ranges.isEmpty()) {
                 changes.add(new Lane.Change(
-                        step, List.of(new Lane.Attribute("no flush", null)), List.of(new Lane.Attribute("flush " + Phrases.first(NAMED, ranges), null))));
+                        step,
+                        List.of(new Lane.Attribute("no flush", null)),
+                        List.of(new Lane.Attribute("flush " + Phrases.first(NAMED, ranges), null))));
             }
         }
         return changes.isEmpty() ? List.of() : List.of(new Lane(LaneKind.TLB, "TLB", changes));

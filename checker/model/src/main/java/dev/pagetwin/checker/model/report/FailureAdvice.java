@@ -47,7 +47,8 @@ public final class FailureAdvice {
 
     /** The line with the command that replays a file. */
     public static String replay(Counterexample cex, Design design, Path file) {
-        return "to replay: " + replayCommand(cex, design, file.toAbsolutePath().normalize().toString());
+        return "to replay: "
+                + replayCommand(cex, design, file.toAbsolutePath().normalize().toString());
     }
 
     /**
@@ -146,7 +147,8 @@ public final class FailureAdvice {
     }
 
     private static List<String> usersSource(Counterexample cex, RecordedRun recording, UserDesign design) {
-        List<String> lines = new ArrayList<>(SourceToOpen.of(cex, recording, design).lines());
+        List<String> lines =
+                new ArrayList<>(SourceToOpen.of(cex, recording, design).lines());
         if (cex.divergence().failure() == FailureClass.CRASH && !Thrown.isInDesign(cex.divergence())) {
             lines.add("no line of the design has thrown: also check what its hooks return");
         }

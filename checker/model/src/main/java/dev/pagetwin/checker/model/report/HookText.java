@@ -1,12 +1,10 @@
 package dev.pagetwin.checker.model.report;
 
-import org.checkerframework.checker.nullness.qual.Nullable;
-import dev.pagetwin.checker.model.twin.Divergence;
-
 import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.common.text.Wrap;
 import dev.pagetwin.checker.model.design.trace.TracedCall;
 import dev.pagetwin.checker.model.design.trace.TracedStep;
+import dev.pagetwin.checker.model.twin.Divergence;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -18,6 +16,7 @@ import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
+import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** Prints the design's part in a step: its hooks, and under each the services that it called and the fields that it changed. */
 public final class HookText {
@@ -74,7 +73,8 @@ public final class HookText {
     public static List<Row> rows(TracedStep step, Focus focus, @Nullable Divergence failure, boolean failing) {
         HookText text = new HookText(focus, failing);
         // The checker reads every PTE after each step, so only the failing step can have read a wrong one.
-        boolean showsReads = failing && failure != null && !failure.differences().isEmpty();
+        boolean showsReads =
+                failing && failure != null && !failure.differences().isEmpty();
         // Most hooks are optional. But a leak may show some steps after the one that should have freed something.
         boolean showsMissing = failing || failure == null || Evidence.isLeak(failure);
         List<TracedCall> hooks = withoutRereads(step.hooks(), HookText::onlyReadsPtes).stream()
@@ -89,7 +89,9 @@ public final class HookText {
 
     /** Whether a hook that the design inherits has run none of the design's code, and changed none of its fields. */
     private static boolean isRoutine(TracedCall hook) {
-        return hook.isInherited() && hook.changes().isEmpty() && hook.services().stream().noneMatch(TracedCall::byUser);
+        return hook.isInherited()
+                && hook.changes().isEmpty()
+                && hook.services().stream().noneMatch(TracedCall::byUser);
     }
 
     /** Drops each read whose arguments and result have been seen before. */
@@ -139,7 +141,11 @@ public final class HookText {
     }
 
     private void service(TracedCall service) {
-        rows.add(new Row(/* nested= */ true, (service.isOfOtherCpu() ? "" : "env.") + service.text(), service.place(), service.byUser()));
+        rows.add(new Row(
+                /* nested= */ true,
+                (service.isOfOtherCpu() ? "" : "env.") + service.text(),
+                service.place(),
+                service.byUser()));
     }
 
     /** Prints the calls, but not every round of a loop. */

@@ -1,6 +1,5 @@
 package dev.pagetwin.checker.model.report;
 
-
 /** The type of object that a timeline follows. */
 public enum LaneKind {
     MM("process"),

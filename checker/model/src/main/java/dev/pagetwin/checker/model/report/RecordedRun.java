@@ -49,12 +49,7 @@ public record RecordedRun(
      * @param implOnly implementation-only state; empty if unreadable
      * @param events the hardware events of the step
      */
-    public record Frame(
-            int step,
-            Side spec,
-            @Nullable Side impl,
-            ImplOnlyState implOnly,
-            List<HardwareEvent> events) {}
+    public record Frame(int step, Side spec, @Nullable Side impl, ImplOnlyState implOnly, List<HardwareEvent> events) {}
 
     /** A state and its reference counts. */
     public record Side(Machine machine, Accounting accounting) {}

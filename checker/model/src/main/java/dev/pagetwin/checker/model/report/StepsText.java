@@ -1,20 +1,19 @@
 package dev.pagetwin.checker.model.report;
 
-import dev.pagetwin.spec.Result;
-import dev.pagetwin.checker.model.twin.StepGroups;
-import java.util.stream.IntStream;
-
 import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.common.text.Wrap;
 import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.cex.OpText;
 import dev.pagetwin.checker.model.design.trace.TracedStep;
+import dev.pagetwin.checker.model.twin.StepGroups;
 import dev.pagetwin.spec.Bounds;
+import dev.pagetwin.spec.Result;
 import dev.pagetwin.spec.op.catalog.Ops;
 import dev.pagetwin.spec.state.Id;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 
 /**
  * Prints the steps of a failure, each with its meaning and the design's part in it. The later steps of a call are indented below its
@@ -38,11 +37,13 @@ public final class StepsText {
         steps = cex.allSteps();
         firstSteps = StepGroups.of(cex.bounds(), cex.allOps()).firstSteps();
         digits = String.valueOf(steps.size()).length();
-        meaningColumn = 2 + shown.stream()
-                .mapToInt(number -> margin(number).length() + call(number).length())
-                .filter(width -> width + 2 <= MAX_MEANING_COLUMN)
-                .max()
-                .orElse(0);
+        meaningColumn = 2
+                + shown.stream()
+                        .mapToInt(
+                                number -> margin(number).length() + call(number).length())
+                        .filter(width -> width + 2 <= MAX_MEANING_COLUMN)
+                        .max()
+                        .orElse(0);
     }
 
     /** The steps that matter, those that then show the failure to the program, and a legend. */
@@ -70,8 +71,8 @@ public final class StepsText {
             String others = focus.ids().isEmpty() ? "" : ", and the last about " + String.join(", ", focus.ids());
             text.lines.addAll(Wrap.words(
                     "  ",
-                    "Shown are " + focus.steps().size() + " of " + Phrases.count(failing, "step") + ": the last of the run"
-                            + others + ". The file has them all."));
+                    "Shown are " + focus.steps().size() + " of " + Phrases.count(failing, "step")
+                            + ": the last of the run" + others + ". The file has them all."));
         }
         return text.lines;
     }
@@ -103,12 +104,15 @@ public final class StepsText {
             prefix = call.remove(call.size() - 1);
         }
         lines.addAll(call);
-        lines.addAll(Wrap.words(CexText.pad(prefix, meaningColumn), OpText.phrase(steps.get(number - 1).op())));
+        lines.addAll(Wrap.words(
+                CexText.pad(prefix, meaningColumn),
+                OpText.phrase(steps.get(number - 1).op())));
     }
 
     private String margin(int number) {
-        return (number == cex.steps().size() ? "> " : "  ") + " ".repeat(digits - String.valueOf(number).length())
-                + number + "  " + (continuesCall(number) ? NESTED : "");
+        return (number == cex.steps().size() ? "> " : "  ")
+                + " ".repeat(digits - String.valueOf(number).length()) + number + "  "
+                + (continuesCall(number) ? NESTED : "");
     }
 
     /** The step, with its result unless that is a plain success. */
@@ -139,7 +143,8 @@ public final class StepsText {
         }
         if (!names.isEmpty()) {
             lines.add("");
-            lines.addAll(Wrap.pieces("  ", List.of(String.join(";\n", names).concat(".").split("\n")), " "));
+            lines.addAll(Wrap.pieces(
+                    "  ", List.of(String.join(";\n", names).concat(".").split("\n")), " "));
         }
     }
 

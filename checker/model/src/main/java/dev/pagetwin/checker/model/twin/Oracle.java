@@ -176,7 +176,6 @@ public final class Oracle {
         return invariants[invariant];
     }
 
-
     /**
      * One bit for each of {@link Monitors#ALL} whose precondition the last events met, and then one for each of {@link
      * Monitors#FOR_REVIEW} that they broke.

@@ -185,8 +185,6 @@ class UsersSideTest {
                         "The file has them all",
                         "Left out: the changes before step")
                 .doesNotContain("slot=s4)");
-        assertThat(report.html())
-                .hasSizeLessThan(150_000)
-                .contains("saved[1001]: none", "Not recorded for this step.");
+        assertThat(report.html()).hasSizeLessThan(150_000).contains("saved[1001]: none", "Not recorded for this step.");
     }
 }

@@ -1,8 +1,5 @@
 package dev.pagetwin.checker.model.report.html;
 
-import dev.pagetwin.checker.model.report.FailureSentence;
-import dev.pagetwin.checker.model.twin.Thrown;
-import dev.pagetwin.checker.model.twin.StepGroups;
 import dev.pagetwin.checker.common.report.RunPage;
 import dev.pagetwin.checker.common.report.Templates;
 import dev.pagetwin.checker.common.text.Phrases;
@@ -12,12 +9,15 @@ import dev.pagetwin.checker.model.design.UserDesign;
 import dev.pagetwin.checker.model.design.trace.TracedStep;
 import dev.pagetwin.checker.model.report.CexText;
 import dev.pagetwin.checker.model.report.FailureAdvice;
+import dev.pagetwin.checker.model.report.FailureSentence;
 import dev.pagetwin.checker.model.report.HookText;
 import dev.pagetwin.checker.model.report.RecordedRun;
 import dev.pagetwin.checker.model.report.html.SourceExcerpts.Piece;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.Difference;
 import dev.pagetwin.checker.model.twin.Divergence;
+import dev.pagetwin.checker.model.twin.StepGroups;
+import dev.pagetwin.checker.model.twin.Thrown;
 import dev.pagetwin.spec.Result;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.catalog.Ops;
@@ -72,7 +72,10 @@ public final class CexPage {
         CexPage page = new CexPage(recording, design);
         page.model.put("failure", false);
         page.model.put("title", title);
-        page.model.put("about", CexText.aboutMachine(preset, recording.after(0).spec().machine().bounds()).entrySet());
+        page.model.put(
+                "about",
+                CexText.aboutMachine(preset, recording.after(0).spec().machine().bounds())
+                        .entrySet());
         steps.forEach(page::addTaken);
         return page;
     }
@@ -108,12 +111,15 @@ public final class CexPage {
 
     /** Indents the later steps of a call, and names the call where another has come in between. */
     private void groupByCall() {
-        List<Integer> firstSteps = StepGroups.of(recording.frames().get(0).spec().machine().bounds(), ops).firstSteps();
+        List<Integer> firstSteps = StepGroups.of(
+                        recording.frames().get(0).spec().machine().bounds(), ops)
+                .firstSteps();
         for (int i = 0; i < steps.size(); i++) {
             int first = firstSteps.get(i);
             boolean isResumed = first != i && firstSteps.get(i - 1) != first;
             steps.get(i).put("continuesCall", first != i);
-            steps.get(i).put("resumes", isResumed ? Ops.kindOf(ops.get(first)).path() + ", from step " + (first + 1) : "");
+            steps.get(i)
+                    .put("resumes", isResumed ? Ops.kindOf(ops.get(first)).path() + ", from step " + (first + 1) : "");
         }
     }
 
@@ -124,13 +130,22 @@ public final class CexPage {
         model.put("replay", replay);
         model.put("warning", warning(failure));
         Map<String, String> sentences = CexText.sentences(cex);
-        model.put("broken", failure.broken().stream().map(rule -> Map.entry(rule, sentences.getOrDefault(rule, ""))).toList());
+        model.put(
+                "broken",
+                failure.broken().stream()
+                        .map(rule -> Map.entry(rule, sentences.getOrDefault(rule, "")))
+                        .toList());
         // The step's own line has a wrong result, and the first sentence an exception.
         List<Difference> differences = failure.differences().stream()
                 .skip(Thrown.where(failure) == null ? 0 : 1)
                 .filter(difference -> !difference.path().equals("result"))
                 .toList();
-        model.put("differences", differences.stream().limit(DIFFERENCES_SHOWN).map(Difference::brief).toList());
+        model.put(
+                "differences",
+                differences.stream()
+                        .limit(DIFFERENCES_SHOWN)
+                        .map(Difference::brief)
+                        .toList());
         int more = differences.size() - DIFFERENCES_SHOWN;
         model.put("moreDifferences", more > 0 ? Phrases.count(more, "more difference") : "");
     }
@@ -144,7 +159,8 @@ public final class CexPage {
         if (now != null && now.step() == recorded.step() && now.failure() == recorded.failure()) {
             return "";
         }
-        return "On replay, " + (now == null ? "the implementation matches the specification" : "it " + now.summary()) + ".";
+        return "On replay, " + (now == null ? "the implementation matches the specification" : "it " + now.summary())
+                + ".";
     }
 
     private void addBackground(Counterexample cex) {
@@ -197,12 +213,15 @@ public final class CexPage {
     private @Nullable TracedStep callsOfNextStep() {
         int number = steps.size() + 1;
         boolean hasFrame = number > recording.firstStep() && number <= recording.lastStep();
-        return hasFrame ? recording.calls().getOrDefault(number, TracedStep.EMPTY) : recording.calls().get(number);
+        return hasFrame
+                ? recording.calls().getOrDefault(number, TracedStep.EMPTY)
+                : recording.calls().get(number);
     }
 
     private Map<String, Object> addStep(Op op, @Nullable TracedStep calls, boolean fails) {
         List<HookRow> hooks = new ArrayList<>();
-        for (HookText.Row row : HookText.rows(calls == null ? TracedStep.EMPTY : calls, recording.focus(), recording.divergence(), fails)) {
+        for (HookText.Row row : HookText.rows(
+                calls == null ? TracedStep.EMPTY : calls, recording.focus(), recording.divergence(), fails)) {
             List<Piece> place = row.byUser() ? sources.link(row.place()) : List.of(Piece.plain(row.place()));
             hooks.add(new HookRow(row.nested(), row.text().startsWith("... "), row.text(), place));
         }

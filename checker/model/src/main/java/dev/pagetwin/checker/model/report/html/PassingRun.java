@@ -1,6 +1,5 @@
 package dev.pagetwin.checker.model.report.html;
 
-import java.util.Map;
 import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.design.Designs;
 import dev.pagetwin.checker.model.report.RecordedRun;
@@ -11,6 +10,7 @@ import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.preset.Preset;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 
 /** Steps on which the specification and the reference implementation agree, for the page that shows counterexamples. */
 public record PassingRun(Preset preset, List<Counterexample.Step> steps, RecordedRun recording) {
@@ -39,6 +39,8 @@ public record PassingRun(Preset preset, List<Counterexample.Step> steps, Recorde
      * @param remarks a sentence for each step that matters, by its number from 1
      */
     public String html(String title, Map<Integer, String> remarks) {
-        return CexPage.ofPassing(title, preset.name(), steps, recording, Designs.reference()).withRemarks(remarks).html();
+        return CexPage.ofPassing(title, preset.name(), steps, recording, Designs.reference())
+                .withRemarks(remarks)
+                .html();
     }
 }

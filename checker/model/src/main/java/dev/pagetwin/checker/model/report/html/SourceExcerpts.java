@@ -84,7 +84,9 @@ final class SourceExcerpts {
         }
         List<String> text;
         try {
-            text = new String(Files.readAllBytes(path), StandardCharsets.UTF_8).lines().toList();
+            text = new String(Files.readAllBytes(path), StandardCharsets.UTF_8)
+                    .lines()
+                    .toList();
         } catch (IOException e) {
             return new Excerpt(file, path + " cannot be read: " + Output.reason(e), List.of());
         }
@@ -94,7 +96,8 @@ final class SourceExcerpts {
         List<Line> lines = new ArrayList<>();
         int previous = 0;
         for (int number = 1; number <= text.size(); number++) {
-            boolean isNear = !places.subSet(number - CONTEXT, number + CONTEXT + 1).isEmpty();
+            boolean isNear =
+                    !places.subSet(number - CONTEXT, number + CONTEXT + 1).isEmpty();
             if (isNear || places.contains(0) && number <= WITHOUT_LINE) {
                 lines.add(new Line(number, text.get(number - 1).replace("\t", "    "), number > previous + 1));
                 previous = number;

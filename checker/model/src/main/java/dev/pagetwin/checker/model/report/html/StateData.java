@@ -1,11 +1,11 @@
 package dev.pagetwin.checker.model.report.html;
 
-import java.util.Comparator;
 import dev.pagetwin.checker.model.report.Lane;
 import dev.pagetwin.checker.model.report.LaneKind;
 import dev.pagetwin.checker.model.report.Lanes;
 import dev.pagetwin.checker.model.report.RecordedRun;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -50,8 +50,10 @@ record StateData(int from, int to, boolean isReadable, List<Timeline> objects, M
                 recording.after(recording.lastStep()).impl() != null,
                 // A block sums up many pages, and so comes before them. A call in progress matters least.
                 shown.stream()
-                        .sorted(Comparator.comparing((Lane lane) -> !lane.kind().isSummary()).thenComparing(lane -> lane.kind() == LaneKind.CALL))
-                        .map(lane -> timeline(lane, recording)).toList(),
+                        .sorted(Comparator.comparing((Lane lane) -> !lane.kind().isSummary())
+                                .thenComparing(lane -> lane.kind() == LaneKind.CALL))
+                        .map(lane -> timeline(lane, recording))
+                        .toList(),
                 leftOut);
     }
 

@@ -1,11 +1,5 @@
 package dev.pagetwin.checker.model.report.html;
 
-import dev.pagetwin.checker.model.design.Designs;
-import dev.pagetwin.checker.model.twin.Design;
-import java.nio.file.Files;
-import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
-import org.junit.jupiter.api.io.TempDir;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.pagetwin.checker.common.host.Resource;
@@ -13,8 +7,13 @@ import dev.pagetwin.checker.common.report.Templates;
 import dev.pagetwin.checker.common.report.Text;
 import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.cex.Counterexamples;
+import dev.pagetwin.checker.model.design.Designs;
 import dev.pagetwin.checker.model.report.RecordedRun;
+import dev.pagetwin.checker.model.twin.Design;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -27,6 +26,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the HTML of a counterexample report. {@code PagesInBrowserTest} tests its behaviour. */
 class CexPageTest {
@@ -88,7 +88,8 @@ class CexPageTest {
                 .doesNotContain("far below");
 
         Files.writeString(source, "class CountedBlocks {}");
-        assertThat(WrongDesign.TAG_STORAGE.page(design)).contains("CountedBlocks.java has no line 33. Compile it again.");
+        assertThat(WrongDesign.TAG_STORAGE.page(design))
+                .contains("CountedBlocks.java has no line 33. Compile it again.");
 
         Files.delete(source);
         assertThat(WrongDesign.TAG_STORAGE.page(design)).contains("Found no CountedBlocks.java near the class path");
@@ -98,7 +99,8 @@ class CexPageTest {
     void aFailureOfTheReferenceShowsTheFileOfItsStep() throws Exception {
         Counterexample cex = Pages.of("unuse-forgets-restore").withBug(null);
         RecordedRun recording = RecordedRun.of(cex, Designs.reference());
-        assertThat(CexPage.ofFailure(cex, recording, Designs.reference(), "").html()).contains("class Unuse ");
+        assertThat(CexPage.ofFailure(cex, recording, Designs.reference(), "").html())
+                .contains("class Unuse ");
     }
 
     // ---- bad text

@@ -70,7 +70,8 @@ public final class Pages {
     /** The HTML report of a counterexample. */
     public static String page(Counterexample cex) {
         Design design = design(cex);
-        return CexPage.ofFailure(cex, RecordedRun.of(cex, design), design, "pagetwin replay " + cex.id()).html();
+        return CexPage.ofFailure(cex, RecordedRun.of(cex, design), design, "pagetwin replay " + cex.id())
+                .html();
     }
 
     /** The HTML report of a search that found three bugs and missed one. */

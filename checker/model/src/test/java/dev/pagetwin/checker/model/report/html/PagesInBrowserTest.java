@@ -1,22 +1,21 @@
 package dev.pagetwin.checker.model.report.html;
 
-import java.util.Map;
-import dev.pagetwin.checker.model.design.CompiledDesigns;
-import dev.pagetwin.checker.model.design.UserDesign;
-import dev.pagetwin.checker.model.twin.Design;
-import dev.pagetwin.checker.model.twin.Compare;
-import dev.pagetwin.checker.model.report.RecordedRun;
-import java.util.Locale;
-import java.util.stream.Stream;
-import org.junit.jupiter.params.provider.EnumSource;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.pagetwin.checker.common.report.RunPage;
 import dev.pagetwin.checker.model.cex.Counterexample;
+import dev.pagetwin.checker.model.design.CompiledDesigns;
+import dev.pagetwin.checker.model.design.UserDesign;
+import dev.pagetwin.checker.model.report.RecordedRun;
+import dev.pagetwin.checker.model.twin.Compare;
+import dev.pagetwin.checker.model.twin.Design;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Collections;
 import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -25,6 +24,7 @@ import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /** Tests HTML reports in a real browser. Runs only in the {@code browser} Maven profile. */
 @Tag("browser")
@@ -67,7 +67,8 @@ class PagesInBrowserTest {
     }
 
     private static int count(String selector) {
-        return browser.eval("document.querySelectorAll('" + selector + "').length").getAsInt();
+        return browser.eval("document.querySelectorAll('" + selector + "').length")
+                .getAsInt();
     }
 
     /** Whether a reader sees the element without scrolling: no pane clips it, and nothing covers it. */
@@ -79,13 +80,15 @@ class PagesInBrowserTest {
     }
 
     private static void assertIsOneScreen(int width) {
-        assertThat(browser.eval("[document.body.scrollWidth, document.body.scrollHeight].join('x')").getAsString())
+        assertThat(browser.eval("[document.body.scrollWidth, document.body.scrollHeight].join('x')")
+                        .getAsString())
                 .isEqualTo(width + "x" + HEIGHT);
     }
 
     @ParameterizedTest
     @EnumSource
-    void theFirstScreenHasTheVerdictTheFailingStepAndTheWrongLine(WrongDesign wrong, @TempDir Path project) throws Exception {
+    void theFirstScreenHasTheVerdictTheFailingStepAndTheWrongLine(WrongDesign wrong, @TempDir Path project)
+            throws Exception {
         String page = wrong.page(wrong.compile(project));
         for (int width : List.of(1280, 700)) {
             browser.size(width, HEIGHT);
@@ -93,10 +96,13 @@ class PagesInBrowserTest {
             browser.picture(pictures().resolve(wrong.name().toLowerCase(Locale.ROOT) + "-" + width + ".png"));
             assertIsOneScreen(width);
             for (String part : List.of("h1", "#replay", ".fails[aria-current] a", ".excerpt .to-open")) {
-                assertThat(isInView("document.querySelector('" + part + "')")).as("%s at %d", part, width).isTrue();
+                assertThat(isInView("document.querySelector('" + part + "')"))
+                        .as("%s at %d", part, width)
+                        .isTrue();
             }
-            String wrongLine = "[...document.querySelectorAll('.excerpt code')].find(line => line.textContent.trim() === '"
-                    + wrong.wrongLine + "')";
+            String wrongLine =
+                    "[...document.querySelectorAll('.excerpt code')].find(line => line.textContent.trim() === '"
+                            + wrong.wrongLine + "')";
             assertThat(width < 1280 || isInView(wrongLine)).as(wrong.wrongLine).isTrue();
             assertThat(browser.requests()).containsOnly(address);
             assertThat(browser.errors()).isEmpty();
@@ -110,9 +116,12 @@ class PagesInBrowserTest {
         assertThat(selected()).isEqualTo("10");
         assertThat(browser.text("#state .differs")).contains("p0", "tags 0", "spec: tags 7");
 
-        Stream.of("ArrowUp", "ArrowLeft", "ArrowUp", "ArrowUp", "ArrowUp", "ArrowDown").forEach(browser::press);
+        Stream.of("ArrowUp", "ArrowLeft", "ArrowUp", "ArrowUp", "ArrowUp", "ArrowDown")
+                .forEach(browser::press);
         assertThat(selected()).isEqualTo("6");
-        assertThat(browser.text("#detail")).contains("prepareToSwap(pfn=p0, slot=s0)", "saved[0]: none").doesNotContain("swapRestore");
+        assertThat(browser.text("#detail"))
+                .contains("prepareToSwap(pfn=p0, slot=s0)", "saved[0]: none")
+                .doesNotContain("swapRestore");
         assertThat(browser.text(".excerpt .shown")).contains("env().tagged(pfn)");
         assertThat(count("#state .differs")).isZero();
         browser.await("location.hash === '#step-6'");
@@ -138,7 +147,11 @@ class PagesInBrowserTest {
         Design design = UserDesign.load("example.ByAddress", List.of(classes));
         Counterexample cex = CompiledDesigns.run(design, Compare.PROGRESS, CompiledDesigns.SWAP_OUT);
         browser.size(1280, HEIGHT);
-        open("progress", CexPage.ofFailure(cex, RecordedRun.of(cex, design), design, "a command").html(), "");
+        open(
+                "progress",
+                CexPage.ofFailure(cex, RecordedRun.of(cex, design), design, "a command")
+                        .html(),
+                "");
         assertThat(browser.text(".fails + li")).startsWith("The check of progress goes on:");
         browser.eval("[...document.querySelectorAll('#steps .op')].find(op => op.innerText === 'zap').click()");
         browser.picture(pictures().resolve("progress.png"));

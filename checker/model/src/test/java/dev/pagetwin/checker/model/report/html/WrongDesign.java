@@ -50,7 +50,8 @@ enum WrongDesign {
     /** Pages with the 256 granules of arm64. Only the last goes to a high slot. */
     private static String swapsOutAndUnmaps(int pages) {
         StringBuilder steps = new StringBuilder(
-                "bounds vas=16 pages=2 slots=1024 granules=256; profile device=sync slotcache=off; mmap mte=yes len=" + pages);
+                "bounds vas=16 pages=2 slots=1024 granules=256; profile device=sync slotcache=off; mmap mte=yes len="
+                        + pages);
         for (int page = 0; page < pages; page++) {
             int slot = page == pages - 1 ? 1001 : page;
             steps.append("; fault page=p0 va=v" + page + "; stg granule=200 tag=7 va=v" + page
@@ -79,6 +80,8 @@ enum WrongDesign {
     String page(Design design) throws Exception {
         Counterexample found = CompiledDesigns.run(design, Compare.REFINEMENT, steps);
         Counterexample cex = found.withEnd(Counterexample.End.of(found, design));
-        return CexPage.ofFailure(cex, RecordedRun.of(cex, design), design, FailureAdvice.replayCommand(cex, design, "test.cex")).html();
+        return CexPage.ofFailure(
+                        cex, RecordedRun.of(cex, design), design, FailureAdvice.replayCommand(cex, design, "test.cex"))
+                .html();
     }
 }
