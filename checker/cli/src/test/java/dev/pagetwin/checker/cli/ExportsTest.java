@@ -84,7 +84,7 @@ class ExportsTest {
         assertThat(Files.readString(hunted.resolve("pages/index.html")))
                 .contains("<a href=\"" + BUG + ".html\">", "PASS: 1 of 1 bug found");
         assertThat(Files.readString(hunted.resolve("pages").resolve(BUG + ".html")))
-                .contains("<div id=\"detail-4\">", " replay ", BUG + ".cex");
+                .contains(">FAIL</b>", " replay ", BUG + ".cex");
         assertThat(CliRun.of("replay", file).code()).isEqualTo(ExitCode.PASS);
     }
 
