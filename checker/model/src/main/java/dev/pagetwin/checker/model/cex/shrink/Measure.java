@@ -20,8 +20,7 @@ import java.util.Set;
  * @param length the number of operations
  * @param ids the number of distinct ids
  * @param weight the sum of the ranks of all other values; a null id counts as 1, and a race by its moment and address
- * @param overlaps how far the calls race, so that a call is finished unless the bug needs the race. A long run has 0: nobody
- *     reads all of it
+ * @param overlaps how far the calls race, or 0 while that is not counted
  * @param order the concatenated sort keys of the operations
  */
 record Measure(int length, int ids, long weight, int overlaps, List<Integer> order) implements Comparable<Measure> {
@@ -31,7 +30,7 @@ record Measure(int length, int ids, long weight, int overlaps, List<Integer> ord
             .thenComparingInt(Measure::overlaps)
             .thenComparing(Measure::order, Measure::compare);
 
-    static Measure of(List<Op> ops, Simplicity simplicity) {
+    static Measure of(List<Op> ops, Simplicity simplicity, boolean countsOverlaps) {
         Set<Object> ids = new HashSet<>();
         long weight = 0;
         List<Integer> order = new ArrayList<>();
@@ -55,7 +54,7 @@ record Measure(int length, int ids, long weight, int overlaps, List<Integer> ord
             }
             order.addAll(simplicity.key(op));
         }
-        int overlaps = ops.size() <= ShortestRun.SHORT ? simplicity.calls(ops).overlaps() : 0;
+        int overlaps = countsOverlaps ? simplicity.calls(ops).overlaps() : 0;
 return new Measure(ops.size(), ids.size(), weight, overlaps, order);
     }
 

@@ -35,13 +35,19 @@ Reorder reorder = new Reorder(simplicity);
                 Drop::smallGroups,
                 values::argumentPairs,
                 Reorder::anywhere,
- reorder::wholeCalls,
+ 
                 Rename::inRanges,
                 new InsertedSteps(bounds, simplicity)::run,
                 new CombinedEdits(values)::run);
         boolean again = true;
         while (again && !best.exhausted()) {
             again = runEach(cheap, best) || first(expensive, best);
+        }
+        // This comes last, because the way to a shorter run often leads through one of the same length that has a race.
+        List<Pass> untangling = List.of(reorder::wholeCalls, Reorder::anywhere, Rename::byFirstUse);
+        again = best.isShort() && best.avoidRaces();
+        while (again && !best.exhausted()) {
+            again = runEach(untangling, best);
         }
         return new MinimisedRun(best.ops(), best.run(), best.trials(), ops.size(), best.exhausted());
     }

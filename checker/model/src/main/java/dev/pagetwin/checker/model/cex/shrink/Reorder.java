@@ -45,8 +45,8 @@ final class Reorder {
     /** Moves the adjacent steps of one call together, which can end a race that no move of a single step ends. */
     boolean wholeCalls(ShortestRun best) {
         List<Op> ops = best.ops();
-        StepGroups calls = best.isShort() ? simplicity.calls(ops) : null;
-        if (calls == null || calls.overlaps() == 0) {
+        StepGroups calls = simplicity.calls(ops);
+        if (calls.overlaps() == 0) {
             return false;
         }
         List<Integer> firstSteps = calls.firstSteps();

@@ -12,7 +12,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 /** The smallest failing trace so far. Accepts smaller candidates with the same failure. */
 final class ShortestRun {
     /** The longest list for which passes may take quadratic time. */
-    static final int SHORT = 40;
+    private static final int SHORT = 40;
 
     /** Longer candidates are not remembered, so that long traces do not fill the memory. */
     private static final int REMEMBERED = 64;
@@ -25,6 +25,7 @@ final class ShortestRun {
 
     private long trials;
     private boolean exhausted;
+    private boolean avoidsRaces;
     private Run run;
     private Measure measure;
 
@@ -38,15 +39,23 @@ final class ShortestRun {
         if (!keep.keeps(run.divergence())) {
             throw new NoFailureToShrink("the operations do not fail as they should: " + run.divergence());
         }
-        this.measure = Measure.of(run.ops(), simplicity);
+        this.measure = Measure.of(run.ops(), simplicity, avoidsRaces);
         strip();
+    }
+
+    /** From now on, of two runs that are otherwise as simple, the one whose calls race less is the smaller. Returns whether any race. */
+    boolean avoidRaces() {
+        avoidsRaces = true;
+        measure = Measure.of(run.ops(), simplicity, avoidsRaces);
+        refused.clear();
+        return measure.overlaps() > 0;
     }
 
     private void strip() {
         Run stripped = stripped(run);
         if (stripped != run) {
             run = stripped;
-            measure = Measure.of(run.ops(), simplicity);
+            measure = Measure.of(run.ops(), simplicity, avoidsRaces);
         }
     }
 
@@ -86,7 +95,7 @@ final class ShortestRun {
             return false;
         }
         Run stripped = stripped(found);
-        Measure smaller = Measure.of(stripped.ops(), simplicity);
+        Measure smaller = Measure.of(stripped.ops(), simplicity, avoidsRaces);
         if (smaller.compareTo(measure) >= 0) {
             refuse(candidate);
             return false;
@@ -114,7 +123,7 @@ final class ShortestRun {
         return null;
     }
 
-    /** Caches a refusal. It stays valid because the best trace only gets smaller. */
+    /** Caches a refusal. It stays valid while the measure is the same, because the best trace only gets smaller. */
     private void refuse(List<Op> candidate) {
         if (candidate.size() <= REMEMBERED) {
             refused.add(List.copyOf(candidate));

@@ -5,6 +5,12 @@ import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.catalog.OpKind;
 import dev.pagetwin.spec.op.catalog.Ops;
+import dev.pagetwin.spec.op.fork.Fork;
+import dev.pagetwin.spec.op.swap.Swapoff;
+import dev.pagetwin.spec.op.vma.Exit;
+import dev.pagetwin.spec.op.vma.Madvise;
+import dev.pagetwin.spec.op.vma.Mprotect;
+import dev.pagetwin.spec.op.vma.Munmap;
 import dev.pagetwin.spec.state.Id;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -19,6 +25,10 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 final class Simplicity {
     /** Arguments ranked in reverse: counterexamples read best on tagged, writable memory. */
     private static final Set<String> LAST_FIRST = Set.of("mte", "prot");
+
+    /** Calls that continue in later steps. They sort late, to stay next to those steps. */
+    private static final Set<Class<? extends Op>> MULTI_STEP_CALLS =
+            Set.of(Munmap.class, Mprotect.class, Madvise.class, Fork.class, Exit.class, Swapoff.class);
 
     private final Bounds bounds;
     private final Map<OpKind.Arg, List<@Nullable Object>> values = new HashMap<>();
@@ -80,7 +90,7 @@ final class Simplicity {
         OpKind kind = Ops.kindOf(op);
         List<Integer> key = new ArrayList<>();
         key.add(Integer.MAX_VALUE);
-        key.add(Ops.KINDS.indexOf(kind));
+        key.add(Ops.KINDS.indexOf(kind) + (MULTI_STEP_CALLS.contains(kind.type()) ? Ops.KINDS.size() : 0));
         for (OpKind.Arg arg : kind.args()) {
             int rank = rank(arg, op);
             key.add(rank);
