@@ -16,7 +16,7 @@ import dev.pagetwin.checker.model.cex.Counterexample;
 public record SourceToOpen(String place, String evidence, boolean isGuess, List<String> idleHooks) {
     /** Follows the evidence in the recording of a failure. */
     public static SourceToOpen of(Counterexample cex, RecordedRun recording, UserDesign design) {
-        return new Evidence(cex, recording, design.type()).strongest();
+        return new CauseSearch(cex, recording, design.type()).strongest();
     }
 
     /** The lines of a report. */

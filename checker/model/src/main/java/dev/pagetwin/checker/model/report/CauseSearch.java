@@ -26,7 +26,7 @@ import java.util.ArrayList;
 import dev.pagetwin.checker.model.cex.Counterexample;
 
 /** Searches the recorded calls of a user's design for the one that has caused a failure. */
-final class Evidence {
+final class CauseSearch {
     private static final Set<String> TAG_WRITES = Set.of("writeTags", "zeroTags", "copyTags");
     private static final Set<String> OTHER_WRITES = Set.of(
             "setTagged", "clearTagFlags", "write", "exchange", "compareAndExchange", "takeBlock", "releaseBlock");
@@ -45,7 +45,7 @@ final class Evidence {
         }
 
         boolean hasWritten() {
-            return !call.changes().isEmpty() || call.services().stream().anyMatch(Evidence::isWrite);
+            return !call.changes().isEmpty() || call.services().stream().anyMatch(CauseSearch::isWrite);
         }
     }
 
@@ -60,7 +60,7 @@ final class Evidence {
     /** The pages, slots and addresses that differ. If none is known, every object counts. */
     private final Set<String> wrongObjects;
 
-    Evidence(Counterexample cex, RecordedRun recording, Class<?> design) {
+    CauseSearch(Counterexample cex, RecordedRun recording, Class<?> design) {
         this.cex = cex;
         this.failure = cex.divergence();
         this.recording = recording;
@@ -82,7 +82,8 @@ final class Evidence {
 
     /** The rules, from the strongest evidence to the weakest. */
     SourceToOpen strongest() {
-        return thrown().or(this::brokenMonitor)
+        return thrown().or(this::writeAfterRace)
+.or(this::brokenMonitor)
                 .or(this::writeOfLeakedField)
                 .or(this::writeInFailingStep)
                 .or(this::lastWriteOfSavedTags)
@@ -99,6 +100,24 @@ final class Evidence {
         String place = where.replaceFirst("(, in |: ).*", "");
         String evidence = where.startsWith(place + ", in ") ? where.substring(place.length() + 2).replaceFirst(": .*", "") : "where it was stopped";
 return Optional.of(new SourceToOpen(place, evidence, /* isGuess= */ false, List.of()));
+    }
+
+    /** Hardware has marked a PTE during the failing step. The mark is most likely lost by the design's next write of a PTE. */
+    private Optional<SourceToOpen> writeAfterRace() {
+        if (!failure.broken().contains("NoLostDirtyBit")) {
+            return Optional.empty();
+        }
+        for (Hook hook : ofFailingStep()) {
+            Optional<TracedCall> write = hook.call.services().stream()
+                    .dropWhile(service -> !service.isOfOtherCpu())
+                    .filter(service -> service.byUser() && isWrite(service))
+                    .findFirst();
+            if (write.isPresent()) {
+                String evidence = "where " + hook.name() + " calls " + write.get().name() + "() just after hardware has marked a PTE";
+                return Optional.of(new SourceToOpen(write.get().place(), evidence, /* isGuess= */ false, List.of()));
+            }
+        }
+        return Optional.empty();
     }
 
     /** The service call of the failing step from which on its events break a monitor. */
@@ -171,7 +190,7 @@ return Optional.of(new SourceToOpen(place, evidence, /* isGuess= */ false, List.
 
     /** Whether something is never freed. */
     static boolean isLeak(Divergence failure) {
-        return failure.differences().stream().anyMatch(Evidence::isLeak);
+        return failure.differences().stream().anyMatch(CauseSearch::isLeak);
     }
 
     private static boolean isLeak(Difference difference) {
