@@ -50,6 +50,11 @@ final class ReplayCommand extends Command {
                     "With --gdb: the C files or directories of the tree that get types and variables (default: the files that --trace shows).")
     private List<Path> debugInfo = new ArrayList<>();
 
+    @Option(names = "--verbose", description = "On the model, list the result of every file.")
+    private boolean verbose;
+
+    private boolean hasOneFile;
+
     @Mixin
     private TargetOptions target = new TargetOptions();
 
@@ -65,7 +70,9 @@ final class ReplayCommand extends Command {
         target.validate(this);
         target.acceptAnyCoverage(this);
         List<Path> cexFiles = CexFiles.files(files);
+        hasOneFile = cexFiles.size() == 1;
         if (target.wholeKernel()) {
+            reject("on a kernel, where every file is listed", "--verbose");
             StepFileRunner.rejectOnKernel(cexFiles);
         } else if (cexFiles.stream().anyMatch(StepFileRunner::accepts)) {
             reject("with model steps", "--trace", "--gdb", "--before", "--debug-info");
@@ -113,6 +120,7 @@ final class ReplayCommand extends Command {
 
     @Override
     protected boolean listsEveryTest() {
-        return true;
+        // With --quiet, the listing has only the failures.
+        return hasOneFile || verbose || target.wholeKernel() || root().quiet();
     }
 }

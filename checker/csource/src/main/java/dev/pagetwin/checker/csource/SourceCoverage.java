@@ -1,5 +1,7 @@
 package dev.pagetwin.checker.csource;
 
+import dev.pagetwin.checker.common.text.Phrases;
+import java.util.Comparator;
 import dev.pagetwin.checker.common.csyntax.SourceFile;
 import dev.pagetwin.checker.common.csyntax.SourceFunction;
 import java.io.IOException;
@@ -193,17 +195,23 @@ final class SourceCoverage {
         return notes;
     }
 
-    /** For the verdict: the exported functions that were never called, or never with a count above 1. */
+    /** The first few functions that were never called, or never with a count above 1, and lines that never ran. */
     List<String> reservations() {
-        List<String> parts = new ArrayList<>(namesOf(
-                "never called: ",
-                uncalledProbes().filter(probe -> !probe.function().local())));
-        parts.addAll(namesOf(NO_BATCH, probesWithoutBatch()));
+        // The exported functions come first: a local one may have no other caller.
+        Stream<Probe> uncalled = uncalledProbes().sorted(Comparator.comparing(probe -> probe.function().local()));
+        List<String> parts = new ArrayList<>(firstFew("never called: ", namesOf(uncalled)));
+        parts.addAll(firstFew(NO_BATCH, namesOf(probesWithoutBatch())));
+        parts.addAll(firstFew("lines that never ran: ", linesNotRun(/* onlyChanged= */ false)));
         return parts;
     }
 
-    private static List<String> namesOf(String title, Stream<Probe> functions) {
-        return line(title, functions.map(probe -> probe.function().name()));
+    private static Stream<String> namesOf(Stream<Probe> functions) {
+        return functions.map(probe -> probe.function().name());
+    }
+
+    private static List<String> firstFew(String title, Stream<String> names) {
+        List<String> listed = names.toList();
+        return listed.isEmpty() ? List.of() : List.of(title + Phrases.first(2, listed));
     }
 
     private Stream<Probe> probesWithoutBatch() {

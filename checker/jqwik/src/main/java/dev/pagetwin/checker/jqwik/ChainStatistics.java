@@ -35,6 +35,8 @@ final class ChainStatistics {
     private final Set<String> requiredPresets = new LinkedHashSet<>();
     private final Set<String> requiredOperations = new LinkedHashSet<>();
     private final Set<String> notes = new LinkedHashSet<>();
+    private final Set<String> untested = new LinkedHashSet<>();
+    private final Set<String> inventory = new LinkedHashSet<>();
 
     /** The steps of each design, by its name. */
     private final Map<String, Coverage> steps = new LinkedHashMap<>();
@@ -83,8 +85,14 @@ final class ChainStatistics {
         kinds.forEach(kind -> requiredOperations.add(kind.name()));
     }
 
-    void addNote(String line) {
-        notes.add(line);
+    /** Adds a gap that does not prevent a PASS. */
+    void addUntested(String gap) {
+        untested.add(gap);
+    }
+
+    /** Adds a line that only a property with {@code @StatisticsReport} prints. */
+    void addInventory(String line) {
+        inventory.add(line);
     }
 
     /** Counts a "chain" or a "run", and returns the observer that counts its steps. */
@@ -103,9 +111,9 @@ final class ChainStatistics {
     /** Takes note of how a run has ended. A property can pass though a chain has failed, if it catches the error. */
     void ended(Twin twin) {
         if (twin.divergence() != null) {
-            addNote("some " + unit + "s diverged, and the test has caught or expected that");
+            notes.add("the " + unit + "s found a bug, which the test expects or catches");
         } else if (!RunEnding.leftOver(twin.machine()).isEmpty()) {
-            addNote("the restrictions kept some " + unit + "s from reading back and freeing all their pages");
+            addUntested("reading back and freeing some pages, which the restrictions prevent");
         }
     }
 
@@ -169,25 +177,38 @@ final class ChainStatistics {
                 + Phrases.count(Set.copyOf(presetOfEachRun).size(), "preset");
     }
 
-    /** The further lines of a PASS. */
-    List<String> notes() {
+    /** The further lines of a PASS: one for what was not tested, and one for other notes. On request, the inventory follows. */
+    List<String> notes(boolean withInventory) {
         Coverage coverage = total();
-        List<String> lines = new ArrayList<>(notes);
+        List<String> gaps = new ArrayList<>(untested);
+        List<String> remarks = new ArrayList<>(notes);
+        List<String> details = new ArrayList<>(inventory);
         for (Set<Design> loads : designs.values()) {
             Design first = loads.iterator().next();
-            lines.addAll(first.notes());
+            gaps.addAll(first.reservations());
+            details.addAll(first.notes());
             if (first instanceof UserDesign own) {
                 loads.stream()
                         .skip(1)
                         .forEach(other -> own.lineCoverage()
                                 .merge(((UserDesign) other).lineCoverage().hits()));
-                lines.addAll(own.lineCoverage().notes());
+                remarks.addAll(own.lineCoverage().notes());
             }
         }
-        lines.addAll(coverage.reviewNotes());
+        remarks.addAll(coverage.reviewNotes());
         if (!designs.isEmpty() && !coverage.differing().isEmpty()) {
-            lines.add("chooses otherwise than the reference in " + Phrases.first(3, coverage.differing())
-                    + "; see strict()");
+            remarks.add("chooses otherwise than the reference in " + Phrases.first(3, coverage.differing())
+                    + ", see strict()");
+        }
+        List<String> lines = new ArrayList<>();
+        if (!gaps.isEmpty()) {
+            lines.add("not tested: " + String.join("; ", gaps));
+        }
+        if (!remarks.isEmpty()) {
+            lines.add(String.join("; ", remarks));
+        }
+        if (withInventory) {
+            lines.addAll(details);
         }
         return lines;
     }

@@ -31,8 +31,10 @@ record EngineRuns(Predicate<Op> allowed, int maxSteps, Path reports) {
         ChainStatistics statistics = ChainStatistics.current();
         Heartbeat progress = Heartbeat.start(work);
         Watchdog.watch(() -> {
+            int done = 0;
             for (PlannedRun planned : runs) {
-                progress.requested();
+                progress.at("run " + (done + 1) + " of " + runs.size() + ", " + planned.preset().name(), done, runs.size());
+                done++;
                 LiveRun run = new LiveRun(planned.boot(statistics.start("run", planned.design(), planned.preset())))
                         .restrictedTo(allowed)
                         .limitedTo(Math.min(maxSteps, planned.maxSteps()));

@@ -1,5 +1,7 @@
 package dev.pagetwin.checker.jqwik;
 
+import dev.pagetwin.checker.common.text.Phrases;
+import java.util.function.Predicate;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.result.Baseline;
 import dev.pagetwin.checker.common.result.Budget;
@@ -28,7 +30,7 @@ final class JunitCheck implements FailureWriter {
     private final Path reports;
     private final List<String> errors = new ArrayList<>();
 
-    /** @param name the test's class and method, for the line of a skipped test */
+    /** @param name the test's method, for the line of its verdict */
     JunitCheck(String name, Path reports) {
         this.name = name;
         this.reports = reports;
@@ -41,8 +43,9 @@ final class JunitCheck implements FailureWriter {
      * @throws TestAbortedException if every test was skipped, or all that is left open is beyond the model
      * @throws AssertionError for a FAIL, and for any other INCONCLUSIVE
      */
-    RunResult run(String work, Function<RunContext, RunResult> check) {
-        RunContext context = context(Heartbeat.start(work));
+    RunResult run(Function<RunContext, RunResult> check) {
+        Heartbeat heartbeat = Heartbeat.start(name);
+        RunContext context = context(heartbeat, heartbeat);
         RunResult result = ImplementationBugs.reportedBy(() -> check.apply(context), this, context);
         conclude(result);
         return result;
@@ -50,12 +53,12 @@ final class JunitCheck implements FailureWriter {
 
     /** Writes the file of a failure that cannot be shrunk, and returns the test's error. */
     AssertionError errorOf(UnshrunkFailure failure) {
-        return errorOf(ImplementationBugs.unshrunk(failure, context(Stop.NEVER)));
+        return errorOf(ImplementationBugs.unshrunk(failure, context(Progress.NONE, Stop.NEVER)));
     }
 
-    private RunContext context(Stop stop) {
+    private RunContext context(Progress progress, Stop stop) {
         return new RunContext(
-                Budget.DEFAULT, 0, null, reports, /* html= */ false, Progress.NONE, stop, Baseline.NONE, errors::add);
+                Budget.DEFAULT, 0, null, reports, /* html= */ false, progress, stop, Baseline.NONE, errors::add);
     }
 
     @Override
@@ -73,15 +76,25 @@ final class JunitCheck implements FailureWriter {
                 || result.tests().stream().anyMatch(test -> test.isInconclusive() && !test.isBeyondModel())) {
             throw errorOf(result);
         }
+        if (result.verdict() == Verdict.PASS) {
+            List<String> skipped = result.tests().stream().filter(TestResult::isSkipped).map(JunitCheck::headline).toList();
+            printPass(name, result.conclusion() + (skipped.isEmpty() ? "" : "; " + Phrases.first(2, skipped)));
+            // The table of a litmus test is its answer.
+            details(result, test -> !test.isSkipped()).forEach(System.out::println);
+            return;
+        }
         String report = result.lastLine()
-                + details(result).stream()
+                + details(result, test -> true).stream()
                         .map(line -> System.lineSeparator() + line)
                         .collect(Collectors.joining());
         // Maven does not print the reason for a skip.
-        System.out.println("pagetwin: " + (result.verdict() == Verdict.PASS ? "" : name + " is skipped: ") + report);
-        if (result.verdict() != Verdict.PASS) {
-            throw new TestAbortedException(report);
-        }
+        System.out.println("pagetwin: " + name + " is skipped: " + report);
+        throw new TestAbortedException(report);
+    }
+
+    /** Prints the line of a test that has passed. */
+    static void printPass(String test, String conclusion) {
+        System.out.println("pagetwin: PASS: " + test + ": " + conclusion);
     }
 
     /** The message begins with the first failure and its steps. Those of the others are in the cause, which is printed only once. */
@@ -110,15 +123,14 @@ final class JunitCheck implements FailureWriter {
         return test.name() + ": " + test.text();
     }
 
-    private static List<String> details(RunResult result) {
+    private static List<String> details(RunResult result, Predicate<TestResult> wanted) {
         List<String> lines = new ArrayList<>();
         for (TestResult test : result.tests()) {
-            if (test.verdict() != Verdict.PASS || !test.detail().isEmpty()) {
+            if (wanted.test(test) && (test.verdict() != Verdict.PASS || !test.detail().isEmpty())) {
                 lines.add(headline(test));
                 test.detail().lines().forEach(lines::add);
             }
         }
-        lines.addAll(result.summary());
         return lines;
     }
 }

@@ -80,8 +80,8 @@ public abstract class LockstepContract {
     }
 
     /**
-     * The directory with counterexamples of fixed bugs. If the default one is missing, their replay is reported as
-     * skipped; any other missing directory, or one without counterexamples, fails.
+     * The directory with counterexamples of fixed bugs. The default one is optional. Any other
+     * missing directory, or one without counterexamples, fails.
      */
     protected Path counterexamples() {
         return DEFAULT_COUNTEREXAMPLES;
@@ -110,22 +110,19 @@ public abstract class LockstepContract {
     }
 
     /**
-     * The design passes the steps of each seeded bug's counterexample.
+     * The design passes the steps of each seeded bug's counterexample. None runs if presets were named, since those files have their own.
      *
      * @throws AssertionError if the design diverges
-     * @throws TestAbortedException if presets were named, since the scenarios have their own
      */
     @Example
     public void knownScenariosPass() {
         TestSetup setup = new TestSetup(chains().besideSearch());
         RunSchedule schedule = setup.schedule();
         if (schedule.replays() == 0) {
-            throw new TestAbortedException("no scenario is replayed, since presets were named");
+            printNothingToRun("knownScenariosPass", "presets were named");
+            return;
         }
-        setup.engine()
-                .execute(
-                        "replaying " + Phrases.count(schedule.replays(), "scenario"),
-                        runs(schedule, schedule.replays(), 0));
+        setup.engine().execute("knownScenariosPass", runs(schedule, schedule.replays(), 0));
     }
 
     /**
@@ -138,9 +135,11 @@ public abstract class LockstepContract {
     public void searchAgrees(@ForAll("anySeed") long seed) {
         TestSetup setup = new TestSetup(chains());
         RunSchedule schedule = setup.schedule();
-        setup.engine().execute("searching with pagetwin's engine", runs(schedule, RUNS, seed));
-        ChainStatistics.current().addNote("real sizes: " + schedule.describeWaves(RUNS));
-        ChainStatistics.current().addNote("exhaustive: " + schedule.describeExhausted(RUNS));
+        setup.engine().execute("searchAgrees", runs(schedule, RUNS, seed));
+        ChainStatistics statistics = ChainStatistics.current();
+        schedule.leftOut(RUNS).forEach(statistics::addUntested);
+        statistics.addInventory("real sizes: " + schedule.describeWaves(RUNS));
+        statistics.addInventory("exhaustive: " + schedule.describeExhausted(RUNS));
     }
 
     private static List<PlannedRun> runs(RunSchedule schedule, int count, long seed) {
@@ -160,64 +159,74 @@ public abstract class LockstepContract {
     public void everyStateAgrees() {
         Design design = LockstepChains.load(design(), parameters());
         List<String> presets = presets().isEmpty() ? DEFAULT_EXHAUSTED : presets();
-        JunitCheck check = new JunitCheck(testName("everyStateAgrees"), reports());
+        JunitCheck check = new JunitCheck("everyStateAgrees", reports());
         check.run(
-                "exploring " + Phrases.first(3, presets),
+                
                 context ->
                         ExhaustiveCheck.of(design, chains().compare(), presets).runBesideSearch(check, context));
     }
 
     /**
-     * The design passes the counterexamples of all fixed bugs, as in {@code pagetwin replay}. A file that does not test the design is printed as SKIP.
+     * The design passes the counterexamples of all fixed bugs, as in {@code pagetwin replay}. A file that does not test the design is counted as skipped.
      *
      * @throws AssertionError if the design diverges, or the chosen directory has no counterexample
-     * @throws TestAbortedException if the default directory does not exist, or all files are skipped
+     * @throws TestAbortedException if all files are skipped
      * @throws IOException if the directory cannot be read
      * @throws BadInput if a file cannot be read, or is malformed
      * @throws CexException only from an override. Version 2.0 declared it, and overrides of that version must still compile
      */
     @Example
     public void fixedCounterexamplesPass() throws IOException, CexException {
-        List<Path> files = files(counterexamples(), DEFAULT_COUNTEREXAMPLES, Counterexamples.ENDING);
+        if (isUnused(counterexamples(), DEFAULT_COUNTEREXAMPLES)) {
+            printNothingToRun("fixedCounterexamplesPass", "the optional " + DEFAULT_COUNTEREXAMPLES + " does not exist");
+            return;
+        }
+        List<Path> files = files(counterexamples(), Counterexamples.ENDING);
         Rehearsal.of(() -> UserDesign.uninspected(design(), parameters()), files);
         Design design = LockstepChains.load(design(), parameters());
-        JunitCheck check = new JunitCheck(testName("fixedCounterexamplesPass"), reports());
+        JunitCheck check = new JunitCheck("fixedCounterexamplesPass", reports());
         check.run(
-                "replaying " + counterexamples(),
+                
                 context -> new FileCheck(design, chains().compare(), context).run(files));
     }
 
     /**
-     * The design passes the litmus tests, and their claims hold. A test that the model cannot run is printed as SKIP.
+     * The design passes the litmus tests, and their claims hold. A test that the model cannot run is counted as skipped.
      *
      * @throws AssertionError if a test fails, its {@code assume} lines leave no run, or the chosen directory has none
-     * @throws TestAbortedException if the default directory does not exist, all tests are skipped, or a limit of
+     * @throws TestAbortedException if all tests are skipped, or a limit of
      *     pagetwin leaves a test inconclusive
      * @throws IOException if the directory cannot be read
      * @throws BadInput if a test cannot be read, or has a mistake
      */
     @Example
     public void litmusTestsPass() throws IOException {
-        List<Path> files = files(litmusTests(), DEFAULT_LITMUS_TESTS, Litmus.ENDING);
+        if (isUnused(litmusTests(), DEFAULT_LITMUS_TESTS)) {
+            printNothingToRun("litmusTestsPass", "the optional " + DEFAULT_LITMUS_TESTS + " does not exist");
+            return;
+        }
+        List<Path> files = files(litmusTests(), Litmus.ENDING);
         Design design = LockstepChains.load(design(), parameters());
         LitmusDesigns.Judged judged = new LitmusDesigns.Judged(design.name(), design, chains().compare());
-        JunitCheck check = new JunitCheck(testName("litmusTestsPass"), reports());
+        JunitCheck check = new JunitCheck("litmusTestsPass", reports());
         check.run(
-                "running " + litmusTests(),
+                
                 context -> new LitmusDesigns(List.of(judged), check, context)
                         .run(files.stream().map(LitmusFiles::read).toList()));
     }
 
-    private String testName(String method) {
-        return getClass().getName() + "." + method;
+    private static boolean isUnused(Path directory, Path defaultDirectory) {
+        return directory.equals(defaultDirectory) && !Files.isDirectory(directory);
     }
 
-    private static List<Path> files(Path directory, Path defaultDirectory, String ending) throws IOException {
+    /** Such a test is not reported as skipped, since Maven would warn of it in every build. */
+    private static void printNothingToRun(String test, String reason) {
+        System.out.println("pagetwin: " + test + ": nothing to run, since " + reason);
+    }
+
+    private static List<Path> files(Path directory, String ending) throws IOException {
         if (!Files.isDirectory(directory)) {
-            if (directory.equals(defaultDirectory)) {
-                throw new TestAbortedException(directory + ": no such directory, nothing to run");
-            }
-            throw new AssertionError(directory + ": found no directory, expected one with " + ending + " files");
+            throw new AssertionError(directory + ": no such directory");
         }
         try (Stream<Path> paths = Files.walk(directory)) {
             List<Path> files =

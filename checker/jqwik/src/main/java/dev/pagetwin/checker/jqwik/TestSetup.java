@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.jqwik;
 
+import dev.pagetwin.checker.model.report.Scope;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.model.design.DesignPresets;
@@ -28,8 +29,7 @@ record TestSetup(LockstepChains settings) {
     RandomGenerator<ActionChain<Twin>> generator(int genSize) {
         ChainStatistics statistics = prepareStatistics();
         if (!settings.isBesideSearch) {
-            statistics.addNote(
-                    "left out: real sizes, known counterexamples and exhaustive searches; LockstepContract has those");
+            statistics.addUntested("real sizes, known bugs and exhaustive searches, which LockstepContract has");
         }
         RandomGenerator<Preset> anyPreset =
                 MmArbitraries.presets(settings.presets, settings.design).generator(genSize);
@@ -98,11 +98,14 @@ record TestSetup(LockstepChains settings) {
         ChainStatistics statistics = ChainStatistics.current();
         statistics.expectRuns(settings.reports);
         if (settings.maxSteps < Integer.MAX_VALUE) {
-            statistics.addNote("each was cut off after " + Phrases.count(settings.maxSteps, "step"));
+            statistics.addUntested("runs of more than " + Phrases.count(settings.maxSteps, "step"));
         }
         if (!settings.isBesideSearch) {
             statistics.judge(settings.design);
-            DesignPresets.notes(settings.asked, settings.design).forEach(statistics::addNote);
+            statistics.addUntested(Scope.LINUX);
+            DesignPresets.skipReasons(settings.asked, settings.design)
+                    .forEach(reason -> statistics.addUntested("what does not apply: " + reason));
+            DesignPresets.notes(settings.asked, settings.design).forEach(statistics::addInventory);
             if (settings.fullCoverage) {
                 statistics.require(
                         hasNamedPresets() ? settings.presets : List.of(),

@@ -37,11 +37,11 @@ public final class VerdictHook implements AroundPropertyHook {
         if (result.status() == PropertyExecutionResult.Status.SUCCESSFUL) {
             if (statistics.hasStarted()) {
                 boolean usesSeed = context.targetMethod().getParameterCount() > 0;
-                System.out.println("pagetwin: PASS: " + context.label() + ": " + statistics.summary()
-                        + (usesSeed ? ", seed " + result.seed().orElse("unknown") : ""));
+                String seed = usesSeed ? ", seed " + result.seed().orElse("unknown") : "";
+                JunitCheck.printPass(context.label(), statistics.summary() + seed);
                 reported.set(true);
             }
-            statistics.notes().forEach(note -> System.out.println("pagetwin: " + note));
+            statistics.notes(wantsTables).forEach(note -> System.out.println("pagetwin: " + note));
         } else if (result.throwable().map(Throwable::getCause).orElse(null) instanceof DetailedFailure) {
             // Without a counterexample, only jqwik's report has the steps.
             reported.set(true);

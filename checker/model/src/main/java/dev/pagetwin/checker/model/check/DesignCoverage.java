@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.model.check;
 
+import java.util.Collection;
 import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.verdict.ModelVerdicts;
@@ -13,6 +14,21 @@ final class DesignCoverage {
     /** The design's notes, unless a failure has cut the check short. */
     static List<String> notes(Design design, boolean failed) {
         return failed ? List.of() : design.notes();
+    }
+
+    /** A short note for each broken hardware rule that does not justify a failure. */
+    static List<String> needingReview(List<String> rules) {
+        return rules.stream().map(rule -> rule + " is broken, which needs review").toList();
+    }
+
+    /** The note on a design that keeps its promises in a way of its own. */
+    static String otherChoices(String where) {
+        return "chooses otherwise than the reference in " + where + "; see --strict";
+    }
+
+    /** One item for all that was skipped for these reasons; none without a reason. */
+    static List<String> inapplicable(Collection<String> reasons) {
+        return reasons.isEmpty() ? List.of() : List.of("what does not apply: " + String.join("; ", reasons));
     }
 
     /** A result for what the design needs for a PASS and did not get; none if nothing is missing. */

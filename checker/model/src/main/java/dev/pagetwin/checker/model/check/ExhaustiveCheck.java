@@ -1,5 +1,9 @@
 package dev.pagetwin.checker.model.check;
 
+import java.util.function.ToIntFunction;
+import dev.pagetwin.spec.Bounds;
+import dev.pagetwin.checker.model.report.Scope.Heading;
+import dev.pagetwin.checker.model.report.Scope;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.result.RunContext;
 import dev.pagetwin.checker.common.result.RunResult;
@@ -109,10 +113,12 @@ public record ExhaustiveCheck(
         boolean failed = end.failing() != null;
         List<String> left = failed ? List.of() : namesFrom(rows.size(), questions);
         List<String> notes = notes(questions, rows, failed);
+        List<String> tableNotes = List.of();
         if (tableFile != null) {
             tableFile.finish(left, context.stop().requested());
-            notes.addAll(tableFile.notes());
+            tableNotes = tableFile.notes();
         }
+        notes.addAll(tableNotes);
         Counterexample cex = counterexample(end, wanted);
         ExploreReport report = new ExploreReport(
                 subject() + ", " + engine,
@@ -134,10 +140,56 @@ public record ExhaustiveCheck(
         }
         return new RunResult(
                 tests,
-                verbose || wanted != null || design == Designs.reference() ? report.lines() : report.briefLines(),
-                report.conclusion(),
+                verbose ? report.lines() : summary(report, tableNotes),
+                conclusion(report),
                 report.json(),
                 last -> RunPages.of(report, Failures.link(cex), throughput).html(last));
+    }
+
+    /** A test of a contract prints only this, so it names the rules that need review. */
+    private static String conclusion(ExploreReport report) {
+        List<String> parts = new ArrayList<>(List.of(report.conclusion()));
+        if (report.verdict() != Verdict.FAIL) {
+            parts.addAll(DesignCoverage.needingReview(report.forReview()));
+        }
+        return String.join("; ", parts);
+    }
+
+    private List<String> summary(ExploreReport report, List<String> tableNotes) {
+        List<ExplorationResult> rows = report.rows();
+        Scope scope = new Scope(tested(rows));
+        if (rows.stream().anyMatch(row -> row.failing() != null)) {
+            List<String> lines = new ArrayList<>(scope.lines());
+            lines.addAll(report.traceOfSpecification());
+            return lines;
+        }
+        scope.add(Heading.NOTE, otherChoices(rows))
+                .add(Heading.NOTE, tableNotes)
+                .add(Heading.NOT_TESTED, Scope.LINUX)
+                .add(Heading.NOT_TESTED, "larger machines, and other combinations of features")
+                .add(Heading.NOT_TESTED, design.reservations())
+                .add(Heading.NOT_TESTED, DesignCoverage.inapplicable(DesignPresets.skipReasons(selectedPresets(), design)));
+        if (!report.neverRan().isEmpty()) {
+            scope.add(Heading.NOT_TESTED, "operations that never ran: " + Phrases.first(3, report.neverRan()));
+        }
+        return scope.linesAbove(conclusion(report), /* otherLines= */ 1, "--verbose");
+    }
+
+    private String tested(List<ExplorationResult> rows) {
+        List<Preset> searched = rows.stream().map(row -> row.question().preset()).toList();
+        String subject = wanted == null ? Scope.subject(design) : "the seeded bug " + wanted.id();
+        boolean complete = rows.stream().allMatch(row -> row.isExhausted() && row.failing() == null);
+        int processes = largest(searched, Bounds::mms);
+        return (specOnly ? "the specification alone" : subject + " against the specification")
+                + (complete ? ", in every state of " : ", in some states of ")
+                + Phrases.first(2, searched.stream().map(Preset::name).toList())
+                + ", with up to " + (processes == 1 ? "1 process" : processes + " processes") + ", "
+                + Phrases.count(largest(searched, Bounds::pages), "page") + " and "
+                + Phrases.count(largest(searched, Bounds::slots), "swap slot");
+    }
+
+    private static int largest(List<Preset> searched, ToIntFunction<Bounds> size) {
+        return searched.stream().map(Preset::bounds).mapToInt(size).max().orElse(0);
     }
 
     /**
@@ -230,13 +282,14 @@ public record ExhaustiveCheck(
     private List<String> notes(List<Question> questions, List<ExplorationResult> rows, boolean failed) {
         List<String> notes = new ArrayList<>(symmetryNotes(questions));
         notes.addAll(DesignPresets.notes(selectedPresets(), design));
-        long differing = rows.stream().mapToLong(ExplorationResult::differing).sum();
-        if (differing > 0) {
-            notes.add("chooses otherwise than the reference in " + Phrases.count(differing, "transition")
-                    + "; see --strict");
-        }
+        notes.addAll(otherChoices(rows));
         notes.addAll(DesignCoverage.notes(design, failed));
         return notes;
+    }
+
+    private static List<String> otherChoices(List<ExplorationResult> rows) {
+        long differing = rows.stream().mapToLong(ExplorationResult::differing).sum();
+        return differing == 0 ? List.of() : List.of(DesignCoverage.otherChoices(Phrases.count(differing, "transition")));
     }
 
     private List<String> symmetryNotes(List<Question> questions) {

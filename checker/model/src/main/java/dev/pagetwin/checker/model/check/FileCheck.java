@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.model.check;
 
+import dev.pagetwin.checker.model.report.Scope;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.result.RunContext;
 import dev.pagetwin.checker.common.result.RunResult;
@@ -49,6 +50,9 @@ public record FileCheck(@Nullable Design selected, Compare compare, RunContext c
         if (!failed) {
             tests.addAll(DesignCoverage.gaps(design));
         }
-        return new RunResult(tests, DesignCoverage.notes(design, failed));
+        boolean namesDesigns = selected == null && !files.stream().allMatch(StepFileRunner::accepts);
+        String subject = namesDesigns ? "the design that each file names" : Scope.subject(design);
+        String tested = subject + " against the specification";
+        return FileResults.of(tests, tested, List.of(design), FileResults.counts(tests));
     }
 }

@@ -1,5 +1,7 @@
 package dev.pagetwin.checker.model.check;
 
+import dev.pagetwin.checker.common.text.Phrases;
+import dev.pagetwin.checker.model.report.Scope;
 import dev.pagetwin.checker.common.result.RunContext;
 import dev.pagetwin.checker.common.result.RunResult;
 import dev.pagetwin.checker.common.result.TestResult;
@@ -79,10 +81,12 @@ public final class LitmusDesigns {
             }
             results.addAll(ofColumns);
         }
-        List<String> notes = addCoverage(results);
-        StringJoiner conclusion = new StringJoiner("; ").add(new RunResult(verdicts, List.of()).counts());
+        addCoverage(results);
+        StringJoiner conclusion = new StringJoiner("; ").add(FileResults.counts(verdicts));
         caveats.forEach(conclusion::add);
-        return new RunResult(results, notes, conclusion.toString(), null, null);
+        List<Design> subjects = designs.stream().map(Judged::design).toList();
+        String tested = Phrases.first(3, subjects.stream().map(Scope::subject).toList()) + " against the specification";
+        return FileResults.of(results, tested, subjects, conclusion.toString());
     }
 
     /**
@@ -94,21 +98,20 @@ public final class LitmusDesigns {
         for (Litmus test : tests) {
             results.addAll(addColumns(test, tables.computeIfAbsent(test.name(), name -> new JointTable())));
         }
-        List<String> notes = addCoverage(results);
+        boolean failed = results.stream().anyMatch(TestResult::isNewFailure);
+        addCoverage(results);
+        List<String> notes = new ArrayList<>();
+        designs.forEach(judged -> notes.addAll(DesignCoverage.notes(judged.design, failed)));
         return new RunResult(results, notes, String.join(", ", caveats), null, null);
     }
 
-    /** Adds a result for code of a design that has not run, and returns the notes on coverage. */
-    private List<String> addCoverage(List<TestResult> results) {
-        boolean failed = results.stream().anyMatch(TestResult::isNewFailure);
-        List<String> notes = new ArrayList<>();
+    /** Adds a result for code of a design that has not run. */
+    private void addCoverage(List<TestResult> results) {
         for (Judged judged : designs) {
             List<TestResult> gaps = DesignCoverage.gaps(judged.design);
             results.addAll(gaps);
             verdicts.addAll(gaps);
-            notes.addAll(DesignCoverage.notes(judged.design, failed));
         }
-        return notes;
     }
 
     private List<TestResult> addColumns(Litmus test, JointTable table) {

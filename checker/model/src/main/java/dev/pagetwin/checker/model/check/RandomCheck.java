@@ -1,5 +1,7 @@
 package dev.pagetwin.checker.model.check;
 
+import dev.pagetwin.checker.model.report.Scope.Heading;
+import dev.pagetwin.checker.model.report.Scope;
 import dev.pagetwin.checker.common.report.RunPage;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.result.RunContext;
@@ -44,6 +46,8 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.function.Predicate;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
@@ -160,7 +164,7 @@ public final class RandomCheck {
                 System.nanoTime() - startNanos,
                 context.stop().requested(),
                 design.untested());
-        return result(report, budgeted.throughput());
+        return result(report, summary(report, asked, schedule.leftOut(search.runs())), budgeted.throughput());
     }
 
     private CoreReport checkCore(BudgetedSearch search) {
@@ -178,30 +182,43 @@ public final class RandomCheck {
         return context.withProgress(context.progress().between(from, to));
     }
 
-    private RunResult result(CheckReport report, Throughput throughput) {
+    private List<String> summary(CheckReport report, List<Preset> asked, List<String> leftOut) {
+        Scope scope = CheckText.scope(report);
+        if (settings.verbose()) {
+            List<String> lines = new ArrayList<>(CheckText.details(report));
+            lines.addAll(scope.lines());
+            return lines;
+        }
+        if (report.divergence() != null) {
+            return scope.lines();
+        }
+        Set<String> inapplicable = new TreeSet<>(DesignPresets.skipReasons(asked, design));
+        // Without a design, only the files for a kernel are skipped, and the scope says that no kernel was tested.
+        if (given != null) {
+            inapplicable.addAll(report.replayed().skips().keySet());
+        }
+        scope.add(Heading.NOTE, DesignCoverage.needingReview(report.coverage().forReview()))
+                .add(Heading.NOTE, otherChoices(report.coverage()))
+                .add(Heading.NOT_TESTED, design.reservations())
+                .add(Heading.NOT_TESTED, leftOut)
+                .add(Heading.NOT_TESTED, DesignCoverage.inapplicable(inapplicable));
+        if (design instanceof UserDesign users) {
+            scope.add(Heading.COVERAGE, users.lineCoverage().notes());
+        }
+        return scope.linesAbove(report.conclusion(), /* otherLines= */ 1, "--verbose");
+    }
+
+    private RunResult result(CheckReport report, List<String> summary, Throughput throughput) {
         CheckReport.Failure diverged = report.divergence();
         tests.addAll(report.tests());
-        List<String> summary = new ArrayList<>();
-        if (settings.verbose()) {
-            summary.addAll(CheckText.tables(report));
-        }
-        summary.addAll(CheckText.summary(report));
         List<RunPage.Found> links = Failures.link(diverged == null ? null : diverged.counterexample());
         return new RunResult(
                 tests,
                 summary,
                 // The conclusion does not mention known failures; the counts do.
-                tests.stream().anyMatch(TestResult::known) ? "" : conclusion(report),
+                tests.stream().anyMatch(TestResult::known) ? "" : report.conclusion(),
                 CheckJson.of(report),
                 last -> RunPages.of(report, links, throughput).html(last));
-    }
-
-    private String conclusion(CheckReport report) {
-        List<String> parts = new ArrayList<>(List.of(report.conclusion()));
-        if (report.verdict() == Verdict.PASS) {
-            parts.addAll(design.reservations());
-        }
-        return String.join("; ", parts);
     }
 
     /** Replays the user's files. Without a design, the committed ones must reproduce their seeded bugs. */
@@ -291,15 +308,19 @@ public final class RandomCheck {
         notes.addAll(DesignPresets.notes(asked, design));
         reviewNotes = coverage.reviewNotes();
         notes.addAll(reviewNotes);
-        List<String> differing = coverage.differing();
-        if (!differing.isEmpty() && !failed) {
-            notes.add("chooses otherwise than the reference in " + Phrases.first(3, differing) + "; see --strict");
+        if (!failed) {
+            notes.addAll(otherChoices(coverage));
         }
         notes.addAll(DesignCoverage.notes(design, failed));
         if (!failed && design instanceof UserDesign users) {
             notes.addAll(users.lineCoverage().notes());
         }
         return notes;
+    }
+
+    private static List<String> otherChoices(Coverage coverage) {
+        List<String> differing = coverage.differing();
+        return differing.isEmpty() ? List.of() : List.of(DesignCoverage.otherChoices(Phrases.first(3, differing)));
     }
 
     /** The broken rules that only ask for review. Ask after the run. */

@@ -71,7 +71,12 @@ public final class DesignPresets {
         return notes;
     }
 
-    private static List<String> skipped(List<Preset> presets, Design design) {
+    /** The distinct reasons for which some of the presets do not apply to the design. */
+    public static Set<String> skipReasons(List<Preset> presets, Design design) {
+        return skippedByReason(presets, design).keySet();
+    }
+
+    private static Map<String, List<String>> skippedByReason(List<Preset> presets, Design design) {
         Map<String, List<String>> byReason = new TreeMap<>();
         for (Preset preset : presets) {
             String reason = design.skipReason(preset.bounds());
@@ -79,8 +84,12 @@ public final class DesignPresets {
                 byReason.computeIfAbsent(reason, key -> new ArrayList<>()).add(preset.name());
             }
         }
+        return byReason;
+    }
+
+    private static List<String> skipped(List<Preset> presets, Design design) {
         List<String> lines = new ArrayList<>();
-        byReason.forEach((reason, names) -> lines.add("SKIP " + Phrases.first(2, names) + ": " + reason));
+        skippedByReason(presets, design).forEach((reason, names) -> lines.add("SKIP " + Phrases.first(2, names) + ": " + reason));
         return lines;
     }
 

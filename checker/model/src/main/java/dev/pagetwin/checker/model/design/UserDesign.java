@@ -341,6 +341,11 @@ public final class UserDesign implements Design {
     }
 
     @Override
+    public List<String> reservations() {
+        return inspector.reservations();
+    }
+
+    @Override
     public List<String> untested() {
         return inspector.workloadFailures();
     }

@@ -300,11 +300,7 @@ public final class RunSchedule {
 
     /** Says what the first runs exhaust. */
     public String describeExhausted(long runs) {
-        long turns = Math.max(0, runs - replays());
-        long others = turns - wavesBefore(turns);
-        long done = exhaustiveBefore(others);
-        // Every second short run is a sweep, at least, until they are over.
-        if (done < exhaustive.size() || others - done < 2L * sweeps.size()) {
+        if (!hasExhausted(runs)) {
             return "only a part of the exhaustive runs, since the search was short";
         }
         List<String> parts = new ArrayList<>();
@@ -319,6 +315,23 @@ public final class RunSchedule {
             return waveSizes == 0 ? "nothing, since presets were named" : "nothing";
         }
         return String.join("; ", parts);
+    }
+
+    private boolean hasExhausted(long runs) {
+        long turns = Math.max(0, runs - replays());
+        long others = turns - wavesBefore(turns);
+        long done = exhaustiveBefore(others);
+        // Every second short run is a sweep, at least, until they are over.
+        return done >= exhaustive.size() && others - done >= 2L * sweeps.size();
+    }
+
+    /** What the first runs leave out of a default search, and why; empty if nothing. */
+    public List<String> leftOut(long runs) {
+        if (waveSizes == 0) {
+            return List.of("other presets and real sizes, since presets were named");
+        }
+        boolean complete = wavesBefore(Math.max(0, runs - replays())) >= waveSizes && hasExhausted(runs);
+        return complete ? List.of() : List.of("some real sizes or exhaustive runs, since the search was short");
     }
 
     /** The run that follows so many others, if replays and waves are not counted. */

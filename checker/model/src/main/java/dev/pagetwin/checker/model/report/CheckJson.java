@@ -23,6 +23,7 @@ public record CheckJson(
         long seed,
         String limit,
         long steps,
+        Map<String, String> inventory,
         List<String> notes,
         List<PresetJson> presets,
         List<OperationJson> operations,
@@ -46,6 +47,7 @@ public record CheckJson(
                 report.seed(),
                 report.limit(),
                 report.coverage().steps(),
+                report.inventory(),
                 report.notes(),
                 report.presets().stream().map(PresetJson::of).toList(),
                 Ops.KINDS.stream()

@@ -24,6 +24,7 @@ import dev.pagetwin.spec.preset.Presets;
 import dev.pagetwin.spec.refinement.Refinement;
 import java.util.ArrayList;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -98,15 +99,33 @@ public record CheckReport(
     }
 
     private String passMessage() {
-        long waves = presets.stream()
-                .filter(PresetRow::isWave)
-                .mapToLong(PresetRow::runs)
-                .sum();
-        String bugs =
-                replayed.onTarget() ? replayed.counts() : Phrases.count(replayed.caught(), "seeded bug") + " replayed";
-        return Phrases.count(coverage.steps(), "random step") + " in " + Phrases.count(presetsRun(), "small model")
-                + (waves == 0 ? "" : " and " + Phrases.count(waves, "run") + " at real sizes")
-                + " without a divergence, " + bugs;
+        return Phrases.count(coverage.steps(), "random step") + " agree with the specification";
+    }
+
+    long runsAtRealSizes() {
+        return presets.stream().filter(PresetRow::isWave).mapToLong(PresetRow::runs).sum();
+    }
+
+    /** Each part of the check and what it has covered, for --verbose, JSON and HTML. */
+    public Map<String, String> inventory() {
+        Map<String, String> parts = new LinkedHashMap<>();
+        parts.put("replayed", replayed.countsAndReasons());
+        if (divergence != null) {
+            return parts;
+        }
+        parts.put("compared", "data, tags, pages, PTEs, slots, and " + properties().count() + " properties");
+        parts.put("real sizes", realSizes);
+        parts.put("exhaustive", exhausted);
+        if (suite != null) {
+            parts.put("also tested", suite);
+        }
+        if (!core.summary().isEmpty()) {
+            parts.put("the core", core.summary());
+        }
+        if (!neverPossible().isEmpty()) {
+            parts.put("never ran", String.join(", ", neverPossible()) + "; the design or its presets may rule these out");
+        }
+        return parts;
     }
 
     private String diverges() {

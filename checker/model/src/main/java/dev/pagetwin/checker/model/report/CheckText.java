@@ -5,6 +5,7 @@ import dev.pagetwin.checker.common.report.Table;
 import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.common.text.Wrap;
 import dev.pagetwin.checker.model.design.Designs;
+import dev.pagetwin.checker.model.report.Scope.Heading;
 import dev.pagetwin.checker.model.twin.coverage.Coverage;
 import dev.pagetwin.checker.model.twin.coverage.RaceCoverage;
 import dev.pagetwin.spec.monitor.BlockChange;
@@ -12,12 +13,9 @@ import dev.pagetwin.spec.op.catalog.OpKind;
 import dev.pagetwin.spec.op.catalog.Ops;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 
 /** The text report of a check. */
 public final class CheckText {
-    private static final int HEADING_WIDTH = 14;
-
     private final CheckReport report;
     private final List<String> lines = new ArrayList<>();
 
@@ -25,19 +23,43 @@ public final class CheckText {
         this.report = report;
     }
 
-    /** The test scope, its limits and suggested next commands. */
-    public static List<String> summary(CheckReport report) {
-        CheckText text = new CheckText(report);
-        text.compared();
-        text.bugs();
-        if (report.divergence() == null) {
-            text.next();
+    /** What the report itself tells of the scope. A failure has only what was tested before it. */
+    public static Scope scope(CheckReport report) {
+        Scope scope = new Scope(tested(report));
+        if (report.divergence() != null) {
+            return scope;
         }
-        return text.lines;
+        Replayed replayed = report.replayed();
+        if (!replayed.onTarget()) {
+            int bugs = replayed.bugs().size();
+            String caught = replayed.caught() == bugs ? "all " : replayed.caught() + " of ";
+            scope.add(Heading.SELF_TEST, "caught " + caught + Phrases.count(bugs, "seeded (deliberately planted) bug"));
+        }
+        scope.add(Heading.NOT_TESTED, Scope.LINUX);
+        if (!report.neverPossible().isEmpty()) {
+            scope.add(Heading.NOT_TESTED, "operations that never ran: " + Phrases.first(3, report.neverPossible()));
+        }
+        return scope;
     }
 
-    /** The coverage tables. */
-    public static List<String> tables(CheckReport report) {
+    private static String tested(CheckReport report) {
+        Replayed replayed = report.replayed();
+        List<String> parts = new ArrayList<>();
+        parts.add(Phrases.count(report.coverage().steps(), "random step") + " on "
+                + Phrases.count(report.presetsRun(), "small machine"));
+        if (report.runsAtRealSizes() > 0) {
+            parts.add(Phrases.count(report.runsAtRealSizes(), "run") + " at real sizes");
+        }
+        if (replayed.onTarget() && replayed.files() > 0) {
+            parts.add("the steps of " + Phrases.count(replayed.files(), "known bug"));
+        }
+        boolean isReference = report.design().equals(Designs.reference().name());
+        return (isReference ? Scope.subject(Designs.reference()) : report.design()) + " against the specification: "
+                + String.join(", ", parts) + "; seed " + report.seed();
+    }
+
+    /** The coverage tables and the inventory, for --verbose. */
+    public static List<String> details(CheckReport report) {
         CheckText text = new CheckText(report);
         text.presets();
         if (report.divergence() == null) {
@@ -53,54 +75,10 @@ public final class CheckText {
             }
         }
         text.lines.add("");
+        report.inventory().forEach((heading, item) -> text.lines.addAll(Scope.row(heading, item)));
+        report.notes().forEach(note -> text.lines.addAll(Scope.row("note", note)));
+        text.lines.add("");
         return text.lines;
-    }
-
-    private void compared() {
-        String subject = report.design().equals(Designs.reference().name())
-                        && !report.replayed().onTarget()
-                ? "the reference implementation"
-                : "the design " + report.design();
-        addSection(
-                "compared",
-                subject + " with the specification, step by step: "
-                        + Phrases.count(report.coverage().steps(), "random step") + " in "
-                        + Phrases.count(report.presetsRun(), "small model") + " (presets)"
-                        + (report.divergence() == null ? "" : " before the failure") + ", seed " + report.seed()
-                        + String.format(Locale.ROOT, ", %.0f s", report.nanos() / 1e9));
-        if (report.divergence() == null) {
-            addSection(
-                    "checked",
-                    "on both sides: data, tags, pages, PTEs, slots, and "
-                            + CheckReport.properties().count() + " properties");
-            addSection("real sizes", report.realSizes());
-            addSection("exhaustive", report.exhausted());
-            String suite = report.suite();
-            if (suite != null) {
-                addSection("also tested", suite);
-            }
-            if (!report.core().summary().isEmpty()) {
-                addSection("the core", report.core().summary());
-            }
-        }
-        report.notes().forEach(note -> addSection("note", note));
-    }
-
-    private void next() {
-        if (!report.neverPossible().isEmpty()) {
-            addSection(
-                    "never ran",
-                    String.join(", ", report.neverPossible()) + "; the design or its presets may rule these out");
-        }
-        addSection("not covered", "Linux itself: this has tested a model of its mm code");
-        if (report.replayed().onTarget()) {
-            return;
-        }
-        lines.add("");
-        addSection("your kernel", "pagetwin setup, then pagetwin check --kernel 6.12");
-        addSection("your file", "pagetwin replay FILE.cex [--kernel 6.12]");
-        addSection("your class", "pagetwin check --design org.example.MyTags --classpath mytags.jar");
-        addSection("details", "pagetwin check --verbose, or --html DIR");
     }
 
     private void presets() {
@@ -149,27 +127,8 @@ public final class CheckText {
         lines.add("");
     }
 
-    private void bugs() {
-        Replayed replayed = report.replayed();
-        if (replayed.onTarget()) {
-            addSection("replay", replayed.countsAndReasons());
-            return;
-        }
-        addSection(
-                "replayed",
-                replayed.caught() + " of " + replayed.bugs().size() + " seeded bugs, from " + replayed.held() + " of "
-                        + Phrases.count(replayed.files(), "counterexample"));
-        replayed.skips()
-                .forEach((reason, count) ->
-                        addSection("skipped", Phrases.count(count, "counterexample") + ": " + reason));
-    }
-
     private void addSection(String heading, List<String> items) {
         lines.addAll(Wrap.words(heading + "  ", items.isEmpty() ? "none" : String.join(", ", items)));
-    }
-
-    private void addSection(String heading, String text) {
-        lines.addAll(Wrap.words(heading + " ".repeat(HEADING_WIDTH - heading.length()), text));
     }
 
     private void add(Table table) {

@@ -1,5 +1,8 @@
 package dev.pagetwin.checker.model.report;
 
+import dev.pagetwin.checker.model.explore.engine.SearchResult;
+import dev.pagetwin.checker.model.cex.OpText;
+import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.checker.common.result.RunResult;
 import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.common.result.Verdict;
@@ -69,22 +72,32 @@ public record ExploreReport(
 
     /** The {@link #notes}, and one for each broken monitor that only asks for review. */
     public List<String> allNotes() {
-        Stream<String> forReview =
-                rows.stream().flatMap(row -> row.forReview().stream()).distinct();
-        return Stream.concat(notes.stream(), forReview.map(HardwareRules::reviewNote))
+        return Stream.concat(notes.stream(), forReview().stream().map(HardwareRules::reviewNote))
                 .toList();
     }
 
-    /** The text report without its tables. */
-    public List<String> briefLines() {
-        List<String> lines = new ArrayList<>(List.of(subject));
-        lines.addAll(allNotes());
-        lines.addAll(progress());
-        List<String> neverRan = neverReached(ExplorationResult::taken);
-        if (found == null && !neverRan.isEmpty()) {
-            lines.add("never ran: " + String.join(", ", neverRan));
+    /** The names of the broken monitors that only ask for review. */
+    public List<String> forReview() {
+        return rows.stream().flatMap(row -> row.forReview().stream()).distinct().toList();
+    }
+
+    /** The enabled operations that ran in no preset. */
+    public List<String> neverRan() {
+        return neverReached(ExplorationResult::taken);
+    }
+
+    /** The trace of a violation in the specification itself, which has no counterexample file. */
+    public List<String> traceOfSpecification() {
+        List<String> lines = new ArrayList<>();
+        for (ExplorationResult row : rows) {
+            List<Op> failing = row.failing();
+            SearchResult.Violation violation = row.outcome().violation();
+            if (failing != null && violation != null && row.question().design() == null) {
+                lines.add(violation.property());
+                failing.forEach(op -> lines.add("  " + OpText.of(op)));
+            }
         }
-        return lines.stream().flatMap(line -> Wrap.words("", line).stream()).toList();
+        return lines;
     }
 
     /** Whether and how progress was checked; empty after a failure. */
@@ -144,7 +157,7 @@ public record ExploreReport(
                 : "stopped at depth " + row.depth() + ", " + reason;
     }
 
-    /** The text report. */
+    /** The tables and inventories, for --verbose. */
     public List<String> lines() {
         return new ExploreText(this).lines();
     }
@@ -156,7 +169,7 @@ public record ExploreReport(
 
     /** Enabled operations, property preconditions and races that no preset reached. */
     public List<String> neverReached() {
-        List<String> never = new ArrayList<>(neverReached(ExplorationResult::taken));
+        List<String> never = new ArrayList<>(neverRan());
         never.addAll(inAll(ExplorationResult::preconditionsNeverMet));
         never.addAll(inAll(ExplorationResult::racesNeverReached));
         return never;

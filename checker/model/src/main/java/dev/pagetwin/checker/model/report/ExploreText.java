@@ -26,7 +26,7 @@ final class ExploreText {
         lines.add("");
         lines.addAll(explored());
         lines.add("");
-        report.rows().forEach(row -> lines.addAll(steps(row)));
+        lines.addAll(report.traceOfSpecification());
         if (!report.hasFailed()) {
             report.progress().forEach(line -> lines.addAll(Wrap.words("", line)));
             lines.add("");
@@ -99,18 +99,6 @@ final class ExploreText {
                 .map(row -> row.question().preset().name() + ": " + String.join(", ", row.argumentsNeverTaken()))
                 .collect(Collectors.joining("; "));
         return neverTaken.isEmpty() ? "none" : neverTaken;
-    }
-
-    /** The trace of a violation in the specification itself, which has no counterexample file. */
-    private static List<String> steps(ExplorationResult row) {
-        List<String> lines = new ArrayList<>();
-        List<Op> failing = row.failing();
-        SearchResult.Violation violation = row.outcome().violation();
-        if (failing != null && violation != null && row.question().design() == null) {
-            lines.add(violation.property());
-            failing.forEach(op -> lines.add("  " + OpText.of(op)));
-        }
-        return lines;
     }
 
     private static String odds(double collision) {

@@ -18,15 +18,10 @@ public record Replayed(
         boolean onTarget,
         Map<String, Integer> skips) {
 
-    /** How many files were replayed, failed and were skipped. */
-    public String counts() {
-        return Phrases.count(files, "counterexample") + " replayed, " + (files - held) + " failed, "
-                + skips.values().stream().mapToInt(Integer::intValue).sum() + " skipped";
-    }
-
-    /** The counts, with the reasons for skipping. */
+    /** How many files were replayed, failed and were skipped, with the reasons for skipping. */
     public String countsAndReasons() {
-        StringBuilder text = new StringBuilder(counts());
+        StringBuilder text = new StringBuilder(Phrases.count(files, "counterexample") + " replayed, " + (files - held)
+                + " failed, " + skips.values().stream().mapToInt(Integer::intValue).sum() + " skipped");
         skips.forEach((reason, count) -> text.append(" (" + count + ": " + reason + ")"));
         return text.toString();
     }

@@ -63,12 +63,12 @@ public interface Design {
     /** Throws {@code Unsupported} if the design is known to have infinitely many states. */
     default void checkFinite() {}
 
-    /** The notes that a PASS of this design adds on what was judged. */
+    /** All that was and was not judged in this design, for --verbose, JSON and HTML. */
     default List<String> notes() {
         return List.of();
     }
 
-    /** What the runs so far have left out, where that is too important for a note. The verdict of a PASS ends with it. */
+    /** The gaps among the {@link #notes} that matter to a PASS, in short. A PASS lists them as not tested. */
     default List<String> reservations() {
         return List.of();
     }

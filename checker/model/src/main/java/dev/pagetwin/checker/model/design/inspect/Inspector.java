@@ -110,6 +110,11 @@ public final class Inspector {
         return notes;
     }
 
+    /** The places in which the design could leak unnoticed. */
+    public List<String> reservations() {
+        return leaks == null ? List.of() : leaks.reservations();
+    }
+
     /** A line for each inspection so far in which the design threw. A search that does not find the same is no PASS. */
     public List<String> workloadFailures() {
         return List.copyOf(workloadFailures);

@@ -288,13 +288,8 @@ final class LeakRule {
         if (!judged.isEmpty()) {
             notes.add("leaks were looked for in these fields: "
                     + judged.stream().map(Field::getName).collect(Collectors.joining(", ")));
-        } else if (reused.isEmpty()) {
-            notes.add("leaks cannot be judged, except by the design's leakedTags: " + whyNothingIsJudged);
         }
-        if (!reused.isEmpty()) {
-            notes.add("leaks cannot be judged in what these fields keep as a pool, batch, table or swap device: "
-                    + String.join(", ", reused));
-        }
+        notes.addAll(reservations());
         List<String> unused = containers.stream()
                 .filter(field -> !judged.contains(field))
                 .map(Field::getName)
@@ -305,5 +300,16 @@ final class LeakRule {
                     + String.join(", ", unused));
         }
         return notes;
+    }
+
+    /** The notes on where saved tags could leak unnoticed. */
+    List<String> reservations() {
+        if (!reused.isEmpty()) {
+            return List.of("leaks cannot be judged in what these fields keep as a pool, batch, table or swap device: "
+                    + String.join(", ", reused));
+        }
+        return judged.isEmpty()
+                ? List.of("leaks cannot be judged, except by the design's leakedTags: " + whyNothingIsJudged)
+                : List.of();
     }
 }

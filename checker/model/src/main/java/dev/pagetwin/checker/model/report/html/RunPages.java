@@ -94,6 +94,7 @@ public final class RunPages {
 
         List<String> notes = new ArrayList<>();
         notes.add("design " + report.design() + ", seed " + report.seed() + ", " + report.limit());
+        report.inventory().forEach((part, covered) -> notes.add(part + ": " + covered));
         notes.addAll(report.notes());
         return new RunPage("check", report.sentence(), notes, found, sections, CheckJson.of(report));
     }

@@ -123,6 +123,11 @@ public final class Coverage implements Observer, Serializable {
         return forReview.stream().map(HardwareRules::reviewNote).toList();
     }
 
+    /** The names of the broken rules that only ask for review. */
+    public List<String> forReview() {
+        return List.copyOf(forReview);
+    }
+
     /** The operations in which the design chose otherwise than the reference, sorted. */
     public List<String> differing() {
         return List.copyOf(differing);

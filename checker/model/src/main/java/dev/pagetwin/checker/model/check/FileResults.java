@@ -1,0 +1,68 @@
+package dev.pagetwin.checker.model.check;
+
+import dev.pagetwin.checker.common.result.RunResult;
+import dev.pagetwin.checker.common.result.TestResult;
+import dev.pagetwin.checker.common.result.Verdict;
+import dev.pagetwin.checker.common.text.Phrases;
+import dev.pagetwin.checker.model.report.Scope;
+import dev.pagetwin.checker.model.report.Scope.Heading;
+import dev.pagetwin.checker.model.twin.Design;
+import java.util.ArrayList;
+import java.util.List;
+
+/** Sums up a run of the user's files on designs: counterexamples, step files or litmus tests. */
+final class FileResults {
+    /** A single file is listed above the scope, with its name and a message of up to two lines. */
+    private static final int LINES_OF_FILE = 3;
+
+    private record Document(List<String> summary) {}
+
+    private FileResults() {}
+
+    /** Counts the results, for the last line. */
+    static String counts(List<TestResult> tests) {
+        RunResult result = new RunResult(tests, List.of());
+        if (result.verdict() != Verdict.PASS) {
+            return result.counts();
+        }
+        long passed = count(tests, Verdict.PASS);
+        long reproduced = count(tests, Verdict.REPRODUCED);
+        long skipped = count(tests, Verdict.SKIP);
+        List<String> parts = new ArrayList<>();
+        if (passed > 0) {
+            parts.add(Phrases.count(passed, "test") + " passed");
+        }
+        if (reproduced > 0) {
+            parts.add(Phrases.count(reproduced, "seeded (deliberately planted) bug") + " reproduced");
+        }
+        if (skipped > 0) {
+            parts.add(skipped + " skipped");
+        }
+        return String.join(", ", parts);
+    }
+
+    private static long count(List<TestResult> tests, Verdict verdict) {
+        return tests.stream().filter(test -> test.verdict() == verdict).count();
+    }
+
+    /** Adds the scope to the results, and the designs' notes for JSON. A failure gets neither. */
+    static RunResult of(List<TestResult> tests, String tested, List<Design> designs, String conclusion) {
+        if (RunResult.verdictOf(tests) == Verdict.FAIL) {
+            return new RunResult(tests, List.of(), conclusion, null, null);
+        }
+        Scope scope = new Scope(tested).add(Heading.NOT_TESTED, Scope.LINUX);
+        List<String> skipReasons = tests.stream()
+                .filter(TestResult::isSkipped)
+                .map(TestResult::message)
+                .distinct()
+                .toList();
+        skipReasons.forEach(reason -> scope.add(Heading.NOT_TESTED, "skipped: " + reason));
+        List<String> notes = new ArrayList<>();
+        for (Design design : designs) {
+            scope.add(Heading.NOT_TESTED, design.reservations());
+            notes.addAll(design.notes());
+        }
+        List<String> summary = scope.linesAbove(conclusion, LINES_OF_FILE, "--json");
+        return new RunResult(tests, summary, conclusion, new Document(notes), null);
+    }
+}
