@@ -4,7 +4,6 @@ import dev.pagetwin.checker.cli.options.Command;
 import dev.pagetwin.checker.cli.options.Names;
 import dev.pagetwin.checker.cli.options.ProgressReporter;
 import dev.pagetwin.checker.cli.options.Reports;
-import dev.pagetwin.checker.common.report.Colours;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.result.Budget;
 import dev.pagetwin.checker.common.result.Output;
@@ -34,7 +33,6 @@ import dev.pagetwin.checker.reviews.report.TagStorageReport;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.function.Function;
 import java.util.function.Supplier;
 import org.checkerframework.checker.nullness.qual.Nullable;
 import picocli.CommandLine;
@@ -46,8 +44,8 @@ import picocli.CommandLine.Parameters;
 @CommandLine.Command(
         name = "review",
         header = "Answer reviewers' questions about a modelled patch series.",
-        description = "For each question, searches for a shortest failure of the series and checks the "
-                + "alternative designs exhaustively. For tag-storage, compares the tag blocks needed with "
+        description = "Prints each answer as soon as it is known. A question is answered by its committed "
+                + "counterexample, or else by a search. The alternative designs are checked exhaustively. For tag-storage, compares the tag blocks needed with "
                 + "those reserved and races mprotect with migration, "
                 + "or compares allocation policies. With --kernel or --linux, runs each "
                 + "question as a litmus test, and shows the kernel's answer beside the model's for the series. "
@@ -117,9 +115,11 @@ final class ReviewCommand extends Command {
             Output.checkWritable(out);
         }
         pollsStop();
-        ReviewReport report = report(review);
-        report.series().forEach(this::write);
-        return printReport(report::json, report::lines, report.sentence(), report.verdict());
+        ReviewReport report;
+        try (ProgressReporter reporter = progressReporter("review")) {
+            report = answerAndPrint(review, reporter);
+        }
+        return printVerdict(report::json, report.sentence(), report.verdict());
     }
 
     private int onKernel(Review review) {
@@ -134,8 +134,7 @@ final class ReviewCommand extends Command {
                 kernel = open.run(tests, context);
             }
             List<Answer> model = new Answers(question -> explored(question, context.progress()), stop())
-                    .answerAll(review, review.series());
-            model.forEach(this::write);
+                    .answerAll(review, review.series(), (concern, answer) -> write(answer));
             return new KernelReview(review, model, tests.litmus()).combinedWith(kernel);
         });
     }
@@ -151,52 +150,92 @@ final class ReviewCommand extends Command {
             Output.checkWritable(out);
         }
         pollsStop();
-        List<CopyRace> race;
+        List<BlockReservation.Question> questions = BlockReservation.questions();
+        List<BlockReservation.Row> grid = BlockReservation.grid();
+        TagStorageReport report = new TagStorageReport(questions, grid, List.of(), /* interrupted= */ false);
         try (ProgressReporter reporter = progressReporter("review")) {
-            race = CopyRace.answers(new Answers(question -> explored(question, reporter), stop()));
+            show(report.reservationLines(paint()), reporter);
+            List<CopyRace> race = CopyRace.answers(new Answers(question -> explored(question, reporter), stop()));
+            race.forEach(row -> write(row.answer()));
+            report = new TagStorageReport(questions, grid, race, stop().requested());
+            show(report.raceLines(paint()), reporter);
         }
-        race.forEach(row -> write(row.answer()));
-        TagStorageReport report = new TagStorageReport(BlockReservation.questions(), BlockReservation.grid(), race);
-        return printReport(report::json, report::lines, report.sentence(), report.verdict());
+        return printVerdict(report::json, report.sentence(), report.verdict());
     }
 
     private int policies() {
         pollsStop();
-        PoliciesReport report;
+        PoliciesReport report = new PoliciesReport(new PolicyComparison(policies.size(), policies.seed(), List.of()));
         try (ProgressReporter reporter = progressReporter("review")) {
-            report = new PoliciesReport(PolicyComparison.of(policies.size(), policies.seed(), reporter, stop()));
+            show(report.introduction(), reporter);
+            report = new PoliciesReport(PolicyComparison.of(
+                    policies.size(),
+                    policies.seed(),
+                    reporter,
+                    stop(),
+                    (workload, soFar) -> show(new PoliciesReport(soFar).lines(workload, paint()), reporter)));
+            show(report.legend(paint()), reporter);
         }
-        return printReport(report::json, report::lines, report.sentence(), report.verdict());
+        return printVerdict(report::json, report.sentence(), report.verdict());
     }
 
-    /** Prints the report as JSON or text and returns the exit code. */
-    private int printReport(
-            Supplier<Record> document, Function<Colours, List<String>> lines, String sentence, Verdict verdict) {
+    /** Prints a part of the text report at once. */
+    private void show(List<String> lines, ProgressReporter reporter) {
+        if (!reports.json() && !root().quiet()) {
+            reporter.clear();
+            print(lines);
+            out().flush();
+        }
+    }
+
+    /** Prints the JSON report or the last line, and returns the exit code. */
+    private int printVerdict(Supplier<Record> document, String sentence, Verdict verdict) {
         if (reports.json()) {
             printJson(document.get());
         } else {
             if (!root().quiet()) {
-                print(lines.apply(paint()));
                 out().println();
             }
-            conclude(verdict, sentence);
+            conclude(verdict, verdict + ": " + sentence);
         }
         return verdict.exitCode();
     }
 
-    private ReviewReport report(Review review) {
-        try (ProgressReporter reporter = progressReporter("review")) {
-            Answers answers = new Answers(question -> explored(question, reporter), stop());
-            List<List<Answer>> others = new ArrayList<>();
-            for (Design design : review.others()) {
-                others.add(answers.checkAlternative(review, design));
-            }
-            List<List<Answer>> proposals = new ArrayList<>();
-            for (Design design : review.proposals()) {
-                proposals.add(answers.answerAll(review, design));
-            }
-            List<Answer> series = answers.answerAll(review, review.series());
-            return new ReviewReport(review, series, proposals, others, stop().requested());
+    /** The series goes first, since its answers are what the user waits for. */
+    private ReviewReport answerAndPrint(Review review, ProgressReporter reporter) {
+        Answers answers = new Answers(question -> explored(question, reporter), stop());
+        show(List.of(paint().strong(review.series().name() + ", as posted:")), reporter);
+        List<Answer> series = answers.answerAll(review, review.series(), (concern, answer) -> {
+            write(answer);
+            show(concern.question(), answer, reporter);
+        });
+        showUnlessInterrupted(ReviewReport.rest(review, "PASS"), reporter);
+        List<List<Answer>> proposals = new ArrayList<>();
+        for (Design design : review.proposals()) {
+            showUnlessInterrupted(List.of("", paint().strong(design.name() + ", proposed in the review:")), reporter);
+            proposals.add(
+                    answers.answerAll(review, design, (concern, answer) -> show(concern.question(), answer, reporter)));
+        }
+        List<List<Answer>> others = new ArrayList<>();
+        for (Design design : review.others()) {
+            showUnlessInterrupted(
+                    List.of("", paint().strong(design.name() + ", in the presets of these questions:")), reporter);
+            others.add(answers.checkAlternative(
+                    review, design, answer -> show(answer.preset().name(), answer, reporter)));
+        }
+        return new ReviewReport(review, series, proposals, others, stop().requested());
+    }
+
+    private void show(String subject, Answer answer, ProgressReporter reporter) {
+        // The last line counts the questions that an interrupt has left open.
+        if (!stop().requested() || answer.counterexample() != null || answer.complete()) {
+            show(ReviewReport.lines(subject, answer, paint()), reporter);
+        }
+    }
+
+    private void showUnlessInterrupted(List<String> lines, ProgressReporter reporter) {
+        if (!stop().requested()) {
+            show(lines, reporter);
         }
     }
 

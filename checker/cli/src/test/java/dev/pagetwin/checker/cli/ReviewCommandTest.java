@@ -21,6 +21,8 @@ import java.util.Objects;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** {@code pagetwin review}; {@link ReviewLargeTest} covers the other patch series and their alternative designs. */
 @Tag("slow")
@@ -181,6 +183,14 @@ class ReviewCommandTest {
         assertThat(temp.resolve("tagstorage-mprotect-race-loses-tags.cex"))
                 .content()
                 .containsPattern("(?s)\\d +migrate-alloc .*\\d +mprotect .*\\d +migrate.copy ");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"adi", "tag-storage", "tag-storage --policies"})
+    void anInterruptedReviewIsInconclusive(String arguments) {
+        CliRun result = CliRun.interrupted((Object[]) ("review " + arguments).split(" "));
+        assertThat(result.code()).isEqualTo(ExitCode.INCONCLUSIVE);
+        assertThat(result.out()).contains("\nINCONCLUSIVE: interrupted").doesNotContain("fails 0");
     }
 
     @Test

@@ -46,7 +46,7 @@ class ReviewPoliciesTest {
                 "review tag-storage --policies --pages 20|review: --pages=20 is not 32 to 768",
                 "review tag-storage --policies --block 9|review: --block=9 is not 1 to 4",
                 "review tag-storage --ticks 5|--ticks: has no effect without --policies",
-                "review adi --policies|review: found --policies with 'adi', expected it with tag-storage",
+                "review adi --policies|--policies: is only for review tag-storage",
                 "review tag-storage --policies --out x|--out: has no effect with --policies"
             })
     void reportsBadOptionsInOneLine(String args, String message) {

@@ -4,6 +4,8 @@ import dev.pagetwin.checker.common.result.Progress;
 import dev.pagetwin.checker.common.stop.Stop;
 import dev.pagetwin.checker.model.bug.SeededBug;
 import dev.pagetwin.checker.model.cex.Counterexample;
+import dev.pagetwin.checker.model.cex.DesignField;
+import dev.pagetwin.checker.model.cex.Minimal;
 import dev.pagetwin.checker.model.design.DesignPresets;
 import dev.pagetwin.checker.model.explain.Hunt;
 import dev.pagetwin.checker.model.explore.ExplorationResult;
@@ -11,6 +13,8 @@ import dev.pagetwin.checker.model.explore.Question;
 import dev.pagetwin.checker.model.random.Limit;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
+import dev.pagetwin.checker.model.twin.Divergence;
+import dev.pagetwin.checker.model.twin.Run;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.preset.Preset;
 import dev.pagetwin.spec.preset.Presets;
@@ -18,6 +22,8 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
@@ -43,7 +49,7 @@ public final class Answers {
      * The result of one question for one design.
      *
      * @param preset the model configuration searched
-     * @param explored states visited, or random steps taken
+     * @param explored states visited, or steps taken at random or replayed
      * @param incompleteBecause why the search is no proof, or null if it covered every state
      * @param counterexample the failing trace, or null
      */
@@ -61,27 +67,79 @@ public final class Answers {
     }
 
     /**
-     * Answers each question for a design, counting only failures relevant to that question.
+     * Answers each question for a design, counting only failures relevant to that question. The questions that a committed counterexample
+     * answers go first, since they need no search.
      *
+     * @param listener gets each answer as soon as it is known
+     * @return the answers, in the order of the questions
      * @throws IllegalArgumentException if the review names an unknown preset
      */
-    public List<Answer> answerAll(Review review, Design design) {
+    public List<Answer> answerAll(Review review, Design design, BiConsumer<Concern, Answer> listener) {
+        Map<Concern, Answer> replayed = new HashMap<>();
+        for (Concern concern : review.concerns()) {
+            SeededBug bug = bugToFind(review, concern, design);
+            Answer answer = bug == null ? null : replay(bug);
+            if (answer != null) {
+                replayed.put(concern, answer);
+                listener.accept(concern, answer);
+            }
+        }
         List<Answer> answers = new ArrayList<>();
         for (Concern concern : review.concerns()) {
-            SeededBug bug = concern.bug();
-            if (bug == null) {
-                Design subject = concern.asPosted() ? design : review.rest();
-                answers.add(searchForAnyFailure(subject, concern.preset()));
-                continue;
+            Answer answer = replayed.get(concern);
+            if (answer == null) {
+                SeededBug bug = bugToFind(review, concern, design);
+                answer = bug == null
+                        ? searchForAnyFailure(concern.asPosted() ? design : review.rest(), concern.preset())
+                        : searchForBug(bug);
+                listener.accept(concern, answer);
             }
-            SeededBug asked = design.equals(review.series()) ? bug : bug.of(design);
-            answers.add(searchForBug(asked));
+            answers.add(answer);
         }
         return answers;
     }
 
+    private static @Nullable SeededBug bugToFind(Review review, Concern concern, Design design) {
+        SeededBug bug = concern.bug();
+        return bug == null || design.equals(review.series()) ? bug : bug.of(design);
+    }
+
+    /** Replays the bug's committed counterexample, and searches only if that does not show it. */
+    Answer replayOrSearch(SeededBug bug) {
+        Answer replayed = replay(bug);
+        return replayed == null ? searchForBug(bug) : replayed;
+    }
+
+    /** The failure of the bug's committed steps on its design; null if there is no file, or they do not show the bug. */
+    private @Nullable Answer replay(SeededBug bug) {
+        Counterexample committed = stop.requested() ? null : bug.committed();
+        if (committed == null) {
+            return null;
+        }
+        Run run = Run.of(committed.bounds(), bug.design(), committed.compare(), committed.ops());
+        Divergence divergence = run.divergence();
+        if (divergence == null || !bug.shownBy(divergence)) {
+            return null;
+        }
+        Counterexample failure = committed;
+        if (!committed.design().equals(bug.design().name())) {
+            // The steps were shrunk for the series, and this is a proposed fix of it.
+            Minimal unshrunk = new Minimal(run.ops().size(), null, Minimal.Claim.UNFINISHED);
+            failure = Counterexample.found(
+                    committed.id(),
+                    DesignField.of(bug.design()),
+                    committed.preset(),
+                    committed.bounds(),
+                    committed.compare(),
+                    run,
+                    unshrunk,
+                    committed.source());
+        }
+        return new Answer(bug.design(), Presets.get(bug.preset()), run.ops().size(), "nothing was searched", failure);
+    }
+
     /** Searches the bug's preset for that bug alone. */
-    Answer searchForBug(SeededBug bug) {
+    private Answer searchForBug(SeededBug bug) {
         if (bug.compare() == Compare.RESULTS) {
             return searchAtRandom(bug);
         }
@@ -92,12 +150,15 @@ public final class Answers {
     /**
      * Checks an alternative design once per preset, counting any failure.
      *
+     * @param listener gets each answer as soon as it is known
      * @throws IllegalArgumentException if the review names an unknown preset
      */
-    public List<Answer> checkAlternative(Review review, Design design) {
+    public List<Answer> checkAlternative(Review review, Design design, Consumer<Answer> listener) {
         List<Answer> answers = new ArrayList<>();
         for (String preset : review.presets()) {
-            answers.add(searchForAnyFailure(design, preset));
+            Answer answer = searchForAnyFailure(design, preset);
+            listener.accept(answer);
+            answers.add(answer);
         }
         return answers;
     }

@@ -23,8 +23,8 @@ public record CopyRace(String handling, Answer answer) {
         SeededBug writes = Review.bug("tagstorage-mprotect-race-writes-tags");
         SeededBug skips = Review.bug("tagstorage-mprotect-race-loses-tags");
         return List.of(
-                new CopyRace("writes them anyway", answers.searchForBug(writes)),
-                new CopyRace("skips them", answers.searchForBug(skips)),
+                new CopyRace("writes them anyway", answers.replayOrSearch(writes)),
+                new CopyRace("skips them", answers.replayOrSearch(skips)),
                 new CopyRace("saves them by PFN", answers.searchForAnyFailure(Designs.reference(), writes.preset())),
                 new CopyRace("as in v3", answers.searchForAnyFailure(TagStorageDesign.V3, writes.preset())));
     }

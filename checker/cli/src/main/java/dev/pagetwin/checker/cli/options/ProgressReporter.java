@@ -19,7 +19,7 @@ public abstract class ProgressReporter implements Progress, AutoCloseable {
     }
 
     /** Removes the progress from the terminal until the next update, so that a line can be printed. */
-    void clear() {}
+    public void clear() {}
 
     /** Reports the activity and {@code done} of {@code total} units; {@code total} is 0 if unknown. */
     @Override
@@ -145,7 +145,7 @@ public abstract class ProgressReporter implements Progress, AutoCloseable {
         }
 
         @Override
-        void clear() {
+        public void clear() {
             close();
             bar = null;
         }

@@ -68,7 +68,12 @@ public record SeededBug(
         return cex == null ? 0 : cex.steps().size();
     }
 
-    private @Nullable Counterexample committed() {
+    /**
+     * The committed counterexample, or null if there is none.
+     *
+     * @throws IllegalStateException if its file cannot be read
+     */
+    public @Nullable Counterexample committed() {
         try {
             return Files.exists(file()) ? Counterexamples.load(file()) : null;
         } catch (IOException | CexException e) {

@@ -4,6 +4,7 @@ import dev.pagetwin.checker.common.result.Progress;
 import dev.pagetwin.checker.common.stop.Stop;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.BiConsumer;
 import java.util.function.Supplier;
 
 /**
@@ -13,8 +14,9 @@ import java.util.function.Supplier;
  */
 public record PolicyComparison(Size size, long seed, List<PolicyMeasurement> rows) {
 
-    /** Runs all combinations in sequence, unless stopped. */
-    public static PolicyComparison of(Size size, long seed, Progress progress, Stop stop) {
+    /** Runs all combinations in sequence, unless stopped. The listener gets each finished workload, with the results so far. */
+    public static PolicyComparison of(
+            Size size, long seed, Progress progress, Stop stop, BiConsumer<Workload, PolicyComparison> listener) {
         List<PolicyMeasurement> rows = new ArrayList<>();
         int totalRuns = runs();
         for (Workload workload : Workload.values()) {
@@ -26,6 +28,7 @@ public record PolicyComparison(Size size, long seed, List<PolicyMeasurement> row
                 progress.at(workload.text() + " under " + instance.name(), rows.size(), totalRuns);
                 rows.add(new WorkloadPrograms(instance, workload, size, seed).run());
             }
+            listener.accept(workload, new PolicyComparison(size, seed, List.copyOf(rows)));
         }
         return new PolicyComparison(size, seed, List.copyOf(rows));
     }

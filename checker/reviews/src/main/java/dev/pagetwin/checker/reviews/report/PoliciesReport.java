@@ -24,23 +24,29 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 public record PoliciesReport(PolicyComparison comparison) {
     /** The overall result, ignoring policies that are expected to violate the specification. */
     public Verdict verdict() {
-        return ModelVerdicts.judge(new Reviewed(!comparison.holds(), comparison.complete()))
-                .verdict();
+        return ReviewReport.verdict(!comparison.complete(), new Reviewed(!comparison.holds(), /* complete= */ true));
     }
 
-    /** Formats the model, one table per workload and a legend. */
-    public List<String> lines(Colours colours) {
-        List<String> lines = new ArrayList<>(Wrap.words("", model()));
-        for (Workload workload : Workload.values()) {
-            lines.add("");
-            Wrap.words("", workload.text() + ": " + workload.description())
-                    .forEach(line -> lines.add(colours.strong(line)));
-            lines.addAll(table(workload).lines(colours));
-            comparison.rows(workload).stream()
-                    .filter(row -> !row.holds())
-                    .forEach(row -> lines.addAll(Wrap.words("", row.policy() + ": " + verdictText(row))));
-        }
-        lines.add("");
+    /** Describes the machine and the programs. */
+    public List<String> introduction() {
+        return Wrap.words("", model());
+    }
+
+    /** The table of one workload. */
+    public List<String> lines(Workload workload, Colours colours) {
+        List<String> lines = new ArrayList<>(List.of(""));
+        Wrap.words("", workload.text() + ": " + workload.description())
+                .forEach(line -> lines.add(colours.strong(line)));
+        lines.addAll(table(workload).lines(colours));
+        comparison.rows(workload).stream()
+                .filter(row -> !row.holds())
+                .forEach(row -> lines.addAll(Wrap.words("", row.policy() + ": " + verdictText(row))));
+        return lines;
+    }
+
+    /** Explains the columns and the policies. */
+    public List<String> legend(Colours colours) {
+        List<String> lines = new ArrayList<>(List.of(""));
         lines.addAll(Wrap.words("", COLUMNS));
         lines.add("");
         Table policies = new Table("policy", "description");

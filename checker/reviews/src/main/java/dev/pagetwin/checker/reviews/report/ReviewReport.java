@@ -2,13 +2,13 @@ package dev.pagetwin.checker.reviews.report;
 
 import dev.pagetwin.checker.common.report.Colours;
 import dev.pagetwin.checker.common.report.Json;
-import dev.pagetwin.checker.common.report.Table;
 import dev.pagetwin.checker.common.result.Verdict;
 import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.common.text.Wrap;
 import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.report.CexJson;
 import dev.pagetwin.checker.model.verdict.ModelVerdicts;
+import dev.pagetwin.checker.model.verdict.SearchEvidence.Gaps;
 import dev.pagetwin.checker.model.verdict.SearchEvidence.Reviewed;
 import dev.pagetwin.checker.reviews.Answers.Answer;
 import dev.pagetwin.checker.reviews.Concern;
@@ -33,64 +33,32 @@ public record ReviewReport(
         List<List<Answer>> proposals,
         List<List<Answer>> others,
         boolean interrupted) {
-    /**
-     * FAIL if any counterexample was found for the series or an alternative; INCONCLUSIVE if a search was cut short.
-     */
+    /** INCONCLUSIVE after an interrupt. Else FAIL if the series or an alternative has a counterexample, and INCONCLUSIVE if a search met a limit. */
     public Verdict verdict() {
         List<Answer> answers = Stream.concat(series.stream(), others.stream().flatMap(List::stream))
                 .toList();
         boolean foundBug = answers.stream().anyMatch(answer -> answer.counterexample() != null);
-        boolean complete = !interrupted && answers.stream().allMatch(Answer::complete);
-        return ModelVerdicts.judge(new Reviewed(foundBug, complete)).verdict();
+        return verdict(interrupted, new Reviewed(foundBug, answers.stream().allMatch(Answer::complete)));
     }
 
-    /** A row for each question, then one for each other design and preset. */
-    public List<String> lines(Colours colours) {
-        List<String> headings =
-                new ArrayList<>(List.of("question", review.series().name(), ">steps"));
-        proposals.forEach(answers -> headings.add(answers.get(0).design().name()));
-        others.forEach(answers -> headings.add(answers.get(0).design().name()));
-        Table table = new Table(headings.toArray(String[]::new));
-        for (int i = 0; i < review.concerns().size(); i++) {
-            Concern concern = review.concerns().get(i);
-            Counterexample cex = series.get(i).counterexample();
-            List<Object> cells = new ArrayList<>();
-            cells.add(concern.question());
-            cells.add(word(series.get(i)));
-            cells.add(cex == null ? "-" : (Object) cex.steps().size());
-            int question = i;
-            proposals.forEach(answers -> cells.add(word(answers.get(question))));
-            others.forEach(answers -> cells.add(word(at(answers, concern))));
-            table.row(cells.toArray());
+    /** A series is expected to have bugs, so those found before an interrupt do not make the review complete. */
+    static Verdict verdict(boolean interrupted, Reviewed evidence) {
+        return ModelVerdicts.judge(interrupted ? new Gaps("review", "interrupted") : evidence)
+                .verdict();
+    }
+
+    /** One answer: its verdict, its question or preset, and the evidence. */
+    public static List<String> lines(String subject, Answer answer, Colours colours) {
+        Counterexample cex = answer.counterexample();
+        String reason = answer.incompleteBecause();
+        String evidence = Phrases.count(answer.explored(), "state");
+        if (cex != null) {
+            evidence = Phrases.count(cex.steps().size(), "step");
+        } else if (reason != null) {
+            evidence = reason;
         }
-        List<String> lines = new ArrayList<>(table.lines(colours));
-        lines.addAll(inconclusiveReasons());
-        lines.add("");
-        Table explored = new Table("design", "preset", ">states explored", "");
-        List<Answer> whole =
-                new ArrayList<>(series.stream().filter(Answer::complete).toList());
-        others.forEach(whole::addAll);
-        whole.stream()
-                .map(answer -> List.<Object>of(
-                        answer.design().name(), answer.preset().name(), answer.explored(), word(answer)))
-                .distinct()
-                .forEach(row -> explored.row(row.toArray()));
-        lines.addAll(explored.lines(colours));
-        lines.addAll(rest(review, "PASS"));
-        return lines;
-    }
-
-    /** A line for each design and preset with an INCONCLUSIVE in the table. */
-    private List<String> inconclusiveReasons() {
-        List<Answer> answers = new ArrayList<>(series);
-        proposals.forEach(answers::addAll);
-        others.forEach(answers::addAll);
-        return answers.stream()
-                .filter(answer -> answer.counterexample() == null && !answer.complete())
-                .map(answer ->
-                        answer.design().name() + " in " + answer.preset().name() + ": " + answer.incompleteBecause())
-                .distinct()
-                .flatMap(reason -> Wrap.words("", "INCONCLUSIVE for " + reason + ".").stream())
+        return Wrap.words("  " + word(answer) + "  ", subject + " (" + evidence + ")").stream()
+                .map(line -> colours.verdict(verdictOf(answer), line))
                 .toList();
     }
 
@@ -117,27 +85,26 @@ public record ReviewReport(
         return lines;
     }
 
-    /** The result for the question's preset. */
-    private static Answer at(List<Answer> answers, Concern concern) {
-        return answers.stream()
-                .filter(answer -> answer.preset().name().equals(concern.preset()))
-                .findFirst()
-                .orElseThrow();
-    }
-
     /** PASS, FAIL or INCONCLUSIVE. */
     public static String word(Answer answer) {
-        return ModelVerdicts.judge(new Reviewed(answer.counterexample() != null, answer.complete()))
-                .verdict()
-                .name();
+        return verdictOf(answer).name();
     }
 
-    /** The summary line. */
+    private static Verdict verdictOf(Answer answer) {
+        return ModelVerdicts.judge(new Reviewed(answer.counterexample() != null, answer.complete()))
+                .verdict();
+    }
+
+    /** The text after the verdict on the last line. */
     public String sentence() {
-        List<String> parts = new ArrayList<>();
         if (interrupted) {
-            parts.add("interrupted");
+            long answered = series.stream()
+                    .filter(answer -> verdictOf(answer) != Verdict.INCONCLUSIVE)
+                    .count();
+            return "interrupted, with " + answered + " of " + Phrases.count(series.size(), "question") + " about "
+                    + review.series().name() + " answered";
         }
+        List<String> parts = new ArrayList<>();
         parts.add(holes(series));
         proposals.forEach(answers -> parts.add(holes(answers)));
         for (List<Answer> answers : others) {

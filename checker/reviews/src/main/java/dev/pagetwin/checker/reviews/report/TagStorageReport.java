@@ -7,7 +7,6 @@ import dev.pagetwin.checker.common.result.Verdict;
 import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.common.text.Wrap;
 import dev.pagetwin.checker.model.cex.Counterexample;
-import dev.pagetwin.checker.model.verdict.ModelVerdicts;
 import dev.pagetwin.checker.model.verdict.SearchEvidence.Reviewed;
 import dev.pagetwin.checker.reviews.BlockReservation;
 import dev.pagetwin.checker.reviews.BlockReservation.Formula;
@@ -24,7 +23,7 @@ import java.util.stream.Collectors;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** The review of tag storage: the race of mprotect with migration, and the blocks needed against those reserved. */
-public record TagStorageReport(List<Question> questions, List<Row> grid, List<CopyRace> race) {
+public record TagStorageReport(List<Question> questions, List<Row> grid, List<CopyRace> race, boolean interrupted) {
     /** PASS if every variant reserves exactly the blocks needed, and survives the race. */
     public Verdict verdict() {
         boolean right = grid.stream().flatMap(row -> row.reserved().stream()).allMatch(Reserved::right)
@@ -33,11 +32,11 @@ public record TagStorageReport(List<Question> questions, List<Row> grid, List<Co
                                 .allMatch(way -> question.reserved(way).right()));
         boolean foundBug = !right || race.stream().anyMatch(row -> row.answer().counterexample() != null);
         boolean complete = race.stream().allMatch(row -> row.answer().complete());
-        return ModelVerdicts.judge(new Reviewed(foundBug, complete)).verdict();
+        return ReviewReport.verdict(interrupted, new Reviewed(foundBug, complete));
     }
 
-    /** Formats the review questions (in pages), then the parameter sweep (in blocks), then the race. */
-    public List<String> lines(Colours colours) {
+    /** Formats the review questions (in pages), then the parameter sweep (in blocks). Neither needs a search. */
+    public List<String> reservationLines(Colours colours) {
         List<String> lines = new ArrayList<>();
         lines.add("Pages of tag storage needed and reserved; (+2): two too many, (-2): two too few");
         lines.addAll(questionTable().lines(colours));
@@ -45,7 +44,12 @@ public record TagStorageReport(List<Question> questions, List<Row> grid, List<Co
         lines.add("Blocks needed and reserved for 2^order aligned pages");
         lines.addAll(gridTable().lines(colours));
         lines.add("");
-        lines.addAll(Wrap.words("", CopyRace.QUESTION));
+        return lines;
+    }
+
+    /** Formats the race. */
+    public List<String> raceLines(Colours colours) {
+        List<String> lines = new ArrayList<>(Wrap.words("", CopyRace.QUESTION));
         lines.addAll(raceTable().lines(colours));
         lines.addAll(Wrap.words(
                 "",
@@ -134,7 +138,7 @@ public record TagStorageReport(List<Question> questions, List<Row> grid, List<Co
 
     /** The summary line. */
     public String sentence() {
-        List<String> parts = new ArrayList<>();
+        List<String> parts = new ArrayList<>(interrupted ? List.of("interrupted") : List.of());
         for (int i = 0; i < BlockReservation.FORMULAS.size(); i++) {
             int way = i;
             long tooFew = grid.stream()

@@ -22,7 +22,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 class PolicyComparisonTest {
     private static final Size SMALL = new Size(48, 4, 1, 40);
     private static final PolicyComparison RAN =
-            PolicyComparison.of(SMALL, 1, (activity, done, total) -> {}, Stop.NEVER);
+            PolicyComparison.of(SMALL, 1, (activity, done, total) -> {}, Stop.NEVER, (workload, soFar) -> {});
 
     private static PolicyMeasurement row(Workload workload, String policy) {
         return RAN.rows(workload).stream()
@@ -86,9 +86,9 @@ class PolicyComparisonTest {
     }
 
     private static String text(Size size, long seed) {
-        PoliciesReport report =
-                new PoliciesReport(PolicyComparison.of(size, seed, (activity, done, total) -> {}, Stop.NEVER));
-        List<String> lines = new ArrayList<>(report.lines(Colours.PLAIN));
+        PoliciesReport report = new PoliciesReport(
+                PolicyComparison.of(size, seed, (activity, done, total) -> {}, Stop.NEVER, (workload, soFar) -> {}));
+        List<String> lines = new ArrayList<>(report.lines(Workload.SERVICES, Colours.PLAIN));
         lines.add(Json.of(report.json())
                 .toString()
                 .replace("\"seed\":" + seed, "")
