@@ -26,12 +26,9 @@ import picocli.CommandLine.Option;
 @CommandLine.Command(
         name = "check",
         header = "Test a patch series, a kernel, a C file or a design.",
-        description = "Runs random memory management operations on the target and compares it with the "
-                + "specification. A failure is shrunk and written as a counterexample (.cex) file. Select "
-                + "the target with --design, --source, --linux or --kernel; the default is the reference "
-                + "implementation. The committed counterexamples are replayed too. For designs and C files, "
-                + "the default budget is a number of steps, so the result repeats. With --linux, the search is directed at the "
-                + "changed lines, and reports how the patch changes behaviour and costs.",
+        description = "Runs random memory management operations on a target, and compares it with the "
+                + "specification. A failure is shrunk, and written as a counterexample (.cex). The target is "
+                + "--linux, --kernel, --design or --source; by default, the reference implementation.",
         footer = {
             "",
             "Examples:",
@@ -85,7 +82,7 @@ final class CheckCommand extends Command {
             description = "Directory for new counterexamples. Default: the current one.")
     private Path out = Path.of("");
 
-    @Option(names = "--verbose", description = "Print coverage tables, or the complete report of a kernel.")
+    @Option(names = "--verbose", description = "Print all that was tested, with coverage tables.")
     private boolean verbose;
 
     @Mixin

@@ -13,25 +13,25 @@ final class OptionGroups {
     private record Group(String heading, String options) {}
 
     private static final List<Group> GROUPS = List.of(
+            new Group("Most used", "--linux --patch --design --classpath --for --html"),
             new Group(
-                    "Linux tree and patch series",
-                    "--linux --patch --config --llvm --debug --lockdep --no-lockdep --no-functional-change --fail-under --lcov"),
-            new Group("Kernel image", "--kernel --modules"),
-            new Group("Guest, with --linux or --kernel", "--append --set --run --state --strategy --fail-fast"),
-            new Group("Host, with --linux or --kernel", "--cache --mirror --allow-expired --no-sandbox"),
-            new Group("Debugging, with --linux or --kernel", "--trace --gdb --before --debug-info"),
-            new Group("C source", "--source"),
+                    "For --linux",
+                    "--config --llvm --debug --lockdep --no-lockdep --no-functional-change --fail-under --lcov"),
+            new Group("For a kernel image", "--kernel --modules"),
             new Group(
-                    "Design and model",
-                    "--design --classpath --strict --features --preset --bug --spec-only --symmetry"),
+                    "For --linux or --kernel",
+                    "--fail-fast --run --state --strategy --append --set --trace --gdb --before --debug-info "
+                            + "--cache --mirror --allow-expired --no-sandbox"),
             new Group(
-                    "Search and budget",
-                    "--for --steps --exhaustive --depth --max-states --seed --counterexamples --threads --checkpoint --resume"),
+                    "For a design or a C file",
+                    "--source --strict --features --preset --bug --spec-only --symmetry --max-states"),
+            new Group(
+                    "Search", "--steps --exhaustive --depth --seed --counterexamples --threads --checkpoint --resume"),
             new Group("Review", "--posted --policies --pages --ratio --block --ticks"),
-            new Group("Cluster", "--engine --master --shards --conf"),
+            new Group("On a cluster", "--engine --master --shards --conf"),
             new Group(
                     "Verdict and reports",
-                    "--baseline --bisect --out --verbose --html --json --ktap --junit-xml --sarif --table"));
+                    "--baseline --bisect --out --verbose --json --ktap --junit-xml --sarif --table"));
 
     private OptionGroups() {}
 

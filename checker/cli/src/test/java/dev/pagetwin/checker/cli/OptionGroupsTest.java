@@ -20,10 +20,12 @@ class OptionGroupsTest {
     void helpListsEveryOptionOnceUnderItsTarget(String command) {
         String help = CliRun.of(command, "--help").out();
         assertThat(options(help)).containsExactlyInAnyOrderElementsOf(declared(command));
-        assertThat(under("Linux tree and patch series", help)).startsWith("--linux", "--patch", "--config");
-        assertThat(under("Kernel image", help)).containsExactly("--kernel", "--modules");
-        assertThat(under("C source", help)).containsExactly("--source");
-        assertThat(under("Design and model", help)).startsWith("--design", "--classpath");
+        List<String> mostUsed = under("Most used", help);
+        assertThat(mostUsed).startsWith("--linux", "--patch", "--design").hasSizeLessThanOrEqualTo(6);
+        assertThat(options(help)).startsWith(mostUsed.toArray(String[]::new));
+        assertThat(under("For --linux", help)).startsWith("--config");
+        assertThat(under("For a kernel image", help)).containsExactly("--kernel", "--modules");
+        assertThat(under("For a design or a C file", help)).startsWith("--source");
         assertThat(under("General", help))
                 .as("a new option needs a place in OptionGroups")
                 .containsExactlyInAnyOrder("--help", "--version", "--stack-trace", "--quiet", "--progress");
