@@ -73,7 +73,7 @@ final class ConformCommand extends Command {
         reject("with conform", "--fail-fast", "--strategy");
         Output.checkFile("--record", recording);
         if (recording != null && !names.isEmpty() && !names.contains(RECORDED)) {
-            throw new BadInput("--record: found only " + String.join(", ", names) + ", expected also " + RECORDED);
+            throw new BadInput("--record: needs " + RECORDED + ", not only " + String.join(", ", names));
         }
         List<CallSpace> spaces = spaces();
         Setup.Prepared prepared;

@@ -110,7 +110,7 @@ final class DesignOptions {
         List<LitmusDesigns.Judged> columns = new ArrayList<>();
         for (String name : names) {
             if (Collections.frequency(names, name) > 1) {
-                throw new BadInput("--design: found " + name + " twice, expected different designs");
+                throw new BadInput("--design: " + name + " is given twice");
             }
             columns.add(new LitmusDesigns.Judged(name, load(name), compare(name)));
         }
@@ -188,7 +188,7 @@ final class DesignOptions {
             return compiled();
         }
         if (patch != null) {
-            throw new BadInput("--patch: found neither --linux nor --source, expected what it changes");
+            throw new BadInput("--patch: needs --linux or --source");
         }
 
         Design known = Designs.named(wanted);
@@ -226,7 +226,7 @@ final class DesignOptions {
             throw new BadInput("--source or --linux with --design: expected one of them");
         }
         if (sources.isEmpty()) {
-            throw new BadInput("--linux: found no --source, expected one; this command builds no kernel");
+            throw new BadInput("--linux: needs --source, since this command builds no kernel");
         }
         try {
             Path series = patch;
@@ -246,7 +246,7 @@ final class DesignOptions {
         Series series = SeriesReader.read(tree, patch.toString(), System.in);
         if (!series.base().files().isEmpty()) {
             throw new BadInput(
-                    patch + ": found another base than the tree, expected with --source a series that applies to it");
+                    patch + ": has another base than the tree; with --source, the series must apply to the tree");
         }
         if (command != null) {
             PrintWriter err = command.commandLine().getErr();

@@ -56,7 +56,7 @@ final class ExploreCommand extends Command {
                     "For a kernel: start only from this state, such as backing=shared,folio=pmd or default; see list states. Repeatable.")
     private List<String> states = new ArrayList<>();
 
-    @Option(names = "--verbose", description = "Print the complete report of a kernel or a design.")
+    @Option(names = "--verbose", description = "Print all that was and was not reached.")
     private boolean verbose;
 
     @Option(names = "--bug", paramLabel = "BUG", description = "Search for this seeded bug and ignore other failures.")
@@ -164,11 +164,10 @@ final class ExploreCommand extends Command {
     private void checkWords(@Nullable SeededBug wanted) {
         DesignOptions choice = target.design();
         if (specOnly && (wanted != null || choice.given())) {
-            throw new BadInput(
-                    "--spec-only: found " + (wanted != null ? "--bug" : choice.option()) + " too, expected none");
+            throw new BadInput("--spec-only: cannot be used with " + (wanted != null ? "--bug" : choice.option()));
         }
         if (wanted != null && choice.given()) {
-            throw new BadInput("--bug: found " + choice.option() + " too, expected one of them");
+            throw new BadInput("--bug: cannot be used with " + choice.option());
         }
     }
 }

@@ -23,12 +23,12 @@ record ModelTestRunner(TargetOptions target, boolean onlySteps, Reporter reporte
         }
         for (Path file : files) {
             if (file.toString().endsWith(StepFile.ENDING)) {
-                throw new BadInput(file + ": found model steps among litmus tests, expected a command for each kind");
+                throw new BadInput(file + ": model steps cannot run among litmus tests; use a command for each kind");
             }
         }
         UserTests tests = target.tests(files, /* exhaustive= */ false);
         if (!tests.programs().isEmpty()) {
-            throw new BadInput("run: found no kernel for a program, expected --kernel, or --linux without --source");
+            throw new BadInput("run: a program needs --kernel, or --linux without --source");
         }
         return reporter.report(context -> new LitmusDesigns(designs.columns(), context).run(tests.litmus()));
     }

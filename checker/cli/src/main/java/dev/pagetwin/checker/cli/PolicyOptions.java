@@ -53,8 +53,7 @@ final class PolicyOptions {
     /** Whether --policies was given; rejects its options otherwise. */
     boolean wanted(String review) {
         if (policies && !review.equals(BlockReservation.NAME)) {
-            throw new BadInput(
-                    "review: found --policies with '" + review + "', expected it with " + BlockReservation.NAME);
+            throw new BadInput("--policies: is only for review " + BlockReservation.NAME);
         }
         return policies;
     }

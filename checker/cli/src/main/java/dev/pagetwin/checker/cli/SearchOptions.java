@@ -62,10 +62,10 @@ final class SearchOptions {
 
     private void checkResume(Path directory) {
         if (checkpoint != null) {
-            throw new BadInput("--resume: found --checkpoint too, expected one of them");
+            throw new BadInput("--resume: cannot be used with --checkpoint");
         }
         if (!Files.isDirectory(directory)) {
-            throw new BadInput("--resume " + directory + ": found no directory, expected one with a checkpoint");
+            throw new BadInput("--resume " + directory + ": no such directory");
         }
     }
 
@@ -78,10 +78,10 @@ final class SearchOptions {
     @Nullable
     SearchCluster connect(EngineOptions engine) {
         if (engine.isLocal() && checkpoint != null) {
-            throw new BadInput("--checkpoint: found a model on threads, expected a kernel or --engine spark");
+            throw new BadInput("--checkpoint: needs a kernel or --engine spark");
         }
         if (!engine.isLocal() && workers != null) {
-            throw new BadInput("--threads: found --engine spark too, which cannot use it");
+            throw new BadInput("--threads: cannot be used with --engine spark");
         }
         return engine.connect(checkpoint, CHECKPOINT_INTERVAL);
     }

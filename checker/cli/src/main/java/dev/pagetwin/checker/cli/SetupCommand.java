@@ -144,7 +144,7 @@ final class SetupCommand extends Command {
         try {
             String text = Files.readString(file);
             if (text.lines().noneMatch(line -> line.startsWith("CONFIG_"))) {
-                throw new BadInput(file + ": found no line with CONFIG_, expected a kernel's .config");
+                throw new BadInput(file + ": is not a kernel's .config: no line has CONFIG_");
             }
             return text;
         } catch (IOException e) {

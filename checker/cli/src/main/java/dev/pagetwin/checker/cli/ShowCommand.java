@@ -96,7 +96,7 @@ final class ShowCommand extends Command {
             return serve();
         }
         if (file == null) {
-            throw new BadInput("show: found no FILE, expected a counterexample, or --serve");
+            throw new BadInput("show: needs a counterexample FILE, or --serve");
         }
         Path given = file;
         CexFiles.Input input = CexFiles.input(given);

@@ -60,7 +60,7 @@ final class ShrinkCommand extends Command {
             reject("without --exhaustive", "--threads");
         }
         if (out == null && file.toString().equals("-")) {
-            throw new BadInput("shrink: found -, expected --out with it");
+            throw new BadInput("shrink: --out is required when the input is stdin");
         }
         Path input = CexFiles.named(file);
         target.checkInput(input);

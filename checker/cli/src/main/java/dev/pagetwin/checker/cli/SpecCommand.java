@@ -50,8 +50,7 @@ final class SpecCommand extends Command {
         } else if (update || search) {
             updateCheckout(Path.of(System.getProperty("pagetwin.root", "")));
         } else {
-            throw new BadInput(
-                    "spec: found no argument, expected a directory for the pages, as in: pagetwin spec site");
+            throw new BadInput("spec: needs a directory for the pages, as in: pagetwin spec site");
         }
         return ExitCode.PASS;
     }
@@ -60,7 +59,7 @@ final class SpecCommand extends Command {
         Output.checkWritable(site);
         Path index = site.resolve(SpecSite.INDEX);
         if (Files.isRegularFile(index) && !SpecSite.isIndex(read(index))) {
-            throw new BadInput(index + ": found another page, expected none, or one that pagetwin spec has written");
+            throw new BadInput(index + ": exists, and was not written by pagetwin spec");
         }
         try (ProgressReporter progress = progressReporter("spec")) {
             Map<String, String> files = SpecSite.files(progress);
@@ -73,7 +72,7 @@ final class SpecCommand extends Command {
     private void updateCheckout(Path checkout) {
         Path arrows = checkout.resolve(ARROWS);
         if (!Files.exists(arrows) || !Files.exists(checkout.resolve("pom.xml"))) {
-            throw new BadInput("spec: found no sources to update, expected checker/pagetwin of a checkout");
+            throw new BadInput("spec: there are no sources to update; run checker/pagetwin of a checkout");
         }
         ArrowTraces traces = search ? searchArrows(arrows) : ArrowTraces.recorded();
         Path page = checkout.resolve(SpecMarkdown.PAGE);

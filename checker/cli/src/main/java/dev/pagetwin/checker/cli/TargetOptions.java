@@ -170,7 +170,7 @@ final class TargetOptions {
     /** Reads the user's tests, before a kernel is fetched, built or booted. */
     UserTests tests(List<Path> files, boolean exhaustive) {
         if (files.contains(Path.of("-")) && Path.of("-").equals(design.patch())) {
-            throw new BadInput("--patch: found -, expected a file when standard input holds the test");
+            throw new BadInput("--patch: cannot read standard input, which holds the test");
         }
         return UserTests.read(files, exhaustive, design.tree());
     }
@@ -223,7 +223,7 @@ final class TargetOptions {
             return;
         }
         if (KernelInputs.read(file) instanceof KernelInput.Calls && !wholeKernel()) {
-            throw new BadInput(file + ": found a program of system calls, expected --kernel or --linux with it");
+            throw new BadInput(file + ": a program of system calls needs --kernel or --linux");
         }
     }
 

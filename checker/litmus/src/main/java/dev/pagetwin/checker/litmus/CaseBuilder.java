@@ -120,7 +120,7 @@ final class CaseBuilder {
             Call expecting = memory.unchecked() || call.has(Arg.ERROR) ? call : Errors.expecting(memory, call);
             Memory after = new Step(expecting.with(Arg.RACE, 0)).predict(memory);
             if (after == null) {
-                throw lineOf(i).unexpected(remedy(new Program(memory.setup(), checked).then(List.of(call))));
+                throw undefined(lineOf(i), new Program(memory.setup(), checked).then(List.of(call)));
             }
             checked.add(expecting);
             memory = after;
@@ -133,8 +133,7 @@ final class CaseBuilder {
         return IntStream.range(0, Memory.PROCESSES)
                 .filter(memory::alive)
                 .findFirst()
-                .orElseThrow(
-                        () -> lineOf(index).mistake("found any after the last exit, expected a process that exists"));
+                .orElseThrow(() -> lineOf(index).mistake("any needs a process, and the last one has exited"));
     }
 
     private void checkArguments(Call call, int index, Memory memory) {
@@ -155,8 +154,8 @@ final class CaseBuilder {
                 Phrases.count(call.get(Arg.RACE), "more call") + " for the second thread");
     }
 
-    /** Suggests arguments of the last call, of an earlier call or of the setup, each of which makes the last call defined. */
-    private String remedy(Program written) {
+    /** The error for an undefined last call. It suggests arguments of that call, of an earlier one or of the setup that make it defined. */
+    private BadInput undefined(LitmusWord line, Program written) {
         Program program = Variant.inSequence(written);
         int last = program.calls().size() - 1;
         List<String> remedies = new ArrayList<>();
@@ -172,8 +171,8 @@ final class CaseBuilder {
             remedies.add("setup " + argument);
         }
         return remedies.isEmpty()
-                ? "a call that the specification defines with these arguments, VMAs and settings"
-                : "it with " + String.join(", or ", remedies);
+                ? line.unexpected("a call that the specification defines with these arguments, VMAs and settings")
+                : line.mistake(line.text() + " needs " + String.join(", or ", remedies));
     }
 
     /** For each argument of a call, the first value that makes the program around the call defined, as {@code name=value}. */
@@ -202,7 +201,9 @@ final class CaseBuilder {
                 Call call = program.calls().get(i);
                 LitmusWord line = lineOf(i);
                 boolean inSecondThread = i > first;
-                line.expect(!step.race() || call.type() != CallType.OBSERVE, "it before or after the race");
+                if (step.race() && call.type() == CallType.OBSERVE) {
+                    throw line.mistake("observe must come before or after the race");
+                }
                 line.expect(!call.has(Arg.RESUME) || inSecondThread, "resume= on a call of the second thread");
                 line.expect(
                         !call.has(Arg.RESUME_FLUSH)
@@ -224,7 +225,9 @@ final class CaseBuilder {
         for (int i = 0; i < callLines.size(); i++) {
             for (LitmusWord word : callLines.get(i)) {
                 if (substituted(word).equals(arg.text() + "=*")) {
-                    word.expect(found == Litmus.NO_CALL, "it in only one call");
+                    if (found != Litmus.NO_CALL) {
+                        throw word.mistake("only one call may have " + word.text());
+                    }
                     found = i;
                 }
             }

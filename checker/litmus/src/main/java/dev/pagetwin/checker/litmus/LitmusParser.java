@@ -95,7 +95,9 @@ final class LitmusParser {
         } else if (first.text().equals("for")) {
             addVariable(words);
         } else if (first.text().equals(CallType.SETUP.text())) {
-            first.expect(setup.isEmpty() && calls.isEmpty(), "only one, before the calls");
+            if (!setup.isEmpty() || !calls.isEmpty()) {
+                throw first.mistake("setup must come once, before the calls");
+            }
             setup = words;
         } else {
             addCall(words);

@@ -28,12 +28,12 @@ class LitmusTest {
             setup                                      | t:2:1: found the end of the file
             mmap; mremp                                | t:2:1: found 'mremp', expected a call; did you mean mremap?
             mmap len=2 mte=true                        | t:1:12: found mte=true, expected no, yes
-            hibernate                                  | t:1:1: found hibernate, expected it with setup ram=large
+            hibernate                                  | t:1:1: hibernate needs setup ram=large
             any                                        | t:2:1: found the end of the file, expected a call
             mmap; any 0                                | t:2:1: found any 0, expected any alone
             mmap; any 5                                | t:2:1: found any 5, expected at most 1,000,000 cases
             mmap; any; forbid 2:result=0               | t:3:8: found 2:result=0, expected a call other than any
-            mmap; setup                                | t:2:1: found setup, expected only one
+            mmap; setup                                | t:2:1: setup must come once
             mmap len=$n                                | t:1:10: found $n, expected a variable
             for n in 1,2; mmap                         | t:1:5: found n, expected a variable that a call uses
             for n in 4..1; mmap len=$n                 | t:1:10: found 4..1, expected a rising range
@@ -46,11 +46,11 @@ class LitmusTest {
             mmap delay=*                               | t:1:1: found mmap delay=*, expected race=
             mmap race=2 delay=*; load                  | t:1:1: found mmap race=2 delay=*, expected 2 more calls
             mmap race=1; exit                          | t:1:1: found mmap race=1, expected calls that can race
-            mmap race=1; observe                       | t:2:1: found observe, expected it before or after
-            mmap fail-nth=*; load fail-nth=*           | t:2:6: found fail-nth=*, expected it in only one call
-            mmap; hwpoison                             | t:2:1: found hwpoison, expected it with setup unchecked=yes
-            fork                                       | t:1:1: found fork, expected it with child=B
-            mmap; load; stg tag=3                      | t:3:1: found stg tag=3, expected it with mte=yes in line 1
+            mmap race=1; observe                       | t:2:1: observe must come before or after
+            mmap fail-nth=*; load fail-nth=*           | t:2:6: only one call may have fail-nth=*
+            mmap; hwpoison                             | t:2:1: hwpoison needs setup unchecked=yes
+            fork                                       | t:1:1: fork needs child=B
+            mmap; load; stg tag=3                      | t:3:1: stg tag=3 needs mte=yes in line 1
             fork child=B; fork child=C; fork child=B   | t:3:1: found fork child=B, expected a call that the specification
             a: mmap; a: load                           | t:2:1: found a second call a
             mmap; load; forbid 3:data=1                | t:3:8: found 3:data=1, expected one of the calls 1,2
@@ -103,7 +103,7 @@ class LitmusTest {
         try {
             assertThat(parse(String.join(" ", words)).cases()).isNotEmpty();
         } catch (BadInput e) {
-            assertThat(e).hasMessageMatching("t:\\d+:\\d+: found .*, expected .*");
+            assertThat(e).hasMessageMatching("t:\\d+:\\d+: .+");
         }
     }
 

@@ -69,9 +69,8 @@ public final class SparkEngine implements ClusterProvider {
         String master = conf.get("spark.master");
         boolean reliable = terms.checkpoint() != null;
         if (!isLocal(master) && !reliable && terms.checkpointInterval() != null) {
-            throw new ClusterException(
-                    "--master " + master + ": found no --checkpoint, expected a directory that all of its "
-                            + "nodes share, to recover from executor failures");
+            throw new ClusterException("--master " + master + ": needs --checkpoint, with a directory that all of its "
+                    + "nodes share, to recover from executor failures");
         }
         checkReachable(master);
         JavaSparkContext spark = open(conf, master);
@@ -144,7 +143,7 @@ public final class SparkEngine implements ClusterProvider {
                     new InetSocketAddress(String.valueOf(m.group(1)), Integer.parseInt(String.valueOf(m.group(2)))),
                     WAIT_MILLIS);
         } catch (IOException | IllegalArgumentException e) {
-            throw new ClusterException("--master " + master + ": found no server (" + line(e) + "), expected a master");
+            throw new ClusterException("--master " + master + ": no master answers (" + line(e) + ")");
         }
     }
 
@@ -154,13 +153,12 @@ public final class SparkEngine implements ClusterProvider {
         try {
             spark.parallelize(List.of(0), 1).foreachAsync(unused -> {}).get(seconds, TimeUnit.SECONDS);
         } catch (TimeoutException e) {
-            throw new ClusterException("--master " + master + ": found no executor after " + seconds
-                    + " s, expected one; see the workers' logs and their free cores and memory, or raise "
-                    + EXECUTOR_WAIT);
+            throw new ClusterException("--master " + master + ": no executor has started after " + seconds
+                    + " s; see the workers' logs and their free cores and memory, or raise " + EXECUTOR_WAIT);
         } catch (ExecutionException | IllegalStateException e) {
-            throw new ClusterException("--master " + master + ": found executors that cannot start ("
+            throw new ClusterException("--master " + master + ": the executors cannot start ("
                     + line(Objects.requireNonNullElse(e.getCause(), e))
-                    + "), expected one that runs; see the workers' logs");
+                    + "); see the workers' logs");
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new ClusterException("--master " + master + ": interrupted while waiting for an executor");

@@ -45,10 +45,10 @@ class SparkCommandsTest {
                 "--master mesos: cannot be used, Could not parse Master URL: 'mesos'",
                 explore("--master", "mesos", "--checkpoint", saved));
         assertBadInput(
-                "--master spark://127.0.0.1:1: found no server (Connection refused), expected a master",
+                "--master spark://127.0.0.1:1: no master answers (Connection refused)",
                 explore("--master", "spark://127.0.0.1:1", "--checkpoint", saved));
         assertBadInput(
-                "--master spark://127.0.0.1:1: found no --checkpoint, expected a directory that all of its nodes share, to "
+                "--master spark://127.0.0.1:1: needs --checkpoint, with a directory that all of its nodes share, to "
                         + "recover from executor failures",
                 explore("--master", "spark://127.0.0.1:1"));
     }
@@ -66,7 +66,7 @@ class SparkCommandsTest {
 
     @Test
     void optionsThatSparkCannotUseAreRefused() {
-        assertBadInput("--threads: found --engine spark too, which cannot use it", explore("--threads", "3"));
+        assertBadInput("--threads: cannot be used with --engine spark", explore("--threads", "3"));
         assertBadInput("--shards: found 5000, expected at most 4096", explore("--shards", "5000"));
         assertBadInput("--conf x: expected KEY=VALUE", explore("--conf", "x"));
 

@@ -70,7 +70,7 @@ public final class EngineOptions {
         if (found == null) {
             throw new BadInput("--engine " + engine + ": "
                     + (engine.equals(SPARK)
-                            ? "found a build without Spark, expected checker/pagetwin of a checkout, which builds it"
+                            ? "this build has no Spark; run checker/pagetwin of a checkout, which builds it"
                             : "found an unknown engine, expected local or spark"));
         }
         Integer parts = shards;
@@ -94,7 +94,7 @@ public final class EngineOptions {
             given = "--conf";
         }
         if (given != null) {
-            throw new BadInput(given + ": found --engine local, expected --engine spark");
+            throw new BadInput(given + ": needs --engine spark");
         }
     }
 

@@ -95,7 +95,7 @@ public final class KernelOptions {
      */
     public Setup.Prepared prepare(KernelCache cache, Command command, Progress progress) {
         if (!given()) {
-            throw new BadInput("found no --kernel, expected an image or a version");
+            throw new BadInput("--kernel is required: an image or a version");
         }
         if (modules != null && stock()) {
             throw new BadInput("--modules: has no effect without --kernel PATH");
@@ -161,7 +161,7 @@ public final class KernelOptions {
             single.settings = settings;
             single.host = host;
             if (byName.put(Output.oneLine(name), single) != null) {
-                throw new BadInput("--kernel: found " + name + " twice, expected different kernels");
+                throw new BadInput("--kernel: " + name + " is given twice");
             }
         }
         return byName;

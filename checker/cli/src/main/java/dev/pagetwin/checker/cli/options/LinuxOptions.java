@@ -86,7 +86,7 @@ public final class LinuxOptions {
      */
     public LinuxTarget.Request request(Path tree, @Nullable Path patch, KernelOptions kernel, boolean verbose) {
         if (!Files.isDirectory(tree)) {
-            throw new BadInput("--linux " + tree + ": found no directory, expected a Linux source tree");
+            throw new BadInput("--linux " + tree + ": no such directory; give a Linux source tree");
         }
 
         if (failUnder < 0 || failUnder > 100) {
@@ -118,8 +118,7 @@ public final class LinuxOptions {
 
     private DebugOptions debugOptions() {
         if (noLockdep && (debug || lockdep)) {
-            throw new BadInput(
-                    "--no-lockdep: found " + (debug ? "--debug" : "--lockdep") + " too, expected only one of them");
+            throw new BadInput("--no-lockdep: cannot be used with " + (debug ? "--debug" : "--lockdep"));
         }
         if (debug) {
             return DebugOptions.KASAN_AND_LOCKDEP;

@@ -113,8 +113,7 @@ public final class Reports {
         String name = command.commandLine().getCommandName();
         Baseline known = baseline == null ? Baseline.NONE : Baseline.read(baseline, BaselineTraits::check);
         if (bisect && known.recording()) {
-            throw new BadInput(
-                    "--baseline " + baseline + ": found no such file, expected one recorded before --bisect");
+            throw new BadInput("--baseline " + baseline + ": no such file; record it before --bisect");
         }
         RunContext context;
         RunResult result;

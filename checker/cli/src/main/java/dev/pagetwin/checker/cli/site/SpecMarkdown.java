@@ -24,8 +24,7 @@ public final class SpecMarkdown {
         int start = page.indexOf(START);
         int end = page.indexOf(END, start);
         if (start < 0 || end < 0) {
-            throw new BadInput(
-                    PAGE + ": found no place for the diagram, expected " + START.strip() + " and " + END.strip());
+            throw new BadInput(PAGE + ": has no place for the diagram; add " + START.strip() + " and " + END.strip());
         }
         String diagram = new Flowcharts(traces, SeenOnLinux.recorded()).mermaid(Diagram.OVERVIEW);
         return page.substring(0, start) + START + "```mermaid\n" + diagram + "```\n" + page.substring(end);

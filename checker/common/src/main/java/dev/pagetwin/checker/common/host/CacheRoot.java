@@ -35,7 +35,7 @@ public final class CacheRoot {
         }
         String caches = value.apply("XDG_CACHE_HOME");
         if (!caches.startsWith("/") && !home.startsWith("/")) {
-            throw new SetupException("HOME: found no absolute path, expected one to keep the cache in, or --cache");
+            throw new SetupException("HOME: is not an absolute path to keep the cache in; set it, or give --cache");
         }
         Path base = caches.startsWith("/") ? Path.of(caches) : Path.of(home, ".cache");
         return base.resolve("pagetwin").resolve("kernel");

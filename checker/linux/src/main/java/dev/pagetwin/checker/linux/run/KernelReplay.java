@@ -168,8 +168,7 @@ final class KernelReplay {
             throw new BadInput(input.name() + ": found a behaviour change, expected a failure");
         }
         if (recorded.kind() == Failure.Kind.REGRESSION && base == null) {
-            throw new BadInput(
-                    input.name() + ": found a regression, expected --linux and --patch to compare with the base");
+            throw new BadInput(input.name() + ": a regression needs --linux and --patch, to compare with the base");
         }
         Replayer.Result before = replayer.replay(input, Code.NONE);
         if (before.failures().isEmpty()) {

@@ -129,7 +129,7 @@ public record LinuxTarget(Request request, Setup setup, SearchSettings search, L
 
     private Path requireSeparateInput(Path file) {
         if (file.toString().equals("-") && "-".equals(request.patch())) {
-            throw new BadInput("--patch: found -, expected a file when standard input holds the counterexample");
+            throw new BadInput("--patch: cannot read standard input, which holds the counterexample");
         }
         return file;
     }

@@ -79,7 +79,7 @@ final class OpenSeries implements OpenKernel {
         LinuxTarget.Request request = target.request();
         Series series = SeriesReader.read(request.tree(), request.patch(), System.in);
         if (series.patches().isEmpty() && request.noFunctionalChange()) {
-            throw new BadInput("--no-functional-change: found no patch, expected --patch or uncommitted changes");
+            throw new BadInput("--no-functional-change: needs --patch or uncommitted changes");
         }
         return series;
     }

@@ -134,7 +134,7 @@ class ProgramsTest {
         assertThat(tuned.environment()).containsExactly("A=b.c=1", "B=");
         assertThat(tuned.name()).isEqualTo("A=b.c=1 B= selftests/mm/a.c n=1");
         assertThat(UserProgram.filesIn("A=1 a.c n=1")).containsExactly(Path.of("a.c"));
-        assertThatThrownBy(() -> UserProgram.parse("missing.c", null)).hasMessageContaining("expected a C file");
+        assertThatThrownBy(() -> UserProgram.parse("missing.c", null)).hasMessageContaining("is no readable C file");
         Path binary = Files.writeString(directory.resolve("a b"), "\177ELF" + " ".repeat(14) + ">");
         assertThatThrownBy(() -> UserProgram.parse(binary.toString(), null)).hasMessageContaining("another machine");
     }

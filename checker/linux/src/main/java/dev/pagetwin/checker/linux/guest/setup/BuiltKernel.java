@@ -61,7 +61,7 @@ public record BuiltKernel(KernelCache cache) {
         }
         for (Path path : inputs) {
             if (!Files.exists(path)) {
-                throw new SetupException(path + ": found nothing, expected "
+                throw new SetupException(path + ": does not exist; give "
                         + (paths.contains(path) ? "a built tree, an Image" : "a directory of modules")
                         + " or a Debian package");
             }
@@ -86,7 +86,7 @@ public record BuiltKernel(KernelCache cache) {
                 .filter(Files::isRegularFile)
                 .findFirst()
                 .orElseThrow(() -> new SetupException(
-                        path + ": found no " + BUILT + ", expected a tree in which a kernel for arm64 was built"));
+                        path + ": has no " + BUILT + "; give a tree in which a kernel for arm64 was built"));
         return image(image, modules == null ? path : modules, path.resolve(".config"));
     }
 
@@ -94,7 +94,7 @@ public record BuiltKernel(KernelCache cache) {
         byte[] bytes = read(file);
         Matcher banner = BANNER.matcher(new String(bytes, StandardCharsets.ISO_8859_1));
         if (!banner.find()) {
-            throw new SetupException(file + ": found no version in it, expected 'Linux version' and a number");
+            throw new SetupException(file + ": has no 'Linux version' with a number in it");
         }
         String release = String.valueOf(banner.group(1));
         Path copiedModules = cache.ownKernelsDirectory().resolve("modules-" + release);
@@ -124,8 +124,7 @@ public record BuiltKernel(KernelCache cache) {
             }
             if (word(bytes, MAGIC_AT, Integer.BYTES) != MAGIC) {
                 String hint = word(bytes, 0, Integer.BYTES) == ELF ? "; use " + BUILT + " instead of vmlinux" : "";
-                throw new SetupException(
-                        file + ": found no kernel image for arm64, expected one that is uncompressed or gzip" + hint);
+                throw new SetupException(file + ": is no kernel image for arm64, uncompressed or gzip" + hint);
             }
             long expected = length(bytes);
             if (bytes.length < expected) {

@@ -28,7 +28,7 @@ record BundledPrograms(Path root) {
                         && attributes.isRegularFile())) {
             return files.sorted()
                     .findFirst()
-                    .orElseThrow(() -> new SetupException(root + ": found no dynamic loader, expected libc6's"));
+                    .orElseThrow(() -> new SetupException(root + ": libc6's dynamic loader is missing"));
         } catch (IOException e) {
             throw Directories.failed(root, e);
         }

@@ -61,13 +61,13 @@ final class KernelPackages {
     static void keep(KernelCache cache, Path root, String release, Path to) throws IOException {
         Path image = files(root, IMAGE)
                 .findFirst()
-                .orElseThrow(() -> new SetupException(release + ": found no image in its packages, expected one"));
+                .orElseThrow(() -> new SetupException(release + ": its packages have no image"));
         Files.write(to.resolve("Image"), BuiltKernel.read(image));
         Path modules = Stream.of("usr/lib/modules/", "lib/modules/")
                 .map(place -> root.resolve(place + release))
                 .filter(Files::isDirectory)
                 .findFirst()
-                .orElseThrow(() -> new SetupException(release + ": found no modules in its packages, expected some"));
+                .orElseThrow(() -> new SetupException(release + ": its packages have no modules"));
         new Modules(modules, release, cache.xz(), cache.scratch())
                 .take(Files.createDirectories(to.resolve("lib/modules/" + release)));
         Optional<Path> config = files(root, CONFIG).findFirst();
@@ -132,7 +132,7 @@ final class KernelPackages {
 
     private SetupException missing(String part, String kind) {
         Path sibling = sibling(kind);
-        return new SetupException(first + ": found no " + part + " in it, expected "
+        return new SetupException(first + ": has no " + part + "; give "
                 + (Files.exists(sibling) ? "the linux-" + kind + " package" : sibling.getFileName() + " beside it or")
                 + " as another --kernel");
     }

@@ -59,8 +59,8 @@ public record Llvm(String variable, Path clang, Path lld) {
         Llvm llvm = new Llvm(directory + "/", directory.resolve("clang"), directory.resolve("ld.lld"));
         for (Path tool : List.of(llvm.clang, llvm.lld)) {
             if (!Files.isExecutable(tool)) {
-                throw new BadInput("LLVM=" + value + ": found no " + Directories.name(tool)
-                        + ", expected a directory with clang and ld.lld");
+                throw new BadInput("LLVM=" + value + ": has no " + Directories.name(tool)
+                        + "; give a directory with clang and ld.lld");
             }
         }
         return llvm;

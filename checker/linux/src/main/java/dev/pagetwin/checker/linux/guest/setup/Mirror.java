@@ -80,7 +80,7 @@ public record Mirror(@Nullable String url, Path keyring, boolean expired) {
                     .orElseThrow(() -> new SetupException(TEMPLATE + " names none"));
         } catch (IOException | SetupException e) {
             throw new SetupException(
-                    "apt's sources: found no Debian mirror, expected one there or --mirror URL; " + e.getMessage(), e);
+                    "apt's sources name no Debian mirror; add one, or give --mirror URL; " + e.getMessage(), e);
         }
     }
 

@@ -54,7 +54,7 @@ final class Qemu {
                 .run(scratch, Duration.ofMinutes(1))
                 .out()
                 .contains("plugin")) {
-            throw new SetupException(program + ": found no plugin support, expected a build with --enable-plugins");
+            throw new SetupException(program + ": has no plugin support; build it with --enable-plugins");
         }
         return version;
     }

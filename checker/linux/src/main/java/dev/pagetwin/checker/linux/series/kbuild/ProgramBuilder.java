@@ -101,8 +101,7 @@ public record ProgramBuilder(Setup setup, @Nullable Path linux, Overlay version,
             files = List.of(file);
             if (!Files.isDirectory(selftestTree)
                     || !UserProgram.hasMain(file, read(selftestTree, file).text())) {
-                throw new BadInput(
-                        file + ": found no such program in " + selftestTree + ", expected a C file with main()");
+                throw new BadInput(file + ": no such program in " + selftestTree + "; give a C file with main()");
             }
             copy(selftestTree, FOR_SELFTESTS, work);
         } else {
@@ -258,8 +257,7 @@ public record ProgramBuilder(Setup setup, @Nullable Path linux, Overlay version,
                 Path library =
                         Files.exists(beside) ? beside : setup.libc().resolve("usr/lib/aarch64-linux-gnu/" + name);
                 if (!Files.exists(library)) {
-                    throw new BadInput(
-                            program + ": found no " + name + ", expected it beside the program, or a static binary");
+                    throw new BadInput(program + ": needs " + name + "; put it beside the program, or link statically");
                 }
                 archive.file("lib/" + name, Files.readAllBytes(library));
                 addLibraries(program, library.toRealPath(), archive, added);

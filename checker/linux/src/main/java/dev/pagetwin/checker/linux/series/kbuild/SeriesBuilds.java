@@ -96,7 +96,7 @@ final class SeriesBuilds {
                 RELEASE.matcher(Snapshot.read(tree, version, "Makefile").text());
         if (!matcher.find()) {
             throw new BadInput(
-                    tree + ": found no Makefile with VERSION and PATCHLEVEL, expected the top of a Linux source tree");
+                    tree + ": is not the top of a Linux source tree: no Makefile has VERSION and PATCHLEVEL");
         }
         String release = matcher.group(1) + "." + matcher.group(2);
         if (release.matches("[0-5]\\..*|6\\.0")) {

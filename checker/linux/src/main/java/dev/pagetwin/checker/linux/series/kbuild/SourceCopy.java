@@ -141,7 +141,7 @@ record SourceCopy(Workspace workspace, BuildProgress progress) {
             clashes |= files.containsKey(path.substring(0, slash));
         }
         if (clashes) {
-            throw new BadInput(path + ": found one name for a file and a directory, expected only one of them");
+            throw new BadInput(path + ": names both a file and a directory");
         }
     }
 

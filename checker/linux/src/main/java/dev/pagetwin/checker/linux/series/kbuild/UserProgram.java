@@ -109,7 +109,7 @@ public record UserProgram(
         List<Path> sources = leadingFiles(words);
         for (Path source : sources) {
             if (header(source).isEmpty()) {
-                throw new BadInput(source + ": found nothing to read, expected a C file");
+                throw new BadInput(source + ": is no readable C file");
             }
         }
         return new UserProgram(
@@ -184,8 +184,7 @@ public record UserProgram(
                 ? List.of(text)
                 : List.of(text.strip().split(" +"));
         if (text.getBytes(StandardCharsets.UTF_8).length > MAX_COMMAND_BYTES) {
-            throw new BadInput(
-                    words.get(0) + ": found a longer command, expected at most " + MAX_COMMAND_BYTES + " bytes");
+            throw new BadInput(words.get(0) + ": the command is longer than " + MAX_COMMAND_BYTES + " bytes");
         }
         return words;
     }

@@ -129,7 +129,7 @@ record PatchFiles(Git git, Notes notes) {
             }
             return new String(text, ISO_8859_1);
         } catch (IOException e) {
-            throw new BadInput(name + ": found a damaged gzip file, expected a whole one");
+            throw new BadInput(name + ": the gzip file is damaged");
         }
     }
 }

@@ -64,7 +64,7 @@ final class Repository {
     void range(Versions versions) throws IOException {
         List<Commit> commits = commits();
         if (commits.isEmpty()) {
-            throw new BadInput(name + ": found no commits, expected a range such as HEAD~3..HEAD");
+            throw new BadInput(name + ": has no commits; give a range such as HEAD~3..HEAD");
         }
         String start = commits.get(0).id() + "^";
         Map<String, Overlay.Entry> base = differing(start);

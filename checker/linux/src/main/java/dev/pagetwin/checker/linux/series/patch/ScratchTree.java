@@ -140,7 +140,7 @@ final class ScratchTree {
     /** Applies a text diff, and returns the errors. */
     private List<String> gnuPatch(Diff diff) throws IOException {
         if (diff.paths().isEmpty()) {
-            return List.of("found no file header with a directory in it, expected a diff for patch -p1");
+            return List.of("no file header has a directory in it, as patch -p1 needs");
         }
         Path patch = Subprocess.onPath("patch");
         if (patch == null) {

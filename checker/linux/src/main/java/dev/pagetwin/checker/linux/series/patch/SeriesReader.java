@@ -59,12 +59,11 @@ public final class SeriesReader {
         } else if (!spec.isEmpty() && Files.isReadable(Path.of(spec))) {
             apply(name, new PatchFiles(git, notes).read(Path.of(spec)));
         } else if (!spec.matches(".*(\\.\\.(?!/).*|\\^!)")) {
-            throw new BadInput(
-                    spec + ": found no readable file, expected a diff, an mbox, a directory, - or a git range");
+            throw new BadInput(spec + ": no readable file; give a diff, an mbox, a directory, - or a git range");
         } else if (isCheckout()) {
             new Repository(new Git(tree, git.scratch()), name).range(versions);
         } else {
-            throw new BadInput(spec + ": found no .git in " + tree + ", expected a checkout for a git range");
+            throw new BadInput(spec + ": a git range needs a checkout, and " + tree + " has no .git");
         }
         return versions.series(name, notes.lines(), git);
     }
@@ -81,7 +80,7 @@ public final class SeriesReader {
                 .flatMap(mails -> MailThread.choose(mails, notes).stream())
                 .toList();
         if (series.isEmpty()) {
-            throw new BadInput(name + ": found no patch, expected a unified diff or mails that hold one");
+            throw new BadInput(name + ": holds no patch; give a unified diff, or mails that hold one");
         }
         for (PatchMail mail : parts.stream().flatMap(List::stream).toList()) {
             boolean coverLetter = mail.subject().isCoverLetter()

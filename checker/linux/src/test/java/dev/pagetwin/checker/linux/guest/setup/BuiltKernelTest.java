@@ -134,8 +134,8 @@ class BuiltKernelTest {
     void namesAMissingOrSurplusPackage() throws IOException {
         Path binary = binary("one");
         String rest = "-6.12.0-rc1_1_arm64.deb beside it or as another --kernel";
-        refused(binary, "found no modules in it, expected linux-modules" + rest);
-        refused(modules("other"), "found no kernel image in it, expected linux-binary" + rest);
+        refused(binary, "has no modules; give linux-modules" + rest);
+        refused(modules("other"), "has no kernel image; give linux-binary" + rest);
         assertThatThrownBy(() -> at(List.of(binary, binary("third")), null))
                 .hasMessageEndingWith("expected one image and its modules");
         assertThatThrownBy(() -> at(List.of(binary, directory), null))
@@ -180,9 +180,9 @@ class BuiltKernelTest {
 
     @Test
     void rejectsAnythingButAnArm64KernelInOneLine() throws IOException {
-        refused(directory.resolve("none"), "found nothing, expected a built tree, an Image or a Debian package");
-        refused(directory, "found no arch/arm64/boot/Image, expected a tree in which a kernel for arm64 was built");
-        String image = "found no kernel image for arm64, expected one that is uncompressed or gzip";
+        refused(directory.resolve("none"), "does not exist; give a built tree, an Image or a Debian package");
+        refused(directory, "has no arch/arm64/boot/Image; give a tree in which a kernel for arm64 was built");
+        String image = "is no kernel image for arm64, uncompressed or gzip";
         refused(Files.writeString(directory.resolve("text"), "a text"), image);
         Path elf = Files.write(directory.resolve("vmlinux"), new byte[] {0x7f, 'E', 'L', 'F', 0, 0});
         refused(elf, image + "; use arch/arm64/boot/Image instead of vmlinux");

@@ -195,7 +195,7 @@ class ToolsTest {
         } finally {
             System.setProperty("user.home", passwd);
         }
-        assertThatThrownBy(() -> CacheRoot.standard(Map.of(), "?")).hasMessageStartingWith("HOME: found no");
+        assertThatThrownBy(() -> CacheRoot.standard(Map.of(), "?")).hasMessageStartingWith("HOME: is not an absolute");
     }
 
     private static GuestProgram.Binary build(GuestProgram program, Path compiler) {

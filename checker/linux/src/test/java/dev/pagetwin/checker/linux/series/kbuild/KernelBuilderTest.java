@@ -290,7 +290,7 @@ class KernelBuilderTest {
     @ValueSource(strings = {"include/linux", "include/alias/mm.h"})
     void aFileOverADirectoryOrBehindALinkIsRefusedAndDoesNoHarm(String path) throws IOException {
         Files.createSymbolicLink(tree.resolve("include/alias"), Path.of("linux"));
-        assertRefused(patch(path, ""), "one name for a file and a directory");
+        assertRefused(patch(path, ""), "both a file and a directory");
         assertEquals("6", sum(build(patch("mm/a.c", adds("VALUE + 1")))));
     }
 

@@ -158,8 +158,7 @@ class SelectionTest extends SeriesFixture {
         Files.writeString(tree.resolve("t.mbox"), mbox("a - 1 [PATCH] x; b a 2 [PATCH v2] x"));
         sh("gzip t.mbox; head -c 40 t.mbox.gz >cut.gz");
         assertThat(added(read(tree.resolve("t.mbox.gz").toString(), ""))).isEqualTo("b");
-        assertThat(refusal(tree.resolve("cut.gz").toString(), ""))
-                .containsExactly("cut.gz: found a damaged gzip file, expected a whole one");
+        assertThat(refusal(tree.resolve("cut.gz").toString(), "")).containsExactly("cut.gz: the gzip file is damaged");
     }
 
     @Test

@@ -61,7 +61,7 @@ class SeriesReaderTest extends SeriesFixture {
         assertThatThrownBy(() -> read("-", first + mail("[PATCH 2/2] two", "5", "6")))
                 .isInstanceOf(BadInput.class)
                 .hasMessage("patch 2/2 (two): hunk 1 at a.c:1 does not apply");
-        assertThatThrownBy(() -> read("-", "")).hasMessageContaining("found no patch");
+        assertThatThrownBy(() -> read("-", "")).hasMessageContaining("holds no patch");
         assertThatThrownBy(() -> read("../absent", "")).hasMessageContaining("no readable file");
     }
 
