@@ -203,7 +203,8 @@ class ArchiveIT {
 
     @Test
     void findsItsCounterexamples() {
-        assertThat(sh(0, "pagetwin replay unuse-forgets-restore --quiet")).isEqualTo("PASS: 1 REPRODUCED\n");
+        assertThat(sh(0, "pagetwin replay unuse-forgets-restore --quiet"))
+                .isEqualTo("PASS: 1 seeded (deliberately planted) bug reproduced\n");
         assertThat(installed.resolve("counterexamples/known/6.12.txt")).isNotEmptyFile();
         assertThat(installed.resolve("counterexamples/litmus")).isNotEmptyDirectory();
     }

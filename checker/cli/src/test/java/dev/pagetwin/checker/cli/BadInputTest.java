@@ -108,18 +108,10 @@ class BadInputTest {
 
     @Test
     void directoryWithoutCounterexamples() {
-        assertBadInput("pagetwin: " + temp + ": found no .cex file, expected at least one", "replay", temp);
-        assertBadInput(
-                "pagetwin: " + temp + ": found no .cex file, expected at least one",
-                "check",
-                "--counterexamples",
-                temp);
+        assertBadInput("pagetwin: " + temp + ": has no .cex file", "replay", temp);
+        assertBadInput("pagetwin: " + temp + ": has no .cex file", "check", "--counterexamples", temp);
         Path missing = temp.resolve("none");
-        assertBadInput(
-                "pagetwin: " + missing + ": found nothing, expected a directory of counterexamples",
-                "check",
-                "--counterexamples",
-                missing);
+        assertBadInput("pagetwin: " + missing + ": no such directory", "check", "--counterexamples", missing);
     }
 
     @Test
@@ -190,8 +182,7 @@ class BadInputTest {
     @Test
     void designWithoutAPublicConstructor() {
         String name = Closed.class.getName();
-        assertBadInput(
-                "pagetwin: design " + name + ": found no public constructor, expected one", "check", "--design", name);
+        assertBadInput("pagetwin: design " + name + ": has no public constructor", "check", "--design", name);
     }
 
     @Test

@@ -608,7 +608,7 @@ class CheckLinuxTest {
             assertThat(unchecked.code()).as("%s", unchecked).isEqualTo(ExitCode.PASS);
             assertThat(unchecked.words()).endsWith("lock order was not checked");
         }
-        assertBadInput(checkAgain("--no-lockdep", "--debug"), "expected only one of them");
+        assertBadInput(checkAgain("--no-lockdep", "--debug"), "cannot be used with --debug");
     }
 
     @Test

@@ -1,7 +1,11 @@
 package dev.pagetwin.checker.cli;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import dev.pagetwin.checker.cli.options.Interrupt;
+import dev.pagetwin.checker.common.result.ExitCode;
 import dev.pagetwin.checker.model.bug.SeededBugs;
+import dev.pagetwin.checker.model.report.Scope;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
@@ -37,7 +41,16 @@ public record CliRun(int code, String out, String err) {
             interrupt.request();
         }
         int code = Main.run(new PrintWriter(out), new PrintWriter(err), interrupt, args.toArray(String[]::new));
+        if (code == ExitCode.PASS && isSearchOnTheModel(args)) {
+            assertThat(out.toString().lines()).as("the PASS of %s", args).hasSizeLessThanOrEqualTo(Scope.MAX_LINES);
+        }
         return new CliRun(code, out.toString(), err.toString());
+    }
+
+    /** Every test that runs such a command also checks that its PASS is short. */
+    private static boolean isSearchOnTheModel(List<String> args) {
+        return args.get(0).matches("check|explore|shrink")
+                && args.stream().noneMatch(arg -> arg.matches("-h|--(help|verbose|json|kernel|linux)(=.*)?"));
     }
 
     /** Standard output, with each run of white space reduced to one space. */

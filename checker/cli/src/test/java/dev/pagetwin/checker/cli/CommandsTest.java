@@ -78,8 +78,7 @@ class CommandsTest {
                 "check", "--steps", 3000, "--preset", "tiny-swap", "--counterexamples", smallCorpus, "--out", temp);
         assertThat(result.code()).isEqualTo(ExitCode.INCONCLUSIVE);
         assertThat(result.err()).isEmpty();
-        assertThat(result.out())
-                .contains("replayed      3 of " + SeededBugs.ALL.size() + " seeded bugs, from 3 of 3 counterexamples");
+        assertThat(result.out()).contains("self-test   caught 3 of " + SeededBugs.ALL.size() + " seeded");
         assertThat(result.out().replaceAll("\\s+", " "))
                 .contains("INCONCLUSIVE: ", "bugs without a counterexample: ")
                 .doesNotContain("fork.copy-pte");
@@ -89,7 +88,8 @@ class CommandsTest {
     @Test
     @Tag("slow")
     void checkOfTheReferenceTestsTheOptimisedCode() {
-        CliRun result = CliRun.of("check", "--steps", 100, "--counterexamples", smallCorpus, "--out", temp);
+        CliRun result =
+                CliRun.of("check", "--steps", 100, "--counterexamples", smallCorpus, "--verbose", "--out", temp);
 
         assertThat(result.words())
                 .containsPattern("calls on many pages \\([1-9]")
@@ -139,7 +139,7 @@ class CommandsTest {
         };
         CliRun result = CliRun.of(args);
         assertThat(result.code()).isEqualTo(ExitCode.FAIL);
-        assertThat(result.out()).contains(" counterexamples replayed, ", "State changes by step", "[spec ");
+        assertThat(result.out()).contains("against the specification", "State changes by step", "[spec ");
         Path file = onlyFile(temp);
         String name = String.valueOf(file.getFileName());
         assertThat(name).matches("forgetful-design-[a-z-]+-\\p{XDigit}{8}\\.cex");
@@ -163,7 +163,7 @@ class CommandsTest {
 
     @Test
     void correctUserDesignPasses() {
-        CliRun result = CliRun.of("check", "--design", OwnDesign.class.getName(), "--steps", 20_000);
+        CliRun result = CliRun.of("check", "--design", OwnDesign.class.getName(), "--steps", 20_000, "--verbose");
         assertThat(result.code()).isIn(ExitCode.PASS, ExitCode.INCONCLUSIVE);
         assertThat(result.out()).contains("had to follow the design");
     }
@@ -185,7 +185,10 @@ class CommandsTest {
 
     @Test
     void replayReproducesCommittedCounterexamples() {
-        CliRun result = CliRun.of("replay", smallCorpus);
+        assertThat(CliRun.of("replay", smallCorpus).out())
+                .doesNotContain(".cex")
+                .endsWith("PASS: 3 seeded (deliberately planted) bugs reproduced\n");
+        CliRun result = CliRun.of("replay", smallCorpus, "--verbose");
         assertThat(result.code()).isEqualTo(ExitCode.PASS);
         assertThat(result.err()).isEmpty();
         assertThat(result.out().lines().filter(line -> line.startsWith("  REPRODUCED: at step ")))
@@ -205,7 +208,7 @@ class CommandsTest {
     @Test
     void checkOfAllPresetsFitsAScreen() {
         CliRun result = CliRun.of("check", "--steps", 5000, "--counterexamples", smallCorpus);
-        assertThat(result.out().lines().count()).isLessThanOrEqualTo(25);
+        assertThat(result.out().lines().count()).isLessThanOrEqualTo(15);
         CliRun verbose = CliRun.of("check", "--steps", 5000, "--counterexamples", smallCorpus, "--verbose");
         assertThat(verbose.out()).contains("tiny-swap", "reclaim.unmap", "ProgramReadsItsTags");
         assertThat(verbose.out().lines()).allMatch(line -> line.length() <= Wrap.WIDTH);
@@ -255,7 +258,9 @@ class CommandsTest {
     @Test
     void replayOnTheModelSkipsProgramsOfSystemCalls() {
         CliRun result = CliRun.of("replay", "counterexamples/syscalls", "unuse-forgets-restore");
-        assertThat(result.out()).contains("SKIP: a program of system calls needs --kernel or --linux", "1 REPRODUCED");
+        assertThat(result.out())
+                .hasLineCount(5)
+                .contains("skipped: a program of system calls needs --kernel or --linux", "PASS: 1 seeded");
         assertThat(result.code()).isEqualTo(ExitCode.PASS);
         assertThat(CliRun.of("replay", "counterexamples/syscalls").code()).isEqualTo(ExitCode.INCONCLUSIVE);
     }

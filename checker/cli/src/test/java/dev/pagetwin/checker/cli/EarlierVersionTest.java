@@ -24,7 +24,7 @@ class EarlierVersionTest {
     })
     void reproducesAndSaysWhatIsOutOfDate(String name, String outdated) {
         CliRun result = CliRun.of("replay", FILES.resolve(name));
-        assertThat(result.words()).contains("The file is out of date", outdated, "PASS: 1 REPRODUCED");
+        assertThat(result.words()).contains("The file is out of date", outdated, "PASS: 1 seeded");
         assertThat(result.code()).isEqualTo(ExitCode.PASS);
     }
 

@@ -12,11 +12,11 @@ class EngineTest {
     @CsvSource(
             delimiter = '|',
             value = {
-                "explore --engine spark | --engine spark: found a build without Spark, expected checker/pagetwin of a "
+                "explore --engine spark | --engine spark: this build has no Spark; run checker/pagetwin of a "
                         + "checkout, which builds it",
                 "explore --engine flink | --engine flink: found an unknown engine, expected local or spark",
-                "explore --shards 3 | --shards: found --engine local, expected --engine spark",
-                "check --steps 5 --master local | --master: found --engine local, expected --engine spark",
+                "explore --shards 3 | --shards: needs --engine spark",
+                "check --steps 5 --master local | --master: needs --engine spark",
             })
     void reportsAMissingEngineInOneLine(String args, String line) {
         CliRun result = CliRun.of((Object[]) args.split(" "));

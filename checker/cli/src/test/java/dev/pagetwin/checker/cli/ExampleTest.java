@@ -8,10 +8,12 @@ import dev.pagetwin.checker.jqwik.Breakpoint;
 import dev.pagetwin.checker.jqwik.Jqwik;
 import dev.pagetwin.checker.jqwik.LockstepContract;
 import dev.pagetwin.checker.model.bug.input.CexFiles;
+import dev.pagetwin.checker.model.report.Scope;
 import dev.pagetwin.impl.arch.ArchHooks;
 import example.SlotTags;
 import example.StaticCounter;
 import java.io.IOException;
+import java.lang.reflect.Method;
 import java.net.URL;
 import java.net.URLClassLoader;
 import java.nio.file.Files;
@@ -22,6 +24,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import javax.tools.ToolProvider;
+import net.jqwik.api.Example;
+import net.jqwik.api.Property;
 import net.jqwik.api.PropertyDefaults;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -146,11 +150,16 @@ class ExampleTest {
     @Test
     @Tag("slow")
     void correctDesignPasses(@TempDir Path temp) {
-        assertThat(Jqwik.run(Correct.class, "randomRunsAgree", temp).failure()).isNull();
-        assertThat(Jqwik.run(Correct.class, "searchAgrees", temp).failure()).isNull();
-        assertThat(Jqwik.run(Correct.class, "everyStateAgrees", temp).failure()).isNull();
-        assertThat(Jqwik.run(Correct.class, "knownScenariosPass", temp).skipped())
-                .isTrue();
+        List<String> printed = new ArrayList<>();
+        for (Method test : LockstepContract.class.getMethods()) {
+            if (test.isAnnotationPresent(Property.class) || test.isAnnotationPresent(Example.class)) {
+                Jqwik.Result result = Jqwik.run(Correct.class, test.getName(), temp);
+                assertThat(result.failure()).as("neither failed nor skipped").isNull();
+                assertThat(result.printed()).contains(test.getName());
+                printed.addAll(result.printed().lines().toList());
+            }
+        }
+        assertThat(printed).hasSizeBetween(6, Scope.MAX_LINES).anyMatch(line -> line.contains("not tested: "));
     }
 
     /** The chains run only on small machines. */
@@ -259,7 +268,7 @@ class ExampleTest {
         assertThat(CliRun.of("explore", "--design=adi-repaired", "--preset=adi+pin", "--preset=tag-storage+migration")
                         .words())
                 .contains(
-                        "SKIP tag-storage+migration: SPARC has no dynamic tag storage",
+                        "what does not apply: SPARC has no dynamic tag storage",
                         "PASS: all of 1,008 states in 1 preset");
     }
 
@@ -271,10 +280,10 @@ class ExampleTest {
     }
 
     @Test
-    void replayIsSkippedWithoutTheDefaultDirectory() {
-        assertThatThrownBy(new Correct()::fixedCounterexamplesPass)
-                .isInstanceOf(TestAbortedException.class)
-                .hasMessageContaining("nothing to run");
+    void aMissingOptionalDirectoryIsNamedButNoSkip(@TempDir Path temp) {
+        Jqwik.Result result = Jqwik.run(Correct.class, "fixedCounterexamplesPass", temp);
+        assertThat(result.failure()).isNull();
+        assertThat(result.printed()).hasLineCount(1).contains("nothing to run");
     }
 
     @Test
@@ -288,11 +297,11 @@ class ExampleTest {
         };
         assertThatThrownBy(test::fixedCounterexamplesPass)
                 .isInstanceOf(AssertionError.class)
-                .hasMessageContaining(directory + ": found no directory");
+                .hasMessageContaining(directory + ": no such directory");
         Files.createDirectory(directory);
         assertThatThrownBy(test::fixedCounterexamplesPass)
                 .isInstanceOf(AssertionError.class)
-                .hasMessageContaining(directory + ": found no .cex file");
+                .hasMessageContaining(directory + ": has no .cex file");
         Files.copy(ROOT.resolve("counterexamples/mte/swap/unuse-forgets-restore.cex"), directory.resolve("unuse.cex"));
         test.fixedCounterexamplesPass();
     }

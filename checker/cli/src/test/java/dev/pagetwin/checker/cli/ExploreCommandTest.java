@@ -33,7 +33,7 @@ class ExploreCommandTest {
     @Test
     @Tag("slow")
     void exhaustsAPassingPreset() {
-        CliRun result = CliRun.of("explore", "--preset", "tiny-unmap", "--out", temp);
+        CliRun result = CliRun.of("explore", "--preset", "tiny-unmap", "--verbose", "--out", temp);
         assertThat(result.err()).isEmpty();
         assertThat(result.code()).isEqualTo(ExitCode.PASS);
         assertThat(result.out())
@@ -95,7 +95,7 @@ class ExploreCommandTest {
 
         CliRun refused = CliRun.of("shrink", "--exhaustive", file);
         assertThat(refused.code()).isEqualTo(ExitCode.BAD_INPUT);
-        assertThat(refused.err()).contains("found a bulk step");
+        assertThat(refused.err()).contains("has a bulk step");
     }
 
     @Test
@@ -113,6 +113,7 @@ class ExploreCommandTest {
                 "tiny-unmap",
                 "--depth",
                 "4",
+                "--verbose",
                 "--design",
                 "dev.pagetwin.impl.arch.mte.MteSwapTags");
         assertThat(own.code()).isEqualTo(ExitCode.INCONCLUSIVE);
@@ -134,15 +135,14 @@ class ExploreCommandTest {
 
     @Test
     void badInputIsOneLine() {
-        assertBadInput("--spec-only: found --bug too, expected none", "--spec-only", "--bug", "fork-keeps-write");
-        assertBadInput(
-                "--bug: found --design too, expected one of them", "--bug", "fork-keeps-write", "--design", "mte");
+        assertBadInput("--spec-only: cannot be used with --bug", "--spec-only", "--bug", "fork-keeps-write");
+        assertBadInput("--bug: cannot be used with --design", "--bug", "fork-keeps-write", "--design", "mte");
         assertBadInput("--bug: found 'nix', expected a seeded bug; ", "--bug", "nix");
         assertBadInput("'maybe' is not one of on, off", "--symmetry", "maybe");
         assertBadInput("'0' is not a number", "--threads", "0");
         assertBadInput("--preset medium: medium has ", "--preset", "medium");
         assertBadInput("unless a kernel is booted", "--resume", temp.resolve("nothing"));
-        assertBadInput("expected a kernel or --engine spark", "--checkpoint", temp);
+        assertBadInput("needs a kernel or --engine spark", "--checkpoint", temp);
     }
 
     private static void assertBadInput(String message, Object... arguments) {
@@ -188,7 +188,7 @@ class ExploreCommandTest {
                         first -> assertThat(first).startsWith("zap+mlock\t").endsWith("exhausted"),
                         second -> assertThat(second).startsWith("tiny-three\t").endsWith("interrupted"));
 
-        Object[] again = {"explore", "--preset=zap+mlock", "--preset=zap+aging", "--table", table};
+        Object[] again = {"explore", "--preset=zap+mlock", "--preset=zap+aging", "--verbose", "--table", table};
         assertThat(CliRun.interrupted("explore", "--preset=zap+mlock", "--design=mte-slab", "--table", table)
                         .out())
                 .as("another design")
@@ -226,14 +226,15 @@ class ExploreCommandTest {
     @Test
     void onlyBuiltInTagStorageIsSymmetric() {
         String off = "symmetry is off";
-        assertThat(CliRun.of("explore", "--preset=tag-storage+zap", "--depth=3").out())
+        assertThat(CliRun.of("explore", "--preset=tag-storage+zap", "--depth=3", "--verbose")
+                        .out())
                 .doesNotContain(off);
         for (String design : List.of("tagstorage-v3", EagerBlockHooks.class.getName())) {
-            assertThat(CliRun.of("explore", "--preset=tag-storage+zap", "--depth=3", "--design", design)
+            assertThat(CliRun.of("explore", "--preset=tag-storage+zap", "--depth=3", "--verbose", "--design", design)
                             .out())
                     .contains(off);
         }
-        assertThat(CliRun.of("explore", "--preset=tiny-storage-migrate", "--depth=3")
+        assertThat(CliRun.of("explore", "--preset=tiny-storage-migrate", "--depth=3", "--verbose")
                         .out())
                 .as("a preset that names frames")
                 .contains(off);

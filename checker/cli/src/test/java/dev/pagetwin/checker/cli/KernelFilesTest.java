@@ -165,7 +165,7 @@ class KernelFilesTest {
         try {
             assertThatThrownBy(() -> checkSeries(original, edited))
                     .isInstanceOf(Unsupported.class)
-                    .hasMessageStartingWith("found no clang");
+                    .hasMessageStartingWith("clang 19 or newer");
         } finally {
             System.clearProperty("pagetwin.env.PATH");
         }

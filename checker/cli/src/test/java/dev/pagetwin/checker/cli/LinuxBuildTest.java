@@ -84,7 +84,7 @@ class LinuxBuildTest {
     @CsvSource(delimiter = '|', textBlock = """
         yes | expected 1, a suffix such as -19, or a directory
         -0 | found no working clang-0, ld.lld-0 on PATH
-        /nowhere/ | found no clang, expected a directory with clang and ld.lld
+        /nowhere/ | has no clang; give a directory with clang and ld.lld
         /a b/ | expected a path that kbuild accepts
         """)
     void aWrongLlvmIsRefusedInOneLine(String value, String message) {

@@ -75,7 +75,7 @@ class ModelAnswersTest {
     @CsvSource(delimiter = '|', textBlock = """
             a: observe; require a:resident  | 3 | a limit of the model makes resident unknown. fallocate leaves
             a: observe; forbid a:resident   | 3 | a limit of the model makes resident unknown. fallocate leaves
-            a: observe                      | 0 | PASS: 1 PASS; a limit of the model makes some facts unknown
+            a: observe                      | 0 | PASS: 1 test passed; a limit of the model makes some facts unknown
             a: observe; show a:dirty        | 0 | Unknown from there on: dirty
             a: load; require a:data=0       | 0 | ? is unknown: fallocate leaves
             a: load; show a:faults          | 0 | Unknown from there on: faults

@@ -124,7 +124,7 @@ class ReferenceBugTest {
         assertThat(withBrokenReference("replay", file).code()).isEqualTo(ExitCode.FAIL);
         assertThat(withBrokenReference("replay", file, "--design=mte-slab").words())
                 .contains("and not of mte-slab", "FAIL: mte ");
-        assertThat(CliRun.of("replay", file).words()).endsWith("PASS: 1 PASS");
+        assertThat(CliRun.of("replay", file).words()).endsWith("PASS: 1 test passed");
     }
 
     @Test
@@ -161,7 +161,7 @@ class ReferenceBugTest {
         String file = CexFiles.below(temp).get(0).toString();
 
         assertThat(withBrokenReference("replay", file).code()).isEqualTo(ExitCode.FAIL);
-        assertThat(CliRun.of("replay", file).words()).endsWith("PASS: 1 PASS");
+        assertThat(CliRun.of("replay", file).words()).endsWith("PASS: 1 test passed");
     }
 
     /** The design of a file in counterexamples/fixed keeps its tags in the same store. */

@@ -36,12 +36,12 @@ class RunOnDesignsTest {
             any; r: ldg; exists r:signal=SIGSEGV                 | 0 | witness of exists r:signal=SIGSEGV: any: munmap
             any; r: ldg; exists r:tag=9                          | 3 | does not hold after the calls that can run here
             r: ldg; exists r:tag=9                               | 1 | does not hold FAIL: 1 FAIL
-            any; o: observe; forbid o:guard                      | 0 | PASS: 1 PASS; any left out some calls
+            any; o: observe; forbid o:guard                      | 0 | PASS: 1 test passed; any left out some calls
             any; o: observe; forbid o:mlocked                    | 3 | cannot always tell mlocked for any: mlock,
             fork child=B; store fail-nth=*                       | 0 | fail-nth injected 1 failure
-            mprotect fail-nth=*                                  | 0 | 1 PASS; fail-nth injected no failure
+            mprotect fail-nth=*                                  | 0 | 1 test passed; fail-nth injected no failure
             m: migrate node=1 fail-nth=*                         | 0 | 1 m:result=unknown
-            m: migrate node=1 fail-nth=*; show m:result          | 0 | 1 PASS; some facts are unknown
+            m: migrate node=1 fail-nth=*; show m:result          | 0 | 1 test passed; some facts are unknown
             m: migrate node=1 fail-nth=*; require m:result=0     | 3 | cannot always tell result
             m: migrate node=1 fail-nth=*; forbid m:result=0      | 1 | does not hold
             m: migrate node=1 fail-nth=*; exists m:result=0      | 0 | 1 claim holds
@@ -64,7 +64,7 @@ class RunOnDesignsTest {
     @Test
     void theLastLineHasSkippedCases() throws IOException {
         assertThat(run("t.litmus", "for c in load,compact; mmap; $c").words())
-                .contains("PASS: 1 PASS; some cases were skipped");
+                .contains("PASS: 1 test passed; some cases were skipped");
     }
 
     @Test

@@ -24,7 +24,7 @@ class RunStepsTest {
     @Test
     void showsEveryStep() {
         expect(ExitCode.PASS, "ldg mm=A va=v0 granule=0 = 7", CliRun.of("run", EXAMPLE));
-        expect(ExitCode.PASS, "1 REPRODUCED", CliRun.of("replay", EXAMPLE, "compressed-loses-longest-run"));
+        expect(ExitCode.PASS, "1 test passed, 1 seeded", CliRun.of("replay", EXAMPLE, "compressed-loses-longest-run"));
     }
 
     @ParameterizedTest
@@ -110,7 +110,7 @@ class RunStepsTest {
     void keepsTheErrorsOfOtherFormats(@TempDir Path directory) throws IOException {
         expect(
                 ExitCode.BAD_INPUT,
-                "found no kernel",
+                "a program needs --kernel",
                 CliRun.of("run", Files.writeString(directory.resolve("a.c"), "int main;\n")));
         expect(
                 ExitCode.BAD_INPUT,

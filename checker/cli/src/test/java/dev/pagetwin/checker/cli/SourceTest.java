@@ -54,7 +54,7 @@ class SourceTest {
     void correctStorePasses() throws Exception {
         CliRun result = check(store("", ""));
         assertThat(result.err()).isEmpty();
-        assertThat(result.out()).contains("design tagstore.c").contains("PASS: 6,000 random steps in 2 small models");
+        assertThat(result.out()).contains("tagstore.c against the specification", "PASS: 6,000 random steps agree");
     }
 
     @Test
@@ -91,7 +91,8 @@ class SourceTest {
         CliRun replay = CliRun.of("replay", "--source", broken, "unuse-forgets-restore");
         assertThat(replay.code()).isEqualTo(ExitCode.FAIL);
         assertThat(replay.out()).contains("FAIL: ", "step 10");
-        CliRun check = CliRun.of("check", "--source", broken, "--preset", "fork+swapoff", "--steps", 1, "--out", temp);
+        CliRun check = CliRun.of(
+                "check", "--source", broken, "--preset", "fork+swapoff", "--steps", 1, "--verbose", "--out", temp);
         assertThat(check.code()).isEqualTo(ExitCode.FAIL);
         assertThat(check.words()).containsPattern("counterexamples replayed, 1 failed");
     }
@@ -211,7 +212,7 @@ class SourceTest {
         assertThat(check(file).code()).isEqualTo(ExitCode.FAIL);
         CliRun result = check(Files.writeString(file, hooks.replace("arch_swap_invalidate_area", "other")));
         assertThat(result.code()).isEqualTo(ExitCode.BAD_INPUT);
-        assertThat(result.err()).contains("without arch_swap_invalidate_area");
+        assertThat(result.err()).contains("must define arch_swap_invalidate_area");
     }
 
     @Test
@@ -225,7 +226,7 @@ class SourceTest {
     void functionsNeverCalledAreNamedButInlinedOnesAreNot() throws Exception {
         CliRun result = check(store("\\z", "\nstatic int idle(void) { return 1; }\n"));
         assertThat(result.code()).isEqualTo(ExitCode.PASS);
-        assertThat(result.out()).contains("never called: idle (tagstore.c:79)\n");
+        assertThat(result.out()).contains("never called: idle\n");
     }
 
     /** Runs a command on the store, with a patch that replaces the first line of a file. */

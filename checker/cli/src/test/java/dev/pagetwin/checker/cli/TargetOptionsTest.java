@@ -142,6 +142,7 @@ class TargetOptionsTest {
                                 OwnDesign.class.getName(),
                                 "--steps",
                                 1,
+                                "--verbose",
                                 "--counterexamples",
                                 Counterexamples.directory())
                         .words())
@@ -153,7 +154,7 @@ class TargetOptionsTest {
     @Test
     @Tag("slow")
     void aSlowMachineDoesNotMakeCheckIncomplete() {
-        CliRun result = CliRun.of("check", "--for", "1ms", "--seed", 1);
+        CliRun result = CliRun.of("check", "--for", "1ms", "--seed", 1, "--verbose");
         assertThat(result.code()).as(result.out()).isEqualTo(ExitCode.PASS);
         assertThat(result.words()).contains("steps past the budget");
     }

@@ -319,8 +319,7 @@ final class SourceCompiler {
                         .orElse("");
                 String hook = HOOKS.get(name);
                 if (hook != null && where.isEmpty()) {
-                    throw new SourceException(order.get(0) + ": found a tag store without " + hook + " or " + name
-                            + ", expected one of them");
+                    throw new SourceException(order.get(0) + ": a tag store must define " + hook + " or " + name);
                 }
                 missing.add(where + "calls " + name + ", which neither pagetwin's stubs nor the given files define");
             }

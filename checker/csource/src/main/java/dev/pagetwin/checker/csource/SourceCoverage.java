@@ -1,14 +1,14 @@
 package dev.pagetwin.checker.csource;
 
-import dev.pagetwin.checker.common.text.Phrases;
-import java.util.Comparator;
 import dev.pagetwin.checker.common.csyntax.SourceFile;
 import dev.pagetwin.checker.common.csyntax.SourceFunction;
+import dev.pagetwin.checker.common.text.Phrases;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.BitSet;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -198,7 +198,8 @@ final class SourceCoverage {
     /** The first few functions that were never called, or never with a count above 1, and lines that never ran. */
     List<String> reservations() {
         // The exported functions come first: a local one may have no other caller.
-        Stream<Probe> uncalled = uncalledProbes().sorted(Comparator.comparing(probe -> probe.function().local()));
+        Stream<Probe> uncalled = uncalledProbes()
+                .sorted(Comparator.comparing(probe -> probe.function().local()));
         List<String> parts = new ArrayList<>(firstFew("never called: ", namesOf(uncalled)));
         parts.addAll(firstFew(NO_BATCH, namesOf(probesWithoutBatch())));
         parts.addAll(firstFew("lines that never ran: ", linesNotRun(/* onlyChanged= */ false)));

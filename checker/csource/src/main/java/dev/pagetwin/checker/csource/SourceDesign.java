@@ -142,7 +142,7 @@ public final class SourceDesign implements Design {
         List<Path> helpers = new ArrayList<>();
         for (Path file : files) {
             if (!Files.isReadable(file)) {
-                throw new SourceException(file + ": found no such file, expected a kernel source file");
+                throw new SourceException(file + ": no such file");
             }
             Shim shim = Shim.of(new CFile(Files.readString(file)).functions().keySet());
             if (shim == null) {

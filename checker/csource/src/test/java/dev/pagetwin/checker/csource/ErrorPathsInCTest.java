@@ -147,7 +147,7 @@ class ErrorPathsInCTest {
 
     @Test
     @Tag("slow")
-    void theVerdictNamesExportedFunctionsThatGotNoCallOrNoBatch() throws Exception {
+    void aPassNamesFunctionsThatGotNoCallOrNoBatchWithTheExportedFirst() throws Exception {
         SourceDesign design = patched("void mte_invalidate_tags(int type, pgoff_t offset)\n{", """
                 static void unusedHelper(void)
                 {
@@ -170,7 +170,8 @@ class ErrorPathsInCTest {
         assertThat(search(design)).isNull();
         assertThat(design.reservations())
                 .containsExactly(
-                        "never called: unused, mte_invalidate_tags_area", "never called with a count above 1: single");
+                        "never called: unused, mte_invalidate_tags_area and 1 more",
+                        "never called with a count above 1: single");
     }
 
     @Test

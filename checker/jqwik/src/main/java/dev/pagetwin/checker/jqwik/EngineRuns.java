@@ -33,7 +33,11 @@ record EngineRuns(Predicate<Op> allowed, int maxSteps, Path reports) {
         Watchdog.watch(() -> {
             int done = 0;
             for (PlannedRun planned : runs) {
-                progress.at("run " + (done + 1) + " of " + runs.size() + ", " + planned.preset().name(), done, runs.size());
+                progress.at(
+                        "run " + (done + 1) + " of " + runs.size() + ", "
+                                + planned.preset().name(),
+                        done,
+                        runs.size());
                 done++;
                 LiveRun run = new LiveRun(planned.boot(statistics.start("run", planned.design(), planned.preset())))
                         .restrictedTo(allowed)

@@ -1,7 +1,5 @@
 package dev.pagetwin.checker.jqwik;
 
-import dev.pagetwin.checker.common.text.Phrases;
-import java.util.function.Predicate;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.result.Baseline;
 import dev.pagetwin.checker.common.result.Budget;
@@ -11,6 +9,7 @@ import dev.pagetwin.checker.common.result.RunResult;
 import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.common.result.Verdict;
 import dev.pagetwin.checker.common.stop.Stop;
+import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.check.FailureWriter;
 import dev.pagetwin.checker.model.check.Failures;
@@ -21,6 +20,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.opentest4j.TestAbortedException;
 
@@ -45,6 +45,7 @@ final class JunitCheck implements FailureWriter {
      */
     RunResult run(Function<RunContext, RunResult> check) {
         Heartbeat heartbeat = Heartbeat.start(name);
+        heartbeat.at("starting", 0, 0);
         RunContext context = context(heartbeat, heartbeat);
         RunResult result = ImplementationBugs.reportedBy(() -> check.apply(context), this, context);
         conclude(result);
@@ -77,7 +78,10 @@ final class JunitCheck implements FailureWriter {
             throw errorOf(result);
         }
         if (result.verdict() == Verdict.PASS) {
-            List<String> skipped = result.tests().stream().filter(TestResult::isSkipped).map(JunitCheck::headline).toList();
+            List<String> skipped = result.tests().stream()
+                    .filter(TestResult::isSkipped)
+                    .map(JunitCheck::headline)
+                    .toList();
             printPass(name, result.conclusion() + (skipped.isEmpty() ? "" : "; " + Phrases.first(2, skipped)));
             // The table of a litmus test is its answer.
             details(result, test -> !test.isSkipped()).forEach(System.out::println);
@@ -126,7 +130,8 @@ final class JunitCheck implements FailureWriter {
     private static List<String> details(RunResult result, Predicate<TestResult> wanted) {
         List<String> lines = new ArrayList<>();
         for (TestResult test : result.tests()) {
-            if (wanted.test(test) && (test.verdict() != Verdict.PASS || !test.detail().isEmpty())) {
+            if (wanted.test(test)
+                    && (test.verdict() != Verdict.PASS || !test.detail().isEmpty())) {
                 lines.add(headline(test));
                 test.detail().lines().forEach(lines::add);
             }

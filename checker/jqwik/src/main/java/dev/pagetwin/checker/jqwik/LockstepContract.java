@@ -1,7 +1,6 @@
 package dev.pagetwin.checker.jqwik;
 
 import dev.pagetwin.checker.common.result.BadInput;
-import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.litmus.Litmus;
 import dev.pagetwin.checker.model.bug.input.LitmusFiles;
 import dev.pagetwin.checker.model.cex.CexException;
@@ -160,10 +159,8 @@ public abstract class LockstepContract {
         Design design = LockstepChains.load(design(), parameters());
         List<String> presets = presets().isEmpty() ? DEFAULT_EXHAUSTED : presets();
         JunitCheck check = new JunitCheck("everyStateAgrees", reports());
-        check.run(
-                
-                context ->
-                        ExhaustiveCheck.of(design, chains().compare(), presets).runBesideSearch(check, context));
+        check.run(context ->
+                ExhaustiveCheck.of(design, chains().compare(), presets).runBesideSearch(check, context));
     }
 
     /**
@@ -178,16 +175,15 @@ public abstract class LockstepContract {
     @Example
     public void fixedCounterexamplesPass() throws IOException, CexException {
         if (isUnused(counterexamples(), DEFAULT_COUNTEREXAMPLES)) {
-            printNothingToRun("fixedCounterexamplesPass", "the optional " + DEFAULT_COUNTEREXAMPLES + " does not exist");
+            printNothingToRun(
+                    "fixedCounterexamplesPass", "the optional " + DEFAULT_COUNTEREXAMPLES + " does not exist");
             return;
         }
         List<Path> files = files(counterexamples(), Counterexamples.ENDING);
         Rehearsal.of(() -> UserDesign.uninspected(design(), parameters()), files);
         Design design = LockstepChains.load(design(), parameters());
         JunitCheck check = new JunitCheck("fixedCounterexamplesPass", reports());
-        check.run(
-                
-                context -> new FileCheck(design, chains().compare(), context).run(files));
+        check.run(context -> new FileCheck(design, chains().compare(), context).run(files));
     }
 
     /**
@@ -209,10 +205,8 @@ public abstract class LockstepContract {
         Design design = LockstepChains.load(design(), parameters());
         LitmusDesigns.Judged judged = new LitmusDesigns.Judged(design.name(), design, chains().compare());
         JunitCheck check = new JunitCheck("litmusTestsPass", reports());
-        check.run(
-                
-                context -> new LitmusDesigns(List.of(judged), check, context)
-                        .run(files.stream().map(LitmusFiles::read).toList()));
+        check.run(context -> new LitmusDesigns(List.of(judged), check, context)
+                .run(files.stream().map(LitmusFiles::read).toList()));
     }
 
     private static boolean isUnused(Path directory, Path defaultDirectory) {
@@ -232,7 +226,7 @@ public abstract class LockstepContract {
             List<Path> files =
                     paths.filter(f -> f.toString().endsWith(ending)).sorted().toList();
             if (files.isEmpty()) {
-                throw new AssertionError(directory + ": found no " + ending + " file, expected at least one");
+                throw new AssertionError(directory + ": has no " + ending + " file");
             }
             return files;
         }

@@ -1,11 +1,11 @@
 package dev.pagetwin.checker.jqwik;
 
-import dev.pagetwin.checker.model.report.Scope;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.model.design.DesignPresets;
 import dev.pagetwin.checker.model.random.KnownScenario;
 import dev.pagetwin.checker.model.random.RunSchedule;
+import dev.pagetwin.checker.model.report.Scope;
 import dev.pagetwin.checker.model.twin.Observer;
 import dev.pagetwin.checker.model.twin.Twin;
 import dev.pagetwin.spec.op.catalog.Ops;
@@ -93,7 +93,7 @@ record TestSetup(LockstepChains settings) {
 
     private ChainStatistics prepareStatistics() {
         if (Ops.KINDS.stream().noneMatch(settings::canTake)) {
-            throw new BadInput("operations: found none that is allowed, expected at least one");
+            throw new BadInput("the restrictions allow no operation");
         }
         ChainStatistics statistics = ChainStatistics.current();
         statistics.expectRuns(settings.reports);

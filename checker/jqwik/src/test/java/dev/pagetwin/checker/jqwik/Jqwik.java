@@ -11,10 +11,16 @@ import dev.pagetwin.checker.model.twin.Twin;
 import dev.pagetwin.checker.model.twin.ending.RunEnding;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.preset.Preset;
+import java.io.ByteArrayOutputStream;
+import java.io.OutputStream;
+import java.io.PrintStream;
 import java.lang.reflect.Method;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.logging.Level;
+import java.util.logging.Logger;
 import java.util.stream.Stream;
 import net.jqwik.api.state.Action;
 import net.jqwik.api.state.ActionChain;
@@ -36,8 +42,9 @@ public final class Jqwik {
      * @param failure why a property failed or was skipped, or null if it passed
      * @param message the part of that which a build tool repeats in its summary
      * @param report all that jqwik has reported
+     * @param printed the test's standard output
      */
-    public record Result(boolean skipped, String failure, String message, String report) {}
+    public record Result(boolean skipped, String failure, String message, String report, String printed) {}
 
     /** Runs the method of that name. jqwik remembers a failure in {@code directory}. */
     public static Result run(Class<?> test, String property, Path directory) {
@@ -70,13 +77,34 @@ public final class Jqwik {
                 // The result must not depend on the machine's load.
                 .configurationParameter("jqwik.shrinking.bounded.seconds", "600")
                 .build();
-        LauncherFactory.create().execute(request, listener);
+        String printed = outputOf(() -> LauncherFactory.create().execute(request, listener));
         assertThat(results).hasSize(1);
         return new Result(
                 results.get(0).getStatus() == TestExecutionResult.Status.ABORTED,
                 results.get(0).getThrowable().map(Jqwik::text).orElse(null),
                 results.get(0).getThrowable().map(Throwable::getMessage).orElse(null),
-                report.toString());
+                report.toString(),
+                printed);
+    }
+
+    /** Many of these properties fail on purpose. Their progress and jqwik's log would make a green build look broken. */
+    private static String outputOf(Runnable work) {
+        PrintStream originalOut = System.out;
+        PrintStream originalErr = System.err;
+        Logger log = Logger.getLogger("net.jqwik");
+        Level originalLevel = log.getLevel();
+        ByteArrayOutputStream printed = new ByteArrayOutputStream();
+        System.setOut(new PrintStream(printed, /* autoFlush= */ true, StandardCharsets.UTF_8));
+        System.setErr(new PrintStream(OutputStream.nullOutputStream()));
+        log.setLevel(Level.OFF);
+        try {
+            work.run();
+        } finally {
+            System.setOut(originalOut);
+            System.setErr(originalErr);
+            log.setLevel(originalLevel);
+        }
+        return printed.toString(StandardCharsets.UTF_8);
     }
 
     /** The message of an error, and the steps that it has as its cause. */

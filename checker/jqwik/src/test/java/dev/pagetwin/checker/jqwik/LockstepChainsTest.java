@@ -361,14 +361,12 @@ class LockstepChainsTest {
 
     @Test
     void aPassSaysWhatItLeftOutAndThatADivergenceWasCaught() {
-        List<ChainStatistics> seen = new ArrayList<>();
-        run("fixedSeed", buggy(PRESET), chain -> {
-            seen.add(ChainStatistics.current());
-            catchThrowable(chain::run);
-        });
-        assertThat(seen.get(0).notes())
-                .anyMatch(note -> note.startsWith("left out: real sizes"))
-                .anyMatch(note -> note.startsWith("some chains diverged"));
+        Jqwik.Result result = run("fixedSeed", buggy(PRESET), chain -> catchThrowable(chain::run));
+        assertThat(result.printed().lines())
+                .satisfiesExactly(
+                        verdict -> assertThat(verdict).startsWith("pagetwin: PASS: fixedSeed: 30 chains"),
+                        gaps -> assertThat(gaps).contains("not tested: ", "real sizes", "Linux itself"),
+                        note -> assertThat(note).contains("the chains found a bug"));
     }
 
     @Test
@@ -467,13 +465,13 @@ class LockstepChainsTest {
         LockstepChains chains = LockstepChains.of("mte", "tiny-swap");
         assertThatThrownBy(() -> LockstepChains.of("mte", "tiny-swop")).hasMessageContaining("did you mean tiny-swap?");
         assertThatThrownBy(() -> LockstepChains.of("adi", "tag-storage+migration"))
-                .hasMessageContaining("found no preset that applies");
+                .hasMessageContaining("no preset applies");
         assertThatThrownBy(() -> LockstepChains.of("mtx", "tiny")).hasMessageContaining("did you mean mte?");
         assertThatThrownBy(() -> chains.without("forc")).hasMessageContaining("did you mean fork?");
         assertThatThrownBy(() -> chains.only("mmap", "fork")).hasMessageContaining("found 'fork'");
         assertThatThrownBy(() -> chains.withAction(0, Action.just(Transformer.noop())))
                 .hasMessageContaining("found the weight 0");
         assertThatThrownBy(() -> chains.withMaxSteps(0)).hasMessageContaining("found 0");
-        assertThat(run(chains.only()).failure()).startsWith("operations: found none that is allowed");
+        assertThat(run(chains.only()).failure()).startsWith("the restrictions allow no operation");
     }
 }

@@ -121,9 +121,9 @@ class ReferenceSearchTest {
     void fixedCounterexamplesPass() {
         Path directory = Counterexamples.directory().resolve("fixed");
         JunitCheck check = new JunitCheck("fixedCounterexamplesPass", FailureReport.DEFAULT_DIRECTORY);
-        RunResult result = check.run(
-                "replaying " + directory,
-                context -> new FileCheck(null, Compare.STATE, context).run(CexFiles.below(directory)));
+        RunResult result =
+                check.run(context -> new FileCheck(null, Compare.STATE, context).run(CexFiles.below(directory)));
+
         assertThat(result.tests())
                 .filteredOn(TestResult::isSkipped)
                 .map(test -> test.name() + ": " + test.text())

@@ -99,7 +99,7 @@ class SpecPagesTest {
         Path index = Files.writeString(directory.resolve(SpecSite.INDEX), "<title>Mine</title>");
         CliRun result = CliRun.of("spec", directory);
         assertThat(result.code()).isEqualTo(ExitCode.BAD_INPUT);
-        assertThat(result.err()).hasLineCount(1).contains("found another page");
+        assertThat(result.err()).hasLineCount(1).contains("was not written by pagetwin spec");
         assertThat(index).hasContent("<title>Mine</title>");
     }
 }

@@ -34,8 +34,8 @@ public record Clang(Path clang, Path linker) {
                 return new Clang(clang, linker);
             }
         }
-        throw new SourceException("found no clang with wasm-ld on this machine, expected version 19 or newer: "
-                + "apt-get install clang-19 lld-19");
+        throw new SourceException(
+                "clang 19 or newer with wasm-ld is not installed: " + "apt-get install clang-19 lld-19");
     }
 
     /** Whether a clang is version 19 or newer. */

@@ -1,10 +1,10 @@
 package dev.pagetwin.checker.model.check;
 
-import java.util.Collection;
 import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.verdict.ModelVerdicts;
 import dev.pagetwin.checker.model.verdict.SearchEvidence.Gaps;
+import java.util.Collection;
 import java.util.List;
 
 /** What every check says about the code of a design that it has not judged. */
@@ -18,7 +18,9 @@ final class DesignCoverage {
 
     /** A short note for each broken hardware rule that does not justify a failure. */
     static List<String> needingReview(List<String> rules) {
-        return rules.stream().map(rule -> rule + " is broken, which needs review").toList();
+        return rules.stream()
+                .map(rule -> rule + " is broken, which needs review")
+                .toList();
     }
 
     /** The note on a design that keeps its promises in a way of its own. */

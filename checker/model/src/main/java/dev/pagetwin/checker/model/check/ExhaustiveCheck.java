@@ -1,9 +1,5 @@
 package dev.pagetwin.checker.model.check;
 
-import java.util.function.ToIntFunction;
-import dev.pagetwin.spec.Bounds;
-import dev.pagetwin.checker.model.report.Scope.Heading;
-import dev.pagetwin.checker.model.report.Scope;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.result.RunContext;
 import dev.pagetwin.checker.common.result.RunResult;
@@ -25,6 +21,8 @@ import dev.pagetwin.checker.model.explore.PairModelSource;
 import dev.pagetwin.checker.model.explore.Question;
 import dev.pagetwin.checker.model.explore.engine.Options;
 import dev.pagetwin.checker.model.report.ExploreReport;
+import dev.pagetwin.checker.model.report.Scope;
+import dev.pagetwin.checker.model.report.Scope.Heading;
 import dev.pagetwin.checker.model.report.html.RunPages;
 import dev.pagetwin.checker.model.report.html.Throughput;
 import dev.pagetwin.checker.model.twin.Compare;
@@ -32,12 +30,14 @@ import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.verdict.ModelVerdicts;
 import dev.pagetwin.checker.model.verdict.RunEvidence.Inapplicable;
 import dev.pagetwin.checker.model.verdict.SearchEvidence.Gaps;
+import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.preset.Preset;
 import dev.pagetwin.spec.preset.Presets;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.ToIntFunction;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
@@ -78,6 +78,18 @@ public record ExhaustiveCheck(
      * @throws BadInput if a preset is unknown, or the table cannot be written
      */
     public RunResult run(
+            Explorer explorer,
+            @Nullable Remote remote,
+            String engine,
+            boolean verbose,
+            FailureWriter writer,
+            RunContext context) {
+        return search(explorer, remote, engine, verbose, writer, context).result();
+    }
+
+    private record Searched(RunResult result, List<String> rulesForReview) {}
+
+    private Searched search(
             Explorer explorer,
             @Nullable Remote remote,
             String engine,
@@ -138,21 +150,13 @@ public record ExhaustiveCheck(
             tests.add(ModelVerdicts.judge(
                     new Gaps("search", "an exhaustive search cannot continue past a known failure")));
         }
-        return new RunResult(
+        RunResult result = new RunResult(
                 tests,
                 verbose ? report.lines() : summary(report, tableNotes),
-                conclusion(report),
+                report.conclusion(),
                 report.json(),
                 last -> RunPages.of(report, Failures.link(cex), throughput).html(last));
-    }
-
-    /** A test of a contract prints only this, so it names the rules that need review. */
-    private static String conclusion(ExploreReport report) {
-        List<String> parts = new ArrayList<>(List.of(report.conclusion()));
-        if (report.verdict() != Verdict.FAIL) {
-            parts.addAll(DesignCoverage.needingReview(report.forReview()));
-        }
-        return String.join("; ", parts);
+        return new Searched(result, report.forReview());
     }
 
     private List<String> summary(ExploreReport report, List<String> tableNotes) {
@@ -163,20 +167,24 @@ public record ExhaustiveCheck(
             lines.addAll(report.traceOfSpecification());
             return lines;
         }
-        scope.add(Heading.NOTE, otherChoices(rows))
+        scope.add(Heading.NOTE, DesignCoverage.needingReview(report.forReview()))
+                .add(Heading.NOTE, otherChoices(rows))
                 .add(Heading.NOTE, tableNotes)
                 .add(Heading.NOT_TESTED, Scope.LINUX)
                 .add(Heading.NOT_TESTED, "larger machines, and other combinations of features")
                 .add(Heading.NOT_TESTED, design.reservations())
-                .add(Heading.NOT_TESTED, DesignCoverage.inapplicable(DesignPresets.skipReasons(selectedPresets(), design)));
+                .add(
+                        Heading.NOT_TESTED,
+                        DesignCoverage.inapplicable(DesignPresets.skipReasons(selectedPresets(), design)));
         if (!report.neverRan().isEmpty()) {
             scope.add(Heading.NOT_TESTED, "operations that never ran: " + Phrases.first(3, report.neverRan()));
         }
-        return scope.linesAbove(conclusion(report), /* otherLines= */ 1, "--verbose");
+        return scope.linesAbove(report.conclusion(), /* otherLines= */ 1, "--verbose");
     }
 
     private String tested(List<ExplorationResult> rows) {
-        List<Preset> searched = rows.stream().map(row -> row.question().preset()).toList();
+        List<Preset> searched =
+                rows.stream().map(row -> row.question().preset()).toList();
         String subject = wanted == null ? Scope.subject(design) : "the seeded bug " + wanted.id();
         boolean complete = rows.stream().allMatch(row -> row.isExhausted() && row.failing() == null);
         int processes = largest(searched, Bounds::mms);
@@ -205,17 +213,22 @@ public record ExhaustiveCheck(
             return new RunResult(tests, List.of());
         }
         Options options = Options.defaults();
-        RunResult result = run(
+        Searched searched = search(
                 new Explorer(options),
                 null,
                 Phrases.count(options.workers(), "thread"),
                 /* verbose= */ false,
                 writer,
                 context);
+        RunResult result = searched.result();
         List<TestResult> tests = result.tests().stream()
                 .filter(test -> !test.name().equals(ExploreReport.SOMETIMES))
                 .toList();
-        return result.verdict() == Verdict.PASS ? result : new RunResult(tests, result.summary());
+        // A test prints only the conclusion, so that names the rules that need review.
+        List<String> parts = new ArrayList<>();
+        parts.add(result.verdict() == Verdict.PASS ? result.conclusion() : new RunResult(tests, List.of()).counts());
+        parts.addAll(DesignCoverage.needingReview(searched.rulesForReview()));
+        return new RunResult(tests, List.of(), String.join("; ", parts), null, null);
     }
 
     private static List<String> namesFrom(int first, List<Question> questions) {
@@ -289,7 +302,9 @@ public record ExhaustiveCheck(
 
     private static List<String> otherChoices(List<ExplorationResult> rows) {
         long differing = rows.stream().mapToLong(ExplorationResult::differing).sum();
-        return differing == 0 ? List.of() : List.of(DesignCoverage.otherChoices(Phrases.count(differing, "transition")));
+        return differing == 0
+                ? List.of()
+                : List.of(DesignCoverage.otherChoices(Phrases.count(differing, "transition")));
     }
 
     private List<String> symmetryNotes(List<Question> questions) {

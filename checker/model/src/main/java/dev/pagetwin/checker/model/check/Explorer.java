@@ -105,14 +105,14 @@ public record Explorer(Options options) {
     Counterexample shortest(CexFile file, Design design, RunContext context) {
         Counterexample cex = file.counterexample();
         if (cex.compare() == Compare.RESULTS) {
-            throw new BadInput(file.name() + ": found compare " + Output.lower(cex.compare())
-                    + ", expected state: --exhaustive compares states");
+            throw new BadInput(file.name() + ": --exhaustive compares states, and this file compares "
+                    + Output.lower(cex.compare()));
         }
         if (cex.ops().stream().map(Raced::without).anyMatch(Bulk.class::isInstance)) {
-            throw new BadInput(file.name() + ": found a bulk step, expected none: --exhaustive does not search those");
+            throw new BadInput(file.name() + ": has a bulk step, which --exhaustive does not search");
         }
         if (cex.ops().stream().anyMatch(Raced::hasLockRace)) {
-            throw new BadInput(file.name() + ": found race=lock, expected none: --exhaustive does not search those");
+            throw new BadInput(file.name() + ": has race=lock, which --exhaustive does not search");
         }
         Proof proof = new Proof(cex, design);
         Question question = proof.question(!(design instanceof UserDesign));

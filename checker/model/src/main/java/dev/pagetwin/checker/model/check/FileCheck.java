@@ -1,11 +1,11 @@
 package dev.pagetwin.checker.model.check;
 
-import dev.pagetwin.checker.model.report.Scope;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.result.RunContext;
 import dev.pagetwin.checker.common.result.RunResult;
 import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.model.design.Designs;
+import dev.pagetwin.checker.model.report.Scope;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.Watchdog;

@@ -1,10 +1,9 @@
 package dev.pagetwin.checker.model.check;
 
-import dev.pagetwin.checker.common.text.Phrases;
-import dev.pagetwin.checker.model.report.Scope;
 import dev.pagetwin.checker.common.result.RunContext;
 import dev.pagetwin.checker.common.result.RunResult;
 import dev.pagetwin.checker.common.result.TestResult;
+import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.common.text.Wrap;
 import dev.pagetwin.checker.litmus.JointTable;
 import dev.pagetwin.checker.litmus.Litmus;
@@ -13,6 +12,7 @@ import dev.pagetwin.checker.model.cex.Texts;
 import dev.pagetwin.checker.model.check.litmus.DesignColumn;
 import dev.pagetwin.checker.model.check.litmus.DesignFailure;
 import dev.pagetwin.checker.model.design.Designs;
+import dev.pagetwin.checker.model.report.Scope;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.Divergence;

@@ -1,13 +1,10 @@
 package dev.pagetwin.checker.model.check;
 
-import dev.pagetwin.checker.model.report.Scope.Heading;
-import dev.pagetwin.checker.model.report.Scope;
 import dev.pagetwin.checker.common.report.RunPage;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.result.RunContext;
 import dev.pagetwin.checker.common.result.RunResult;
 import dev.pagetwin.checker.common.result.TestResult;
-import dev.pagetwin.checker.common.result.Verdict;
 import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.model.bug.input.CexFiles;
 import dev.pagetwin.checker.model.cex.Counterexample;
@@ -28,6 +25,8 @@ import dev.pagetwin.checker.model.report.CheckReport;
 import dev.pagetwin.checker.model.report.CheckText;
 import dev.pagetwin.checker.model.report.CoreReport;
 import dev.pagetwin.checker.model.report.Replayed;
+import dev.pagetwin.checker.model.report.Scope;
+import dev.pagetwin.checker.model.report.Scope.Heading;
 import dev.pagetwin.checker.model.report.html.RunPages;
 import dev.pagetwin.checker.model.report.html.Throughput;
 import dev.pagetwin.checker.model.twin.Compare;

@@ -49,7 +49,7 @@ public final class ClassPath {
             }
         }
         if (entries.isEmpty()) {
-            throw new BadInput("class path " + text + ": found no jar, expected at least one");
+            throw new BadInput("class path " + text + ": has no jar");
         }
         List<Path> existing = entries.stream().filter(Files::exists).toList();
         return existing.isEmpty() ? entries : existing;

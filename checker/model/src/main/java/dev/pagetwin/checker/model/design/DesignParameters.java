@@ -91,7 +91,7 @@ public final class DesignParameters {
                 .sorted()
                 .collect(Collectors.joining(" or "));
         if (signatures.isEmpty()) {
-            throw new DesignException("design " + name + ": found no public constructor, expected one");
+            throw new DesignException("design " + name + ": has no public constructor");
         }
         if (calls.isEmpty()) {
             throw new DesignException("design " + design.getName() + ": found "

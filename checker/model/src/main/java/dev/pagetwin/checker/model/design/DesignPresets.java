@@ -42,8 +42,8 @@ public final class DesignPresets {
                 .filter(preset -> design.skipReason(preset.bounds()) == null)
                 .toList();
         if (applying.isEmpty()) {
-            throw new BadInput("design " + design.name() + ": found no preset that applies, expected one; "
-                    + String.join("; ", skipped(presets, design)));
+            throw new BadInput(
+                    "design " + design.name() + ": no preset applies; " + String.join("; ", skipped(presets, design)));
         }
         return applying;
     }
@@ -89,7 +89,8 @@ public final class DesignPresets {
 
     private static List<String> skipped(List<Preset> presets, Design design) {
         List<String> lines = new ArrayList<>();
-        skippedByReason(presets, design).forEach((reason, names) -> lines.add("SKIP " + Phrases.first(2, names) + ": " + reason));
+        skippedByReason(presets, design)
+                .forEach((reason, names) -> lines.add("SKIP " + Phrases.first(2, names) + ": " + reason));
         return lines;
     }
 

@@ -160,8 +160,8 @@ public final class UserDesign implements Design {
     private static void requireHooks(Class<?> type) throws DesignException {
         for (Method hook : type.getMethods()) {
             if (Modifier.isAbstract(hook.getModifiers()) && !Modifier.isAbstract(type.getModifiers())) {
-                throw new DesignException("design " + type.getName() + ": found no " + hook.getName()
-                        + "(), expected every required hook; compile it with this version");
+                throw new DesignException("design " + type.getName() + ": lacks the required hook " + hook.getName()
+                        + "(); compile it with this version");
             }
         }
     }

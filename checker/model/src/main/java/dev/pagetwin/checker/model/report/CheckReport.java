@@ -103,7 +103,10 @@ public record CheckReport(
     }
 
     long runsAtRealSizes() {
-        return presets.stream().filter(PresetRow::isWave).mapToLong(PresetRow::runs).sum();
+        return presets.stream()
+                .filter(PresetRow::isWave)
+                .mapToLong(PresetRow::runs)
+                .sum();
     }
 
     /** Each part of the check and what it has covered, for --verbose, JSON and HTML. */
@@ -113,7 +116,9 @@ public record CheckReport(
         if (divergence != null) {
             return parts;
         }
-        parts.put("compared", "data, tags, pages, PTEs, slots, and " + properties().count() + " properties");
+        parts.put(
+                "compared",
+                "data, tags, pages, PTEs, slots, and " + properties().count() + " properties");
         parts.put("real sizes", realSizes);
         parts.put("exhaustive", exhausted);
         if (suite != null) {
@@ -123,7 +128,8 @@ public record CheckReport(
             parts.put("the core", core.summary());
         }
         if (!neverPossible().isEmpty()) {
-            parts.put("never ran", String.join(", ", neverPossible()) + "; the design or its presets may rule these out");
+            parts.put(
+                    "never ran", String.join(", ", neverPossible()) + "; the design or its presets may rule these out");
         }
         return parts;
     }

@@ -1,21 +1,20 @@
 package dev.pagetwin.checker.model.report;
 
-import dev.pagetwin.checker.model.explore.engine.SearchResult;
-import dev.pagetwin.checker.model.cex.OpText;
-import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.checker.common.result.RunResult;
 import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.common.result.Verdict;
 import dev.pagetwin.checker.common.text.Phrases;
-import dev.pagetwin.checker.common.text.Wrap;
 import dev.pagetwin.checker.model.cex.Counterexample;
+import dev.pagetwin.checker.model.cex.OpText;
 import dev.pagetwin.checker.model.explore.ExplorationResult;
+import dev.pagetwin.checker.model.explore.engine.SearchResult;
 import dev.pagetwin.checker.model.verdict.ModelVerdicts;
 import dev.pagetwin.checker.model.verdict.RunEvidence.Diverged;
 import dev.pagetwin.checker.model.verdict.SearchEvidence.Explored;
 import dev.pagetwin.checker.model.verdict.SearchEvidence.Gaps;
 import dev.pagetwin.spec.invariant.Liveness;
 import dev.pagetwin.spec.monitor.HardwareRules;
+import dev.pagetwin.spec.op.Op;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

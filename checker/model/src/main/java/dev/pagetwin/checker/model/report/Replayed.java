@@ -20,8 +20,9 @@ public record Replayed(
 
     /** How many files were replayed, failed and were skipped, with the reasons for skipping. */
     public String countsAndReasons() {
-        StringBuilder text = new StringBuilder(Phrases.count(files, "counterexample") + " replayed, " + (files - held)
-                + " failed, " + skips.values().stream().mapToInt(Integer::intValue).sum() + " skipped");
+        StringBuilder text =
+                new StringBuilder(Phrases.count(files, "counterexample") + " replayed, " + (files - held) + " failed, "
+                        + skips.values().stream().mapToInt(Integer::intValue).sum() + " skipped");
         skips.forEach((reason, count) -> text.append(" (" + count + ": " + reason + ")"));
         return text.toString();
     }

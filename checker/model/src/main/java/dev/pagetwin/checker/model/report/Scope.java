@@ -1,6 +1,5 @@
 package dev.pagetwin.checker.model.report;
 
-import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.common.result.Verdict;
 import dev.pagetwin.checker.common.text.Wrap;
 import dev.pagetwin.checker.model.design.Designs;
@@ -9,7 +8,6 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.EnumMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 
 /** The lines above the verdict of a run on the model: what was tested, and what was not. */

@@ -23,6 +23,6 @@ class ClassPathTest {
     void aWildcardAloneMustMatchAJar() {
         assertThatThrownBy(() -> ClassPath.parse(empty + "/*"))
                 .isInstanceOf(BadInput.class)
-                .hasMessageContaining("found no jar");
+                .hasMessageContaining("has no jar");
     }
 }

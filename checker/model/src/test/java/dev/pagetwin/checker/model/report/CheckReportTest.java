@@ -62,8 +62,7 @@ class CheckReportTest {
         CheckReport report = report(everything(), HELD);
         assertThat(report.verdict()).isEqualTo(Verdict.PASS);
         assertThat(report.sentence())
-                .isEqualTo("PASS: " + Ops.KINDS.size()
-                        + " random steps in 1 small model without a divergence, 1 seeded bug replayed");
+                .isEqualTo("PASS: " + Ops.KINDS.size() + " random steps agree with the specification");
     }
 
     @Test

@@ -174,8 +174,10 @@ public final class CexFiles {
      */
     public static List<Path> below(Path directory, String ending) {
         if (!Files.isDirectory(directory)) {
-            String found = Files.exists(directory) ? "a file" : "nothing";
-            throw new BadInput(directory + ": found " + found + ", expected a directory of counterexamples");
+            throw new BadInput(directory
+                    + (Files.exists(directory)
+                            ? ": found a file, expected a directory of counterexamples"
+                            : ": no such directory"));
         }
         try (Stream<Path> paths = Files.walk(directory)) {
             List<Path> files = paths.filter(file -> file.toString().endsWith(ending))
@@ -183,7 +185,7 @@ public final class CexFiles {
                     .sorted()
                     .toList();
             if (files.isEmpty()) {
-                throw new BadInput(directory + ": found no " + ending + " file, expected at least one");
+                throw new BadInput(directory + ": has no " + ending + " file");
             }
             return files;
         } catch (IOException e) {

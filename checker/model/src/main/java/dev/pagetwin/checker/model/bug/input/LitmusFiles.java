@@ -19,7 +19,7 @@ public final class LitmusFiles {
      */
     public static Litmus read(Path file) {
         if (!Files.exists(file) && !file.toString().equals("-")) {
-            throw new BadInput(file + ": found no such file, expected a test");
+            throw new BadInput(file + ": no such file");
         }
         CexFiles.Input input = CexFiles.input(file);
         if (input.bytes().length > Counterexamples.MAX_BYTES) {

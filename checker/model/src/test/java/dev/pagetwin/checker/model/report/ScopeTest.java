@@ -1,0 +1,31 @@
+package dev.pagetwin.checker.model.report;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.pagetwin.checker.model.report.Scope.Heading;
+import java.util.List;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+
+class ScopeTest {
+    private static Scope withGaps(int count) {
+        List<String> gaps =
+                IntStream.range(0, count).mapToObj(number -> "gap " + number).toList();
+        return new Scope("a design").add(Heading.NOT_TESTED, gaps);
+    }
+
+    @Test
+    void allThatFitsIsShown() {
+        assertThat(withGaps(7).linesAbove("fine", 1, "--verbose"))
+                .hasSize(8)
+                .startsWith("tested      a design", "not tested  gap 0")
+                .endsWith("            gap 6");
+    }
+
+    @Test
+    void whatDoesNotFitAboveALongVerdictIsCounted() {
+        assertThat(withGaps(7).linesAbove("fine ".repeat(20), 1, "--verbose"))
+                .hasSize(7)
+                .endsWith("            gap 4", "            and 2 more; see --verbose");
+    }
+}
