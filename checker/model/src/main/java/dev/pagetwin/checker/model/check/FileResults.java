@@ -47,7 +47,7 @@ final class FileResults {
 
     /** Adds the scope to the results, and the designs' notes for JSON. A failure gets neither. */
     static RunResult of(List<TestResult> tests, String tested, List<Design> designs, String conclusion) {
-        if (RunResult.verdictOf(tests) == Verdict.FAIL) {
+        if (tests.stream().anyMatch(TestResult::isNewFailure)) {
             return new RunResult(tests, List.of(), conclusion, null, null);
         }
         Scope scope = new Scope(tested).add(Heading.NOT_TESTED, Scope.LINUX);

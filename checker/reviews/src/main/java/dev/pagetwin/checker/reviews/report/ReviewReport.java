@@ -99,7 +99,7 @@ public record ReviewReport(
     public String sentence() {
         if (interrupted) {
             long answered = series.stream()
-                    .filter(answer -> verdictOf(answer) != Verdict.INCONCLUSIVE)
+                    .filter(answer -> answer.counterexample() != null || answer.complete())
                     .count();
             return "interrupted, with " + answered + " of " + Phrases.count(series.size(), "question") + " about "
                     + review.series().name() + " answered";
