@@ -39,7 +39,7 @@ public final class Scope {
 
     /** Begins with what was tested. */
     public Scope(String tested) {
-        add(Heading.TESTED, tested);
+        items.put(Heading.TESTED, new ArrayList<>(List.of(tested)));
     }
 
     /** The name of a design in a sentence. */
