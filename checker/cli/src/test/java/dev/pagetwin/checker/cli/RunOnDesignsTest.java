@@ -35,7 +35,7 @@ class RunOnDesignsTest {
             madvise.dontneed race=1 delay=*; r: ldg; exists r:tag=0 | 0 | witness of exists r:tag=0: the steps mmap
             any; r: ldg; exists r:signal=SIGSEGV                 | 0 | witness of exists r:signal=SIGSEGV: any: munmap
             any; r: ldg; exists r:tag=9                          | 3 | does not hold after the calls that can run here
-            r: ldg; exists r:tag=9                               | 1 | does not hold FAIL: 1 FAIL
+            r: ldg; exists r:tag=9                               | 1 | does not hold FAIL: 1 test failed
             any; o: observe; forbid o:guard                      | 0 | PASS: 1 test passed; any left out some calls
             any; o: observe; forbid o:mlocked                    | 3 | cannot always tell mlocked for any: mlock,
             fork child=B; store fail-nth=*                       | 0 | fail-nth injected 1 failure

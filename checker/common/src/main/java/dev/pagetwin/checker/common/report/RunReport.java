@@ -56,7 +56,7 @@ public record RunReport(String command, RunResult result) {
                 .filter(test -> !test.detail().isEmpty())
                 .limit(FAILURES_SHOWN)
                 .forEach(test -> paragraphs.add(lines(test, colours)));
-        paragraphs.add(result.worstFirst() ? paragraphs.size() : 0, result.summary());
+        paragraphs.add(result.worstFirst() || result.hasFailed() ? paragraphs.size() : 0, result.summary());
         return paragraphs.stream()
                 .filter(paragraph -> !paragraph.isEmpty())
                 .flatMap(paragraph -> Stream.concat(paragraph.stream(), Stream.of("")))

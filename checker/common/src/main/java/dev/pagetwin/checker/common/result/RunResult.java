@@ -12,7 +12,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param conclusion the text after the verdict on the last line; if empty, the tests are counted there
  * @param json further members of the JSON report, or null; wall-clock figures go last, under {@code timing}
  * @param html renders the run's HTML report, given its last line; null for a table of the tests
- * @param worstFirst whether the failures precede the summary, and the last line is never wrapped
+ * @param worstFirst whether inconclusive tests precede the summary, as failures always do, and the last line is never wrapped
  */
 public record RunResult(
         List<TestResult> tests,

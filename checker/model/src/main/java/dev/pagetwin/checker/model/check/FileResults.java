@@ -22,7 +22,11 @@ final class FileResults {
     /** Counts the results, for the last line. */
     static String counts(List<TestResult> tests) {
         RunResult result = new RunResult(tests, List.of());
-        if (result.verdict() != Verdict.PASS) {
+        if (result.hasFailed()) {
+ long failed = tests.stream().filter(TestResult::isNewFailure).count();
+ return tests.size() == 1 ? "1 test failed" : failed + " of " + tests.size() + " tests failed";
+ }
+ if (result.verdict() != Verdict.PASS) {
             return result.counts();
         }
         long passed = count(tests, Verdict.PASS);

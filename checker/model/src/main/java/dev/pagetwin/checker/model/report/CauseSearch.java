@@ -313,7 +313,7 @@ return Optional.of(new SourceToOpen(place, evidence, /* isGuess= */ false, List.
         for (int i = count - 1; i >= 0; i--) {
             Hook hook = hooks.get(i);
             String when = hook.step > failure.step() ? "at teardown" : "in step " + hook.step;
-            if (mayLackHook && hook.call.isMissing() && !hook.call.text().contains(") = ")) {
+            if (mayLackHook && hook.call.isMissing() && hook.call.returnsNothing()) {
                 missing.put(hook.name(), hook.name() + ", which is called " + when + " and not implemented");
             } else if (hook.call.byUser() && !hook.hasWritten() && !isPteRead(hook) && !hook.call.place().equals(besidesPlace)) {
                 idle.put(hook.name(), hook.call.place() + ", " + hook.name() + ", which wrote nothing " + when);

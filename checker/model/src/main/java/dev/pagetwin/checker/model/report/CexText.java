@@ -72,9 +72,13 @@ public final class CexText {
         lines.add("");
         String step = "step " + divergence.step();
         Map<String, String> sentences = sentences(cex);
-        for (String rule : divergence.broken()) {
-            String sentence = sentences.get(rule);
-            lines.addAll(hanging(step + " breaks " + rule + (sentence == null ? "" : ": " + sentence)));
+        List<String> broken = divergence.broken();
+        if (!broken.isEmpty()) {
+            String sentence = sentences.get(broken.get(0));
+            lines.addAll(hanging(step + " breaks " + broken.get(0) + (sentence == null ? "" : ": " + sentence)));
+        }
+        if (broken.size() > 1) {
+            lines.addAll(hanging("it also breaks " + String.join(", ", broken.subList(1, broken.size()))));
         }
         // The step's own line has a wrong result, and the first sentence an exception.
         boolean hasThrown = Thrown.where(divergence) != null;

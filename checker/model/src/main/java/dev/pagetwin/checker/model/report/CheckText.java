@@ -45,8 +45,10 @@ public final class CheckText {
     private static String tested(CheckReport report) {
         Replayed replayed = report.replayed();
         List<String> parts = new ArrayList<>();
+        if (report.coverage().steps() > 0) {
         parts.add(Phrases.count(report.coverage().steps(), "random step") + " on "
                 + Phrases.count(report.presetsRun(), "small machine"));
+                }
         if (report.runsAtRealSizes() > 0) {
             parts.add(Phrases.count(report.runsAtRealSizes(), "run") + " at real sizes");
         }
@@ -55,7 +57,7 @@ public final class CheckText {
         }
         boolean isReference = report.design().equals(Designs.reference().name());
         return (isReference ? Scope.subject(Designs.reference()) : report.design()) + " against the specification: "
-                + String.join(", ", parts) + "; seed " + report.seed();
+                + (parts.isEmpty() ? "no run has ended" : String.join(", ", parts)) + "; seed " + report.seed();
     }
 
     /** The coverage tables and the inventory, for --verbose. */

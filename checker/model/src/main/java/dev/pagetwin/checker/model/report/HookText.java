@@ -79,7 +79,7 @@ public final class HookText {
         boolean showsMissing = failing || failure == null || CauseSearch.isLeak(failure);
         List<TracedCall> hooks = withoutRereads(step.hooks(), HookText::onlyReadsPtes).stream()
                 .filter(hook -> showsReads || !onlyReadsPtes(hook))
-                .filter(hook -> showsMissing || !hook.isMissing())
+                .filter(hook -> !hook.isMissing() || showsMissing && hook.returnsNothing())
                 .filter(hook -> failing || !isRoutine(hook))
                 .toList();
         text.abridge(/* nested= */ false, hooks, hook -> text.hook(hook, /* withServices= */ !onlyReadsPtes(hook)));

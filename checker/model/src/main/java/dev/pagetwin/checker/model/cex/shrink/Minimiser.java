@@ -22,6 +22,7 @@ public final class Minimiser {
         ShortestRun best = new ShortestRun(ops, trial, keep, simplicity, budget);
         Values values = new Values(simplicity);
 Reorder reorder = new Reorder(simplicity);
+InsertedSteps inserted = new InsertedSteps(bounds, simplicity);
         List<Pass> cheap = List.of(
                 Drop::chunks,
                 Values::races,
@@ -37,7 +38,7 @@ Reorder reorder = new Reorder(simplicity);
                 Reorder::anywhere,
  
                 Rename::inRanges,
-                new InsertedSteps(bounds, simplicity)::run,
+                inserted::run,
                 new CombinedEdits(values)::run);
         boolean again = true;
         while (again && !best.exhausted()) {
@@ -45,9 +46,12 @@ Reorder reorder = new Reorder(simplicity);
         }
         // This comes last, because the way to a shorter run often leads through one of the same length that has a race.
         List<Pass> untangling = List.of(reorder::wholeCalls, Reorder::anywhere, Rename::byFirstUse);
-        again = best.isShort() && best.avoidRaces();
+        if (best.isShort()) {
+best.avoidRaces();
+}
+again = best.hasRace();
         while (again && !best.exhausted()) {
-            again = runEach(untangling, best);
+            again = runEach(untangling, best) || best.hasRace() && inserted.run(best);
         }
         return new MinimisedRun(best.ops(), best.run(), best.trials(), ops.size(), best.exhausted());
     }

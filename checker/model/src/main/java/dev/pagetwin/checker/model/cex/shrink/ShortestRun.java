@@ -43,12 +43,16 @@ final class ShortestRun {
         strip();
     }
 
-    /** From now on, of two runs that are otherwise as simple, the one whose calls race less is the smaller. Returns whether any race. */
-    boolean avoidRaces() {
+    /** From now on, of two runs that are otherwise as simple, the one whose calls race less is the smaller. */
+    void avoidRaces() {
         avoidsRaces = true;
         measure = Measure.of(run.ops(), simplicity, avoidsRaces);
         refused.clear();
-        return measure.overlaps() > 0;
+}
+
+/** Whether any calls race. Always false before {@link #avoidRaces}. */
+boolean hasRace() {
+return measure.overlaps() > 0;
     }
 
     private void strip() {

@@ -37,6 +37,11 @@ public record TracedCall(
         return place.equals(CodePlace.NOT_IMPLEMENTED.text());
     }
 
+    /** Whether the method is void. A missing hook with a result has a default that answers for it. */
+    public boolean returnsNothing() {
+        return text.endsWith(")");
+    }
+
     /** Whether the design inherits this hook from pagetwin. */
     public boolean isInherited() {
         return place.startsWith(CodePlace.INHERITED);
