@@ -32,7 +32,7 @@ final class SpecCommand extends Command {
     @Parameters(paramLabel = "DIR", arity = "0..1", description = "The directory for the pages.")
     private @Nullable Path directory;
 
-    @Option(names = "--update", description = "In a checkout, rewrite the diagram of the README.")
+    @Option(names = "--update", description = "In a checkout, rewrite the manual's diagram of tags.")
     private boolean update;
 
     @Option(

@@ -90,9 +90,9 @@ class ExampleTest {
     }
 
     @Test
-    void theReadmeShowsThePropertyAndItsShrunkFailure(@TempDir Path temp) throws Exception {
-        String shownSource =
-                Files.readString(ROOT.resolve("README.md")).replaceFirst("(?s).*?```java\n(.*?)```.*", "$1");
+    void theManualShowsThePropertyAndItsShrunkFailure(@TempDir Path temp) throws Exception {
+        String page = "checker/docs/test-a-design.md";
+        String shownSource = Files.readString(ROOT.resolve(page)).replaceFirst("(?s).*?```java\n(.*?)```.*", "$1");
         assertThat(EXAMPLE.resolve("src/test/java/example/ByAddressPropertyTest.java"))
                 .content()
                 .containsIgnoringWhitespaces(shownSource);
@@ -100,10 +100,10 @@ class ExampleTest {
                 new URLClassLoader(new URL[] {classes.toUri().toURL()}, ExampleTest.class.getClassLoader())) {
             Class<?> test = loader.loadClass("example.ByAddressPropertyTest");
             String failure = Jqwik.run(test, "followsTheSpecification", temp).failure();
-            assertThat(failure + "\n").matches(ReadmeTest.shownInReadme("-Dtest=ByAddressPropertyTest"));
+            assertThat(failure + "\n").matches(ReadmeTest.shownIn(page, "-Dtest=ByAddressPropertyTest"));
             assertThat(failure)
-                    .containsPattern("to open: ByAddress.java:\\d+, unmapOne")
-                    .containsPattern("did nothing: .*zapPte\\(\\) not implemented");
+                    .containsPattern("to open: ByAddress.java:\\d+, where unmapOne")
+                    .containsPattern("or: zapPte\\(\\), .* not implemented");
             assertThatItsCommandReplays(failure);
         }
     }

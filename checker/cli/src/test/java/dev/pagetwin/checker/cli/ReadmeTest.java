@@ -78,6 +78,7 @@ class ReadmeTest {
         if (!words.get(0).equals("pagetwin")
                 || !SHORT.contains(words.get(1))
                 || words.contains("--out")
+                || words.contains("--classpath")
                 || words.contains("--linux")
                 || words.contains("--kernel")) {
             return null;
@@ -86,9 +87,9 @@ class ReadmeTest {
         return (result.out() + result.err()).replace(ROOT + "/", "");
     }
 
-    /** The output that the README shows for the command that ends with this text. */
-    static Pattern shownInReadme(String endOfCommand) throws IOException {
-        return BLOCK.matcher(Files.readString(ROOT.resolve("README.md")))
+    /** The output that a page shows for the command that ends with this text. */
+    static Pattern shownIn(String page, String endOfCommand) throws IOException {
+        return BLOCK.matcher(Files.readString(ROOT.resolve(page)))
                 .results()
                 .flatMap(block -> COMMAND.matcher(block.group(1)).results())
                 .filter(command -> command.group(1).endsWith(endOfCommand))
@@ -102,6 +103,27 @@ class ReadmeTest {
         return Pattern.compile(text.lines()
                 .map(line -> line.equals("...") ? "(?:.*\\n)*?" : Pattern.quote(line) + "\\n")
                 .collect(Collectors.joining()));
+    }
+
+    @Test
+    void theReadmesCodeIsInTheSource() throws IOException {
+        String sources = Files.readString(ROOT.resolve("spec/src/main/java/dev/pagetwin/spec/core/TaggedSwap.java"))
+                + Files.readString(
+                        ROOT.resolve("checker/jqwik/src/test/java/dev/pagetwin/checker/jqwik/ImplementationTest.java"));
+        List<String> excerpts = BLOCK.matcher(Files.readString(ROOT.resolve("README.md")))
+                .results()
+                .filter(block -> block.group().startsWith("```java"))
+                .flatMap(block -> Stream.of(block.group(1).split("\n\n")))
+                .toList();
+
+        assertThat(excerpts)
+                .isNotEmpty()
+                .allSatisfy(excerpt -> assertThat(withoutLineComments(sources))
+                        .containsIgnoringWhitespaces(withoutLineComments(excerpt)));
+    }
+
+    private static String withoutLineComments(String code) {
+        return code.replaceAll("//.*", "");
     }
 
     @Test

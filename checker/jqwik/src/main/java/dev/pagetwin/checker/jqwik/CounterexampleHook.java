@@ -1,7 +1,5 @@
 package dev.pagetwin.checker.jqwik;
 
-import dev.pagetwin.checker.model.report.FailureSentence;
-
 import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.model.cex.Counterexample;
@@ -12,6 +10,7 @@ import dev.pagetwin.checker.model.design.ReferenceBug;
 import dev.pagetwin.checker.model.design.UserDesign;
 import dev.pagetwin.checker.model.explain.Hunt;
 import dev.pagetwin.checker.model.random.RandomSearch;
+import dev.pagetwin.checker.model.report.FailureSentence;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.Run;

@@ -116,9 +116,7 @@ final class JunitCheck implements FailureWriter {
             }
         }
         message.add(result.lastLine());
-        result.tests().stream()
-                .filter(test -> test.isInconclusive())
-                .forEach(test -> message.add(headline(test)));
+        result.tests().stream().filter(test -> test.isInconclusive()).forEach(test -> message.add(headline(test)));
         details.addAll(result.summary());
         return DetailedFailure.error(message, details);
     }

@@ -34,7 +34,7 @@ import org.apiguardian.api.API;
 
 /**
  * jqwik's {@link ActionChain}s of mm operations. Running a chain applies each operation to the specification and to a design, and compares
- * the two. "What is checked when" in the manual's design.md has the details.
+ * the two. "What is checked when" in the manual's design-checks.md has the details.
  *
  * <pre>
  * &#64;Property

@@ -93,8 +93,8 @@ final class MmActions {
 
     /** A step leaves its call unfinished, so the next actions race with that call. */
     private Action.Dependent<Twin> singleStep() {
-        return twin ->
-                orNothing(draw.enabledOps(twin.machine()), op -> transformer("step " + OpText.brief(op), () -> only(op)));
+        return twin -> orNothing(
+                draw.enabledOps(twin.machine()), op -> transformer("step " + OpText.brief(op), () -> only(op)));
     }
 
     private Action.Dependent<Twin> wholeCall() {

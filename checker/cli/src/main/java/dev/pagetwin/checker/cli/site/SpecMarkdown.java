@@ -5,10 +5,10 @@ import dev.pagetwin.checker.model.report.diagram.ArrowTraces;
 import dev.pagetwin.checker.model.report.diagram.Diagram;
 import dev.pagetwin.checker.model.report.diagram.SeenOnLinux;
 
-/** Keeps the diagram of the project's README current. It stands between the comments {@code generated: overview} and {@code end}. */
+/** Keeps the manual's diagram current. It stands between the comments {@code generated: overview} and {@code end}. */
 public final class SpecMarkdown {
     /** The page with the diagram, relative to the checkout. */
-    public static final String PAGE = "README.md";
+    public static final String PAGE = "checker/docs/tags-swap-and-contpte.md";
 
     private static final String START = "<!-- generated: overview -->\n";
     private static final String END = "\n<!-- end -->";

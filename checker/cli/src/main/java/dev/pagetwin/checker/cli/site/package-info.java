@@ -1,2 +1,2 @@
-/** The specification for readers: the HTML of {@code pagetwin spec}, and the README's diagram. */
+/** The specification for readers: the HTML of {@code pagetwin spec}, and the manual's diagram. */
 package dev.pagetwin.checker.cli.site;

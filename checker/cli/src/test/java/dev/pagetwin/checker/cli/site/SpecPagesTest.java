@@ -23,16 +23,16 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The README's diagram, and the site as far as it needs no browser. */
+/** The manual's diagram, and the site as far as it needs no browser. */
 class SpecPagesTest {
     private static final Path ROOT = Path.of(System.getProperty("pagetwin.root"));
 
     @Test
-    void theReadmesDiagramIsCurrent() throws IOException {
+    void theManualsDiagramIsCurrent() throws IOException {
         String page = Files.readString(ROOT.resolve(SpecMarkdown.PAGE));
         String damaged = page.replace("flowchart", "stale");
         assertThat(page)
-                .as("README.md is stale; run checker/pagetwin spec --update")
+                .as("%s is stale; run checker/pagetwin spec --update", SpecMarkdown.PAGE)
                 .isNotEqualTo(damaged)
                 .isEqualTo(SpecMarkdown.updated(damaged, ArrowTraces.recorded()));
     }

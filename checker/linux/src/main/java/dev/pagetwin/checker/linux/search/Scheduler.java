@@ -151,7 +151,10 @@ public final class Scheduler {
     }
 
     private int steeringJobs() {
-        return accounts.stream().filter(Account::steersSearch).mapToInt(account -> account.runningJobs).sum();
+        return accounts.stream()
+                .filter(Account::steersSearch)
+                .mapToInt(account -> account.runningJobs)
+                .sum();
     }
 
     /** Submits a job of the source that has had the least of its share. Returns false if no source has one. */
@@ -193,8 +196,8 @@ public final class Scheduler {
         account.testsRun += result.testsRun(strategy);
         account.spent += cost;
         if (account.steersSearch()) {
- spent += cost;
-}
+            spent += cost;
+        }
     }
 
     private static void throwIfQemuFailed(JobResult result) {

@@ -14,7 +14,6 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -71,9 +70,9 @@ class PagingRulesTest {
     }
 
     @ParameterizedTest
-@ValueSource(strings = {"setup", "setup settled=yes"})
-void noRuleAppliesUnlessTheProgramAsksForIt(String setup) {
-Program program = Program.parse(setup + "; mmap; store; mlock; observe");
+    @ValueSource(strings = {"setup", "setup settled=yes"})
+    void noRuleAppliesUnlessTheProgramAsksForIt(String setup) {
+        Program program = Program.parse(setup + "; mmap; store; mlock; observe");
 
         assertThat(title(new Runner(FakeKernel.parse("page-flag 3 on mmap")), program))
                 .isNull();

@@ -81,7 +81,8 @@ class SchedulerTest {
         FakeSearch second = FakeSearch.of("", null);
 
         first.run(SearchBudget.of(STEPS), List.of(watching(first, alone)));
-        second.run(SearchBudget.of(STEPS), List.of(watching(second, accompanied), new Share(Strategy.RACES, 10, aside)));
+        second.run(
+                SearchBudget.of(STEPS), List.of(watching(second, accompanied), new Share(Strategy.RACES, 10, aside)));
 
         assertThat(accompanied).isEqualTo(alone);
         assertThat(second.count(Counter.STEPS)).isEqualTo(STEPS + STEPS / 10);

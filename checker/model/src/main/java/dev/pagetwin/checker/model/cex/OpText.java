@@ -1,7 +1,5 @@
 package dev.pagetwin.checker.model.cex;
 
-import java.util.function.Predicate;
-
 import dev.pagetwin.checker.model.twin.ValueText;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.catalog.OpKind;
@@ -9,6 +7,7 @@ import dev.pagetwin.spec.op.catalog.Ops;
 import dev.pagetwin.spec.op.compound.PteRace;
 import dev.pagetwin.spec.op.compound.Raced;
 import java.util.Objects;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
@@ -39,7 +38,9 @@ public final class OpText {
 
     private static String args(Op op, Predicate<OpKind.Arg> wanted) {
         if (op instanceof Raced raced) {
-            return (args(raced.alone(), wanted) + " " + Raced.ARGUMENT + "=" + raced.race().text()).strip();
+            return (args(raced.alone(), wanted) + " " + Raced.ARGUMENT + "="
+                            + raced.race().text())
+                    .strip();
         }
         return Ops.kindOf(op).args().stream()
                 .filter(arg -> arg.implied() == null || !Objects.equals(arg.implied(), arg.of(op)))

@@ -23,10 +23,10 @@ final class FileResults {
     static String counts(List<TestResult> tests) {
         RunResult result = new RunResult(tests, List.of());
         if (result.hasFailed()) {
- long failed = tests.stream().filter(TestResult::isNewFailure).count();
- return tests.size() == 1 ? "1 test failed" : failed + " of " + tests.size() + " tests failed";
- }
- if (result.verdict() != Verdict.PASS) {
+            long failed = tests.stream().filter(TestResult::isNewFailure).count();
+            return tests.size() == 1 ? "1 test failed" : failed + " of " + tests.size() + " tests failed";
+        }
+        if (result.verdict() != Verdict.PASS) {
             return result.counts();
         }
         long passed = count(tests, Verdict.PASS);

@@ -1,7 +1,5 @@
 package dev.pagetwin.checker.model.check;
 
-import dev.pagetwin.checker.model.report.FailureSentence;
-
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.result.RunContext;
 import dev.pagetwin.checker.common.result.TestResult;
@@ -16,6 +14,7 @@ import dev.pagetwin.checker.model.cex.ReplayCost;
 import dev.pagetwin.checker.model.cex.TargetReplay;
 import dev.pagetwin.checker.model.design.Designs;
 import dev.pagetwin.checker.model.design.ReferenceBug;
+import dev.pagetwin.checker.model.report.FailureSentence;
 import dev.pagetwin.checker.model.report.Locations;
 import dev.pagetwin.checker.model.report.Replayed;
 import dev.pagetwin.checker.model.twin.Compare;
@@ -137,8 +136,8 @@ final class Replays {
         }
         reproduced.add(bug);
         String outdated = findings.isEmpty() ? "" : ". The file is out of date: " + message;
-        return ModelVerdicts.judge(new RecordedFailure(
-                file.name(), /* reproduces= */ true, FailureSentence.of(cex) + outdated));
+        return ModelVerdicts.judge(
+                new RecordedFailure(file.name(), /* reproduces= */ true, FailureSentence.of(cex) + outdated));
     }
 
     private TestResult onDesign(CexFile file, Design design, Compare comparison) {

@@ -1,29 +1,29 @@
 package dev.pagetwin.checker.model.report;
 
-import java.util.Collections;
+import dev.pagetwin.checker.model.cex.Counterexample;
+import dev.pagetwin.checker.model.design.trace.FieldWrites;
 import dev.pagetwin.checker.model.design.trace.TracedCall;
-import java.util.TreeMap;
 import dev.pagetwin.checker.model.twin.Difference;
+import dev.pagetwin.checker.model.twin.Divergence;
+import dev.pagetwin.checker.model.twin.Thrown;
+import dev.pagetwin.spec.Checks;
+import dev.pagetwin.spec.monitor.HardwareEvent;
+import dev.pagetwin.spec.monitor.Monitor;
+import dev.pagetwin.spec.monitor.Monitors;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import dev.pagetwin.checker.model.design.trace.FieldWrites;
-import java.util.stream.Collectors;
-import dev.pagetwin.checker.model.twin.Divergence;
-import org.checkerframework.checker.nullness.qual.Nullable;
-import java.util.LinkedHashMap;
-import dev.pagetwin.spec.monitor.HardwareEvent;
-import dev.pagetwin.checker.model.twin.Thrown;
-import java.util.stream.Stream;
-import java.util.Set;
-import java.util.function.Predicate;
-import java.util.regex.Pattern;
-import dev.pagetwin.spec.monitor.Monitors;
-import dev.pagetwin.spec.Checks;
-import dev.pagetwin.spec.monitor.Monitor;
-import java.util.regex.MatchResult;
 import java.util.Optional;
-import java.util.ArrayList;
-import dev.pagetwin.checker.model.cex.Counterexample;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.Predicate;
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** Searches the recorded calls of a user's design for the one that has caused a failure. */
 final class CauseSearch {
@@ -83,13 +83,14 @@ final class CauseSearch {
     /** The rules, from the strongest evidence to the weakest. */
     SourceToOpen strongest() {
         return thrown().or(this::writeAfterRace)
-.or(this::brokenMonitor)
+                .or(this::brokenMonitor)
                 .or(this::writeOfLeakedField)
                 .or(this::writeInFailingStep)
                 .or(this::lastWriteOfSavedTags)
-.or(this::hookOfFailingStep)
+                .or(this::hookOfFailingStep)
                 .or(this::lastHookThatWrote)
-                .orElseGet(() -> guess(FailureAdvice.fileOf(design), "none of whose hooks wrote anything", hooks.size()));
+                .orElseGet(
+                        () -> guess(FailureAdvice.fileOf(design), "none of whose hooks wrote anything", hooks.size()));
     }
 
     private Optional<SourceToOpen> thrown() {
@@ -98,8 +99,10 @@ final class CauseSearch {
             return Optional.empty();
         }
         String place = where.replaceFirst("(, in |: ).*", "");
-        String evidence = where.startsWith(place + ", in ") ? where.substring(place.length() + 2).replaceFirst(": .*", "") : "where it was stopped";
-return Optional.of(new SourceToOpen(place, evidence, /* isGuess= */ false, List.of()));
+        String evidence = where.startsWith(place + ", in ")
+                ? where.substring(place.length() + 2).replaceFirst(": .*", "")
+                : "where it was stopped";
+        return Optional.of(new SourceToOpen(place, evidence, /* isGuess= */ false, List.of()));
     }
 
     /** Hardware has marked a PTE during the failing step. The mark is most likely lost by the design's next write of a PTE. */
@@ -113,7 +116,8 @@ return Optional.of(new SourceToOpen(place, evidence, /* isGuess= */ false, List.
                     .filter(service -> service.byUser() && isWrite(service))
                     .findFirst();
             if (write.isPresent()) {
-                String evidence = "where " + hook.name() + " calls " + write.get().name() + "() just after hardware has marked a PTE";
+                String evidence = "where " + hook.name() + " calls "
+                        + write.get().name() + "() just after hardware has marked a PTE";
                 return Optional.of(new SourceToOpen(write.get().place(), evidence, /* isGuess= */ false, List.of()));
             }
         }
@@ -134,9 +138,12 @@ return Optional.of(new SourceToOpen(place, evidence, /* isGuess= */ false, List.
             List<TracedCall> services = hook.call.services();
             for (int i = services.size() - 1; i >= 0 && judged++ < MAX_CALLS_JUDGED; i--) {
                 TracedCall service = services.get(i);
-                boolean loggedAnEvent = i == 0 ? isWrite(service) : service.events() > services.get(i - 1).events();
+                boolean loggedAnEvent = i == 0
+                        ? isWrite(service)
+                        : service.events() > services.get(i - 1).events();
                 if (loggedAnEvent && service.byUser() && startsToBreak(monitor, service.events())) {
-                    String evidence = "where " + hook.name() + " calls " + service.name() + "(), which breaks " + monitor.name();
+                    String evidence =
+                            "where " + hook.name() + " calls " + service.name() + "(), which breaks " + monitor.name();
                     return Optional.of(new SourceToOpen(service.place(), evidence, /* isGuess= */ false, List.of()));
                 }
             }
@@ -185,7 +192,9 @@ return Optional.of(new SourceToOpen(place, evidence, /* isGuess= */ false, List.
     }
 
     private static boolean names(String text, String field) {
-        return Pattern.compile("(?<![\\w.])" + Pattern.quote(field) + "(?![\\w\\[])").matcher(text).find();
+        return Pattern.compile("(?<![\\w.])" + Pattern.quote(field) + "(?![\\w\\[])")
+                .matcher(text)
+                .find();
     }
 
     /** Whether something is never freed. */
@@ -202,12 +211,14 @@ return Optional.of(new SourceToOpen(place, evidence, /* isGuess= */ false, List.
         for (Hook hook : ofFailingStep()) {
             TracedCall write = lastOf(hook.call.services(), this::writesWrongObject);
             if (write != null) {
-                String evidence = "where " + hook.name() + " calls " + write.text().replaceFirst(" = .*", "");
+                String evidence =
+                        "where " + hook.name() + " calls " + write.text().replaceFirst(" = .*", "");
                 return Optional.of(new SourceToOpen(write.place(), evidence, /* isGuess= */ false, List.of()));
             }
         }
         // A page's tags and its PTEs are not in the design's fields. Saved tags and counts are.
-        if (failure.differences().stream().anyMatch(difference -> difference.path().matches("(page|mm|folio) .*"))) {
+        if (failure.differences().stream()
+                .anyMatch(difference -> difference.path().matches("(page|mm|folio) .*"))) {
             return Optional.empty();
         }
         for (Hook hook : ofFailingStep()) {
@@ -223,7 +234,8 @@ return Optional.of(new SourceToOpen(place, evidence, /* isGuess= */ false, List.
     }
 
     private boolean writesWrongObject(TracedCall service) {
-        boolean areTagsWrong = failure.differences().stream().anyMatch(difference -> difference.path().endsWith("/ tags"));
+        boolean areTagsWrong = failure.differences().stream()
+                .anyMatch(difference -> difference.path().endsWith("/ tags"));
         return service.byUser()
                 && (areTagsWrong ? TAG_WRITES.contains(service.name()) : isWrite(service))
                 && isAboutWrongObject(service);
@@ -240,12 +252,14 @@ return Optional.of(new SourceToOpen(place, evidence, /* isGuess= */ false, List.
     private boolean hasNumberOfWrongObject(String change) {
         return NUMBER.matcher(fieldOf(change))
                 .results()
-                .anyMatch(number -> wrongObjects.stream().anyMatch(id -> id.substring(1).equals(number.group())));
+                .anyMatch(number ->
+                        wrongObjects.stream().anyMatch(id -> id.substring(1).equals(number.group())));
     }
 
     /** Wrong saved tags go unnoticed while the page is in memory, so they may have been saved in an earlier step. */
     private Optional<SourceToOpen> lastWriteOfSavedTags() {
-        if (failure.differences().stream().noneMatch(difference -> difference.path().startsWith("slot "))) {
+        if (failure.differences().stream()
+                .noneMatch(difference -> difference.path().startsWith("slot "))) {
             return Optional.empty();
         }
         Hook given = null;
@@ -264,7 +278,9 @@ return Optional.of(new SourceToOpen(place, evidence, /* isGuess= */ false, List.
 
     /** A hook that was given the wrong object, and should perhaps have written it. */
     private Optional<SourceToOpen> hookOfFailingStep() {
-        List<Hook> own = ofFailingStep().stream().filter(hook -> hook.call.byUser() && !isPteRead(hook)).toList();
+        List<Hook> own = ofFailingStep().stream()
+                .filter(hook -> hook.call.byUser() && !isPteRead(hook))
+                .toList();
         return own.stream()
                 .filter(hook -> isAboutWrongObject(hook.call))
                 .findFirst()
@@ -273,8 +289,12 @@ return Optional.of(new SourceToOpen(place, evidence, /* isGuess= */ false, List.
     }
 
     private SourceToOpen guessAt(Hook hook) {
-        String evidence = hook.name() + ", which runs in step " + hook.step + (hook.hasWritten() ? "" : " and writes nothing");
-        return guess(hook.call.place(), evidence, Math.max(hooks.indexOf(hook), ofFailingStep().size()));
+        String evidence =
+                hook.name() + ", which runs in step " + hook.step + (hook.hasWritten() ? "" : " and writes nothing");
+        return guess(
+                hook.call.place(),
+                evidence,
+                Math.max(hooks.indexOf(hook), ofFailingStep().size()));
     }
 
     private Optional<SourceToOpen> lastHookThatWrote() {
@@ -289,7 +309,8 @@ return Optional.of(new SourceToOpen(place, evidence, /* isGuess= */ false, List.
 
     private SourceToOpen fieldWrite(Hook hook, String change) {
         String line = FieldWrites.lineOf(design, hook.call.name(), change);
-        String evidence = (line == null ? "" : "where ") + hook.name() + " wrote " + fieldOf(change) + " in step " + hook.step;
+        String evidence =
+                (line == null ? "" : "where ") + hook.name() + " wrote " + fieldOf(change) + " in step " + hook.step;
         String place = line == null ? hook.call.place() : line;
         if (line == null && !hook.call.byUser()) {
             place = FailureAdvice.fileOf(design);
@@ -315,11 +336,16 @@ return Optional.of(new SourceToOpen(place, evidence, /* isGuess= */ false, List.
             String when = hook.step > failure.step() ? "at teardown" : "in step " + hook.step;
             if (mayLackHook && hook.call.isMissing() && hook.call.returnsNothing()) {
                 missing.put(hook.name(), hook.name() + ", which is called " + when + " and not implemented");
-            } else if (hook.call.byUser() && !hook.hasWritten() && !isPteRead(hook) && !hook.call.place().equals(besidesPlace)) {
+            } else if (hook.call.byUser()
+                    && !hook.hasWritten()
+                    && !isPteRead(hook)
+                    && !hook.call.place().equals(besidesPlace)) {
                 idle.put(hook.name(), hook.call.place() + ", " + hook.name() + ", which wrote nothing " + when);
             }
         }
-        return Stream.concat(idle.values().stream(), missing.values().stream()).limit(IDLE_HOOKS_SHOWN).toList();
+        return Stream.concat(idle.values().stream(), missing.values().stream())
+                .limit(IDLE_HOOKS_SHOWN)
+                .toList();
     }
 
     private static boolean isPteRead(Hook hook) {

@@ -46,9 +46,9 @@ public final class CheckText {
         Replayed replayed = report.replayed();
         List<String> parts = new ArrayList<>();
         if (report.coverage().steps() > 0) {
-        parts.add(Phrases.count(report.coverage().steps(), "random step") + " on "
-                + Phrases.count(report.presetsRun(), "small machine"));
-                }
+            parts.add(Phrases.count(report.coverage().steps(), "random step") + " on "
+                    + Phrases.count(report.presetsRun(), "small machine"));
+        }
         if (report.runsAtRealSizes() > 0) {
             parts.add(Phrases.count(report.runsAtRealSizes(), "run") + " at real sizes");
         }

@@ -1,21 +1,21 @@
 package dev.pagetwin.checker.model.report;
 
-import java.util.Objects;
-import dev.pagetwin.checker.model.twin.Difference;
-import java.util.List;
-import dev.pagetwin.spec.op.compound.Raced;
-import dev.pagetwin.spec.op.access.Load;
-import java.util.Arrays;
-import dev.pagetwin.checker.model.twin.Divergence;
-import org.checkerframework.checker.nullness.qual.Nullable;
-import dev.pagetwin.checker.model.twin.Thrown;
-import dev.pagetwin.spec.op.catalog.Ops;
-import dev.pagetwin.spec.op.Op;
-import java.util.regex.Pattern;
-import dev.pagetwin.spec.op.access.Ldg;
-import dev.pagetwin.spec.Result;
-import java.util.regex.Matcher;
 import dev.pagetwin.checker.model.cex.Counterexample;
+import dev.pagetwin.checker.model.twin.Difference;
+import dev.pagetwin.checker.model.twin.Divergence;
+import dev.pagetwin.checker.model.twin.Thrown;
+import dev.pagetwin.spec.Result;
+import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.op.access.Ldg;
+import dev.pagetwin.spec.op.access.Load;
+import dev.pagetwin.spec.op.catalog.Ops;
+import dev.pagetwin.spec.op.compound.Raced;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Objects;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** Says in one sentence what a failure means for the program, such as "process A reads tag 0 at v0, but stored 1". */
 public final class FailureSentence {
@@ -40,7 +40,8 @@ public final class FailureSentence {
         }
         String call = Ops.kindOf(last.op()).name();
         if (failure.differences().isEmpty()) {
-            String rule = CexText.sentences(cex).values().stream().findFirst().orElse(String.join(", ", failure.broken()));
+            String rule =
+                    CexText.sentences(cex).values().stream().findFirst().orElse(String.join(", ", failure.broken()));
             return call + " breaks a rule: " + rule.replaceFirst("\\.$", "");
         }
         Difference first = failure.differences().get(0);
@@ -49,9 +50,10 @@ public final class FailureSentence {
             case CRASH -> call + " does not complete: " + problem;
             case REPRESENTATION -> call + " corrupts the kernel's state: " + problem;
             case PROGRESS -> "after " + call + ", the kernel cannot finish its work: " + problem;
-            case DIVERGENCE, INVARIANT -> first.path().equals("result")
-                    ? call + " returns " + first.impl() + ", but must return " + first.spec()
-                    : "after " + call + ", " + first.words();
+            case DIVERGENCE, INVARIANT ->
+                first.path().equals("result")
+                        ? call + " returns " + first.impl() + ", but must return " + first.spec()
+                        : "after " + call + ", " + first.words();
         };
     }
 
@@ -93,7 +95,8 @@ public final class FailureSentence {
         List<Difference> pages = differences.stream()
                 .filter(difference -> difference.path().matches("page p[0-9]+ / " + field))
                 .toList();
-        if (pages.size() != 1 || differences.stream().anyMatch(difference -> difference.path().startsWith("mm "))) {
+        if (pages.size() != 1
+                || differences.stream().anyMatch(difference -> difference.path().startsWith("mm "))) {
             return null;
         }
         String stored = pages.get(0).spec();
@@ -103,9 +106,12 @@ public final class FailureSentence {
         }
         int granule = Arrays.mismatch(stored.toCharArray(), found.toCharArray());
         // A file cuts the tags of a large page short.
-        boolean isShown = granule >= 0 && granule < Math.min(stored.length(), found.length())
+        boolean isShown = granule >= 0
+                && granule < Math.min(stored.length(), found.length())
                 && DIGITS.matcher(stored.substring(0, granule + 1)).matches();
         String place = stored.length() == 1 ? va : "granule " + granule + " of " + va;
-        return isShown ? reads(process, "tag " + found.charAt(granule), place, stored.substring(granule, granule + 1)) : null;
+        return isShown
+                ? reads(process, "tag " + found.charAt(granule), place, stored.substring(granule, granule + 1))
+                : null;
     }
 }

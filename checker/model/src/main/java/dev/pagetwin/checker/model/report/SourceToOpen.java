@@ -1,9 +1,9 @@
 package dev.pagetwin.checker.model.report;
 
-import java.util.List;
+import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.design.UserDesign;
 import java.util.ArrayList;
-import dev.pagetwin.checker.model.cex.Counterexample;
+import java.util.List;
 
 /**
  * The line of a user's design to which the evidence of a failure leads.

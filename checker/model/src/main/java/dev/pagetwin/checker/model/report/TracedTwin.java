@@ -37,7 +37,7 @@ final class TracedTwin {
         twin = new Twin(bounds, kernel, compare, Observer.NONE);
         run = new LiveRun(twin);
         twin.implementation().setStepListener(recorder);
- recorder.countEventsBy(twin.implementation()::loggedEvents);
+        recorder.countEventsBy(twin.implementation()::loggedEvents);
     }
 
     Twin twin() {

@@ -67,8 +67,8 @@ final class EventLog implements HardwareListener {
     }
 
     int size() {
- return log.size() / EVENT_WORDS;
- }
+        return log.size() / EVENT_WORDS;
+    }
 
     boolean isEmpty() {
         return log.isEmpty();

@@ -1,29 +1,29 @@
 package dev.pagetwin.checker.model.twin;
 
+import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Machine;
+import dev.pagetwin.spec.id.Rejection;
+import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.op.catalog.Finishing;
 import dev.pagetwin.spec.op.catalog.OpKind;
+import dev.pagetwin.spec.op.catalog.Ops;
+import dev.pagetwin.spec.op.compound.Raced;
+import dev.pagetwin.spec.op.large.Batch;
 import dev.pagetwin.spec.op.large.Pmd;
+import dev.pagetwin.spec.op.shmem.Shmem;
+import dev.pagetwin.spec.op.swap.LazyFree;
+import dev.pagetwin.spec.op.swap.Readahead;
+import dev.pagetwin.spec.op.swap.Unuse;
+import dev.pagetwin.spec.state.Folio;
+import dev.pagetwin.spec.state.MmId;
+import dev.pagetwin.spec.state.Pfn;
 import dev.pagetwin.spec.state.Va;
+import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import dev.pagetwin.spec.op.swap.Unuse;
-import dev.pagetwin.spec.op.compound.Raced;
-import dev.pagetwin.spec.Bounds;
-import org.checkerframework.checker.nullness.qual.Nullable;
-import dev.pagetwin.spec.state.Folio;
-import dev.pagetwin.spec.op.catalog.Finishing;
 import java.util.Set;
-import dev.pagetwin.spec.op.shmem.Shmem;
-import dev.pagetwin.spec.op.swap.Readahead;
-import dev.pagetwin.spec.op.Op;
-import dev.pagetwin.spec.op.catalog.Ops;
-import dev.pagetwin.spec.id.Rejection;
-import java.util.HashMap;
-import dev.pagetwin.spec.op.swap.LazyFree;
-import dev.pagetwin.spec.state.Pfn;
-import dev.pagetwin.spec.state.MmId;
-import dev.pagetwin.spec.op.large.Batch;
-import java.util.ArrayList;
+import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * Which steps of a run belong to one call. Reclaim or migration of a folio counts as a call, from its lock to its unlock.
@@ -33,7 +33,8 @@ import java.util.ArrayList;
  */
 public record StepGroups(List<Integer> firstSteps, int overlaps) {
     /** The kernel paths whose steps work on a folio that an earlier step has locked. */
-    private static final Set<String> ON_LOCKED_FOLIO = Set.of("reclaim", "pageout", "migrate", "migrate-alloc", "soft-offline");
+    private static final Set<String> ON_LOCKED_FOLIO =
+            Set.of("reclaim", "pageout", "migrate", "migrate-alloc", "soft-offline");
 
     private static final Set<Class<? extends Op>> ALSO_ON_LOCKED_FOLIO =
             Set.of(LazyFree.Discard.class, Batch.Discard.class, Pmd.Unmap.class, Pmd.Remap.class);

@@ -1,20 +1,20 @@
 package dev.pagetwin.checker.model.report;
 
-import dev.pagetwin.checker.model.twin.StepGroups;
-import dev.pagetwin.checker.model.cex.Counterexample;
-import dev.pagetwin.checker.model.bug.SeededBugs;
-import dev.pagetwin.checker.model.bug.SeededBug;
-import dev.pagetwin.spec.op.Op;
-import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.api.Test;
-import dev.pagetwin.spec.preset.Presets;
-import dev.pagetwin.checker.model.explain.Hunt;
-import dev.pagetwin.checker.model.cex.Counterexamples;
-import java.util.ArrayList;
-import org.junit.jupiter.params.ParameterizedTest;
-import java.util.List;
-
 import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.pagetwin.checker.model.bug.SeededBug;
+import dev.pagetwin.checker.model.bug.SeededBugs;
+import dev.pagetwin.checker.model.cex.Counterexample;
+import dev.pagetwin.checker.model.cex.Counterexamples;
+import dev.pagetwin.checker.model.explain.Hunt;
+import dev.pagetwin.checker.model.twin.StepGroups;
+import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.preset.Presets;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class FailureTextTest {
     private static Counterexample committed(String bug) throws Exception {
@@ -22,7 +22,10 @@ class FailureTextTest {
     }
 
     private static String steps(Counterexample cex) {
-        return String.join("\n", CexText.steps(cex, RecordedRun.of(cex, SeededBugs.named(cex.bug()).design())));
+        return String.join(
+                "\n",
+                CexText.steps(
+                        cex, RecordedRun.of(cex, SeededBugs.named(cex.bug()).design())));
     }
 
     @ParameterizedTest
@@ -59,7 +62,8 @@ class FailureTextTest {
     @Test
     void aCallThatGoesOnAfterAnotherSaysSo() throws Exception {
         assertThat(steps(committed("adi-failed-unmap-leaks-tags")))
-                .containsSubsequence("4  pin", "reclaim, from step 3, goes on:", "> 5    reclaim.unmap mm=A va=v0 = failed EBUSY");
+                .containsSubsequence(
+                        "4  pin", "reclaim, from step 3, goes on:", "> 5    reclaim.unmap mm=A va=v0 = failed EBUSY");
     }
 
     @Test
@@ -70,7 +74,8 @@ class FailureTextTest {
         raced.add(2, raced.remove(4));
 
         assertThat(StepGroups.of(natural.bounds(), raced).overlaps()).isPositive();
-        assertThat(Hunt.plain(Presets.get(bug.preset()), bug.design(), natural.compare(), raced, bug.mustBreak()).ops())
+        assertThat(Hunt.plain(Presets.get(bug.preset()), bug.design(), natural.compare(), raced, bug.mustBreak())
+                        .ops())
                 .isEqualTo(natural.ops());
     }
 }

@@ -49,8 +49,8 @@ final class PagingChecks implements Source {
     private void addIfRunnable(List<Program> programs, @Nullable AddressSpace space) {
         if (space != null && PagingRules.canJudge(space.program())) {
             Program program = space.program();
-            programs.add(
-                    new Program(program.setup().with(Arg.SETTLED, "checked").with(Arg.SLOW_IO, false), program.calls()));
+            programs.add(new Program(
+                    program.setup().with(Arg.SETTLED, "checked").with(Arg.SLOW_IO, false), program.calls()));
         }
     }
 

@@ -1,7 +1,5 @@
 package dev.pagetwin.checker.model.cex.shrink;
 
-import java.util.Comparator;
-
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.catalog.OpKind;
 import dev.pagetwin.spec.op.catalog.Ops;
@@ -9,6 +7,7 @@ import dev.pagetwin.spec.op.compound.LockRace;
 import dev.pagetwin.spec.op.compound.PteRace;
 import dev.pagetwin.spec.op.compound.Raced;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -55,7 +54,7 @@ record Measure(int length, int ids, long weight, int overlaps, List<Integer> ord
             order.addAll(simplicity.key(op));
         }
         int overlaps = countsOverlaps ? simplicity.calls(ops).overlaps() : 0;
-return new Measure(ops.size(), ids.size(), weight, overlaps, order);
+        return new Measure(ops.size(), ids.size(), weight, overlaps, order);
     }
 
     @Override

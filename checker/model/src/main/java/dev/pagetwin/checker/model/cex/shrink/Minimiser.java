@@ -21,8 +21,8 @@ public final class Minimiser {
         Simplicity simplicity = new Simplicity(bounds);
         ShortestRun best = new ShortestRun(ops, trial, keep, simplicity, budget);
         Values values = new Values(simplicity);
-Reorder reorder = new Reorder(simplicity);
-InsertedSteps inserted = new InsertedSteps(bounds, simplicity);
+        Reorder reorder = new Reorder(simplicity);
+        InsertedSteps inserted = new InsertedSteps(bounds, simplicity);
         List<Pass> cheap = List.of(
                 Drop::chunks,
                 Values::races,
@@ -36,7 +36,6 @@ InsertedSteps inserted = new InsertedSteps(bounds, simplicity);
                 Drop::smallGroups,
                 values::argumentPairs,
                 Reorder::anywhere,
- 
                 Rename::inRanges,
                 inserted::run,
                 new CombinedEdits(values)::run);
@@ -47,9 +46,9 @@ InsertedSteps inserted = new InsertedSteps(bounds, simplicity);
         // This comes last, because the way to a shorter run often leads through one of the same length that has a race.
         List<Pass> untangling = List.of(reorder::wholeCalls, Reorder::anywhere, Rename::byFirstUse);
         if (best.isShort()) {
-best.avoidRaces();
-}
-again = best.hasRace();
+            best.avoidRaces();
+        }
+        again = best.hasRace();
         while (again && !best.exhausted()) {
             again = runEach(untangling, best) || best.hasRace() && inserted.run(best);
         }

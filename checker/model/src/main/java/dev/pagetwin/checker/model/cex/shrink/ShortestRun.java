@@ -48,11 +48,11 @@ final class ShortestRun {
         avoidsRaces = true;
         measure = Measure.of(run.ops(), simplicity, avoidsRaces);
         refused.clear();
-}
+    }
 
-/** Whether any calls race. Always false before {@link #avoidRaces}. */
-boolean hasRace() {
-return measure.overlaps() > 0;
+    /** Whether any calls race. Always false before {@link #avoidRaces}. */
+    boolean hasRace() {
+        return measure.overlaps() > 0;
     }
 
     private void strip() {

@@ -1,10 +1,9 @@
 package dev.pagetwin.checker.model.design.trace;
 
-import java.io.UncheckedIOException;
-
 import dev.pagetwin.checker.model.twin.Thrown;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.UncheckedIOException;
 import java.lang.reflect.Method;
 import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;

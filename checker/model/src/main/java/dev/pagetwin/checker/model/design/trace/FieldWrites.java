@@ -1,22 +1,23 @@
 package dev.pagetwin.checker.model.design.trace;
 
-import org.objectweb.asm.tree.AbstractInsnNode;
-import java.util.regex.Pattern;
-import org.objectweb.asm.tree.MethodNode;
-import java.util.List;
-import java.util.LinkedHashSet;
 import java.util.HashSet;
-import org.objectweb.asm.Opcodes;
+import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Set;
-import org.objectweb.asm.tree.LineNumberNode;
+import java.util.regex.Pattern;
 import org.checkerframework.checker.nullness.qual.Nullable;
-import org.objectweb.asm.tree.FieldInsnNode;
-import org.objectweb.asm.tree.MethodInsnNode;
+import org.objectweb.asm.Opcodes;
+import org.objectweb.asm.tree.AbstractInsnNode;
 import org.objectweb.asm.tree.ClassNode;
+import org.objectweb.asm.tree.FieldInsnNode;
+import org.objectweb.asm.tree.LineNumberNode;
+import org.objectweb.asm.tree.MethodInsnNode;
+import org.objectweb.asm.tree.MethodNode;
 
 /** Finds the line at which a hook writes one of the design's fields. The recorder sees only the values before and after a hook. */
 public final class FieldWrites {
-    private static final Pattern ADDS = Pattern.compile("(put|add|push|offer|compute|merge|set|fill|arraycopy|increment|decrement).*");
+    private static final Pattern ADDS =
+            Pattern.compile("(put|add|push|offer|compute|merge|set|fill|arraycopy|increment|decrement).*");
     private static final Pattern REMOVES = Pattern.compile("(remove|clear|poll|pop|retain).*");
 
     /** A line that may write the field. */
@@ -40,12 +41,15 @@ public final class FieldWrites {
      */
     public static @Nullable String lineOf(Class<?> design, String hook, String change) {
         String path = change.substring(0, change.indexOf(": "));
-        FieldWrites search = new FieldWrites(design, Set.copyOf(List.of(path.replaceAll("[\\[{].*?[]}]", "").split("\\."))));
+        FieldWrites search = new FieldWrites(
+                design, Set.copyOf(List.of(path.replaceAll("[\\[{].*?[]}]", "").split("\\."))));
         search.visit(design, hook);
         List<Write> candidates = List.copyOf(search.writes);
         if (candidates.size() > 1) {
             boolean isRemoval = change.endsWith("-> none");
-            candidates = candidates.stream().filter(write -> write.removes == isRemoval).toList();
+            candidates = candidates.stream()
+                    .filter(write -> write.removes == isRemoval)
+                    .toList();
         }
         return candidates.size() == 1 ? candidates.get(0).place : null;
     }
@@ -94,7 +98,8 @@ public final class FieldWrites {
 
     private @Nullable Class<?> usersClass(String internalName) {
         try {
-            Class<?> type = Class.forName(internalName.replace('/', '.'), /* initialize= */ false, design.getClassLoader());
+            Class<?> type =
+                    Class.forName(internalName.replace('/', '.'), /* initialize= */ false, design.getClassLoader());
             return CodePlace.isUsers(type, design) ? type : null;
         } catch (ClassNotFoundException | LinkageError e) {
             // A class that cannot be loaded has not run.

@@ -1,7 +1,5 @@
 package dev.pagetwin.checker.model.design.trace;
 
-import java.util.function.IntSupplier;
-
 import dev.pagetwin.checker.model.design.inspect.FieldValues;
 import dev.pagetwin.checker.model.twin.StepListener;
 import dev.pagetwin.impl.arch.ArchHooks;
@@ -20,6 +18,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.function.IntSupplier;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
@@ -164,7 +163,8 @@ public final class HookRecorder implements StepListener {
                         ending.threw(),
                         List.copyOf(services),
                         unrecorded,
- changes, inStep ? loggedEvents.getAsInt() : 0));
+                        changes,
+                        inStep ? loggedEvents.getAsInt() : 0));
         return ending;
     }
 
@@ -211,6 +211,7 @@ public final class HookRecorder implements StepListener {
                 ending.threw(),
                 List.of(),
                 0,
- List.of(), inStep ? loggedEvents.getAsInt() : 0);
+                List.of(),
+                inStep ? loggedEvents.getAsInt() : 0);
     }
 }

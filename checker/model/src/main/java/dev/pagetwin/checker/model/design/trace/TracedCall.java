@@ -24,7 +24,7 @@ public record TracedCall(
         List<TracedCall> services,
         int unrecorded,
         List<String> changes,
- int events) {
+        int events) {
 
     /** Something that another CPU does between two calls. */
     static TracedCall ofOtherCpu(String text) {

@@ -16,7 +16,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 
-/** A hand-written file of model steps. {@code checker/docs/steps.md} describes the format. */
+/** A hand-written file of model steps. {@code checker/docs/run-your-own-steps.md} describes the format. */
 public final class StepFile {
     public static final String ENDING = ".steps";
 
