@@ -163,7 +163,7 @@ class ExportsTest {
                 .as("the random search and the replay")
                 .isEqualTo("2");
         Element failure = (Element) suite.getElementsByTagName("failure").item(0);
-        assertThat(failure.getAttribute("message")).contains(" at step ");
+        assertThat(failure.getAttribute("message")).contains("process A reads tag 0");
         assertThat(failure.getTextContent()).contains("State changes by step");
     }
 
@@ -297,7 +297,7 @@ class ExportsTest {
                 .hasSize(1)
                 .first()
                 .asString()
-                .startsWith(BUG + " diverges at step 4: ");
+                .startsWith(BUG + ": process A reads wrong tags");
         assertThat(CliRun.of("show", file).out()).doesNotContain("\u001b");
     }
 
