@@ -43,6 +43,8 @@ final class InferredBounds {
         for (WrittenStep step : steps) {
             inferred.includeGiven(step);
         }
+        // Frames boot with the highest tag. If the steps stored that too, a stale tag would pass for the stored one.
+        inferred.atLeast("tags", Math.min(inferred.sizes.getOrDefault("tags", 2) + 1, LARGEST.tags()));
         inferred.includeSetting(settings, "cont", 1024);
         if (inferred.sizes.containsKey("order")) {
             // A smaller folio would fill no contpte block.
