@@ -139,7 +139,7 @@ class CommandsTest {
         };
         CliRun result = CliRun.of(args);
         assertThat(result.code()).isEqualTo(ExitCode.FAIL);
-        assertThat(result.out()).contains("against the specification", "State changes by step", "[spec ");
+        assertThat(result.out()).contains("against the specification", "FAIL: process A reads tag 0", "to replay: ");
         Path file = onlyFile(temp);
         String name = String.valueOf(file.getFileName());
         assertThat(name).matches("forgetful-design-[a-z-]+-\\p{XDigit}{8}\\.cex");
@@ -149,7 +149,8 @@ class CommandsTest {
         assertThat(onlyFile(temp)).hasContent(text);
         assertThat(CliRun.of("replay", file, "--design", design).code()).isEqualTo(ExitCode.FAIL);
         assertThat(CliRun.of("show", file).out())
-                .contains("It diverges at step ", "Shown as recorded, not replayed: found design forgetful-design")
+                .contains(
+                        " breaks ProgramReadsItsTags", "Shown as recorded, not replayed: found design forgetful-design")
                 .doesNotContain("On replay, ");
     }
 
@@ -191,7 +192,7 @@ class CommandsTest {
         CliRun result = CliRun.of("replay", smallCorpus, "--verbose");
         assertThat(result.code()).isEqualTo(ExitCode.PASS);
         assertThat(result.err()).isEmpty();
-        assertThat(result.out().lines().filter(line -> line.startsWith("  REPRODUCED: at step ")))
+        assertThat(result.out().lines().filter(line -> line.startsWith("  REPRODUCED: ")))
                 .hasSameSizeAs(FAST);
         assertThat(json(CliRun.of("replay", smallCorpus, "--json")).getAsJsonArray("tests"))
                 .hasSize(FAST.size());
@@ -202,7 +203,7 @@ class CommandsTest {
         CliRun result = CliRun.of("show", FAST.get(0));
         assertThat(result)
                 .isEqualTo(CliRun.of("show", SeededBugs.named(FAST.get(0)).file()));
-        assertThat(result.out()).contains("A a process; v0 a virtual page; p0 a page frame; s0 a swap slot");
+        assertThat(result.out()).contains("A is a process; v0 is a virtual page; p0 is a page frame");
     }
 
     @Test
@@ -279,7 +280,7 @@ class CommandsTest {
                     .contains(
                             file.getParent().endsWith("syscalls")
                                     ? List.of("Legend:")
-                                    : List.of("Steps", "State changes"))
+                                    : List.of("\n> ", "State changes"))
                     .doesNotContain("\u001b");
             assertThat(result.out().contains("On replay, "))
                     .isEqualTo(file.getParent().endsWith("fixed"));

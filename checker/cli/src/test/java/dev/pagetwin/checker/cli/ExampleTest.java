@@ -71,7 +71,7 @@ class ExampleTest {
 
     /** The design has several bugs, and a random seed may find any of them. */
     private static void assertThatItsCommandReplays(String failure) {
-        assertThat(failure).startsWith("ByAddress ").contains("State changes by step");
+        assertThat(failure).startsWith("ByAddress: ").contains("\n> ");
         String command = failure.split("to replay: ")[1].lines().findFirst().orElseThrow();
         // The launcher would build the jar. ArchiveIT pastes such a line into a shell.
         String launcher = command.split(" replay ")[0];
@@ -86,7 +86,8 @@ class ExampleTest {
                 .isAbsolute();
         CliRun replayed = CliRun.of(words.toArray());
         assertThat(replayed.code()).as("%s", replayed).isEqualTo(ExitCode.FAIL);
-        assertThat(replayed.words()).contains(failure.replaceFirst("(?s).*?(at step \\d+).*", "$1:"), "to open: ");
+        assertThat(replayed.words())
+                .contains(failure.replaceFirst("(?s).*?(step \\d+ breaks \\w+).*", "$1"), "to open");
     }
 
     @Test
@@ -117,7 +118,7 @@ class ExampleTest {
         Path file = CexFiles.below(temp).get(0);
         assertThat(List.of(run, CliRun.of("replay", file, "--design", "example.ByAddress", "--classpath", classes)))
                 .allSatisfy(report -> assertThat(report.words())
-                        .containsOnlyOnce("at step 6")
+                        .containsOnlyOnce("step 6 breaks")
                         .contains("ByAddress.java:", "oldPte=[swap s0 exclusive]) not implemented"));
     }
 
@@ -169,7 +170,7 @@ class ExampleTest {
         assertThat(Jqwik.run(WithFewSlots.class, "randomRunsAgree", temp).failure())
                 .isNull();
         assertThat(Jqwik.run(WithFewSlots.class, "searchAgrees", temp).failure())
-                .contains("FewSlots crashes", "to replay: ");
+                .contains("goes wrong: FewSlots.java", "to replay: ");
     }
 
     @PropertyDefaults(tries = 20)

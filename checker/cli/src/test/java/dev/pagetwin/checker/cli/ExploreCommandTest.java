@@ -63,7 +63,7 @@ class ExploreCommandTest {
         assertThat(result.code()).isEqualTo(ExitCode.FAIL);
         Path file = temp.resolve("fork-keeps-write.cex");
         assertThat(Counterexamples.load(file).minimal().text()).isEqualTo("4 steps, shortest possible");
-        assertThat(result.out()).containsOnlyOnce("diverges at step 4").contains("FAIL: swap+fork in 4 steps");
+        assertThat(result.out()).containsOnlyOnce("> 4  ").contains("FAIL: swap+fork in 4 steps");
         assertThat(CliRun.of("replay", file).code()).isEqualTo(ExitCode.PASS);
         String text = Files.readString(file);
         CliRun proven = CliRun.of("shrink", "--exhaustive", file);

@@ -164,7 +164,7 @@ class ExportsTest {
                 .isEqualTo("2");
         Element failure = (Element) suite.getElementsByTagName("failure").item(0);
         assertThat(failure.getAttribute("message")).contains("process A reads tag 0");
-        assertThat(failure.getTextContent()).contains("State changes by step");
+        assertThat(failure.getTextContent()).contains("to replay: ");
     }
 
     // ---- reports for build servers

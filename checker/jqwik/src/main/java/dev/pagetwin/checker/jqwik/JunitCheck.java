@@ -18,7 +18,10 @@ import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.UnshrunkFailure;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
@@ -29,6 +32,7 @@ final class JunitCheck implements FailureWriter {
     private final String name;
     private final Path reports;
     private final List<String> errors = new ArrayList<>();
+    private final Set<String> testsWithFiles = new HashSet<>();
 
     /** @param name the test's method, for the line of its verdict */
     JunitCheck(String name, Path reports) {
@@ -66,6 +70,7 @@ final class JunitCheck implements FailureWriter {
     public TestResult write(Counterexample cex, Design design, List<String> notes) {
         List<String> lines = new ArrayList<>(FailureReport.write(cex, design, reports));
         lines.addAll(notes);
+        testsWithFiles.add(cex.id());
         return Failures.of(cex).withDetail(String.join("\n", lines));
     }
 
@@ -101,12 +106,16 @@ final class JunitCheck implements FailureWriter {
         System.out.println("pagetwin: PASS: " + test + ": " + conclusion);
     }
 
-    /** The message begins with the first failure and its steps. Those of the others are in the cause, which is printed only once. */
+    /** The message has the first failure, or the first that has a counterexample, with its steps. Those of the others are in the cause, which is printed only once. */
     private AssertionError errorOf(RunResult result) {
         List<String> message = new ArrayList<>();
         List<String> details = new ArrayList<>();
+        TestResult first = result.tests().stream()
+                .filter(TestResult::isNewFailure)
+                .min(Comparator.comparing(test -> !testsWithFiles.contains(test.name())))
+                .orElse(null);
         for (TestResult test : result.tests()) {
-            if (test.isNewFailure() && message.isEmpty()) {
+            if (test.equals(first)) {
                 message.add(test.text());
                 test.detail().lines().forEach(message::add);
                 message.add("in " + test.name());

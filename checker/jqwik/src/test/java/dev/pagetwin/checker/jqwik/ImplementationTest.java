@@ -56,7 +56,7 @@ class ImplementationTest {
             step mmap mm=A va=v0 len=4 prot=rw mte=yes
             step large.fault mm=A va=v0 order=2 page=p0
             step mremap mm=A va=v2 len=2 size=2 to=v4
-            mremap.move-pte mm=A table=ok
+            mremap.move-pte mm=A
             """)
     void findsContpteBlockBrokenAfterMremap(@ForAll("mremapBug") ActionChain<Twin> chain) {
         chain.run();

@@ -132,9 +132,8 @@ class LockstepChainsTest {
         Jqwik.Result result = run(buggy(PRESET + "@linux-6.12"));
         assertThat(result.report()).as("jqwik does not print the failure again").isEmpty();
         assertThat(result.failure())
-                .contains(
-                        "jqwik's chain, in ", " mmap mm=A", "State changes by step", "seed = \"-7000000000000000001\"");
-        assertThat(result.message()).contains(" replay " + file()).doesNotContain("State changes");
+                .contains("jqwik's chain, in ", " mmap mm=A", "step 4 breaks", "seed = \"-7000000000000000001\"");
+        assertThat(result.message()).contains(" replay " + file()).doesNotContain("jqwik's chain");
         CexFile file = Counterexamples.read(file());
         assertThat(file.counterexample().bug()).isEqualTo(BUG);
         assertThat(file.counterexample().steps()).hasSize(SeededBugs.named(BUG).shortest());
@@ -318,7 +317,8 @@ class LockstepChainsTest {
         List<Op> known = Counterexamples.load(SeededBugs.named(BUG).file()).ops();
         Action<Twin> allSteps =
                 Action.just(Transformer.mutate("my steps", twin -> known.forEach(new LiveRun(twin)::take)));
-        assertThat(run(buggy(PRESET).withAction(1_000, allSteps)).failure()).containsPattern(":\\R  my steps\\R\\R");
+        assertThat(run(buggy(PRESET).withAction(1_000, allSteps)).failure())
+                .containsPattern(":\\R  my steps\\RThe steps");
         assertThat(Counterexamples.load(file()).ops()).hasSameSizeAs(known);
     }
 
@@ -405,7 +405,7 @@ class LockstepChainsTest {
     @Test
     void aFailureIsShownEvenIfItsFileCannotBeWritten() throws Exception {
         Files.createFile(temp.resolve("out"));
-        assertThat(run(buggy(PRESET)).failure()).contains("at step", "cannot write to", "mmap");
+        assertThat(run(buggy(PRESET)).failure()).contains("step 4 breaks", "cannot write to", "mmap");
     }
 
     @Test

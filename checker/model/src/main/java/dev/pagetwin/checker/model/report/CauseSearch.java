@@ -99,10 +99,12 @@ final class CauseSearch {
             return Optional.empty();
         }
         String place = where.replaceFirst("(, in |: ).*", "");
-        String evidence = where.startsWith(place + ", in ")
-                ? where.substring(place.length() + 2).replaceFirst(": .*", "")
-                : "where it was stopped";
-        return Optional.of(new SourceToOpen(place, evidence, /* isGuess= */ false, List.of()));
+        if (!where.startsWith(place + ", in ")) {
+            // An endless loop is stopped wherever it happens to be, perhaps in a method that it calls.
+            return Optional.of(new SourceToOpen(place, "where it was stopped", /* isGuess= */ true, List.of()));
+        }
+        String method = where.substring(place.length() + 2).replaceFirst(": .*", "");
+        return Optional.of(new SourceToOpen(place, method, /* isGuess= */ false, List.of()));
     }
 
     /** Hardware has marked a PTE during the failing step. The mark is most likely lost by the design's next write of a PTE. */
@@ -182,9 +184,9 @@ final class CauseSearch {
     private Optional<SourceToOpen> writeOfLeakedField() {
         for (Hook hook : hooks) {
             for (String change : hook.call.changes()) {
-                String field = fieldOf(change);
+                String field = TracedCall.fieldOf(change);
                 if (failure.differences().stream().anyMatch(leak -> isLeak(leak) && names(leak.impl(), field))) {
-                    return Optional.of(fieldWrite(hook, change));
+                    return Optional.of(fieldWrite(hook, change, /* isGuess= */ false));
                 }
             }
         }
@@ -222,12 +224,10 @@ final class CauseSearch {
             return Optional.empty();
         }
         for (Hook hook : ofFailingStep()) {
-            String change = lastOf(hook.call.changes(), this::hasNumberOfWrongObject);
-            if (change == null) {
-                change = lastOf(hook.call.changes(), any -> true);
-            }
-            if (change != null) {
-                return Optional.of(fieldWrite(hook, change));
+            Optional<SourceToOpen> write =
+                    likeliestWrite(hook, this::hasNumberOfWrongObject).or(() -> likeliestWrite(hook, any -> true));
+            if (write.isPresent()) {
+                return write;
             }
         }
         return Optional.empty();
@@ -250,7 +250,7 @@ final class CauseSearch {
     }
 
     private boolean hasNumberOfWrongObject(String change) {
-        return NUMBER.matcher(fieldOf(change))
+        return NUMBER.matcher(TracedCall.fieldOf(change))
                 .results()
                 .anyMatch(number ->
                         wrongObjects.stream().anyMatch(id -> id.substring(1).equals(number.group())));
@@ -265,9 +265,9 @@ final class CauseSearch {
         Hook given = null;
         for (Hook hook : hooks) {
             boolean hasSlot = isAboutWrongObject(hook.call);
-            String change = lastOf(hook.call.changes(), field -> hasSlot || hasNumberOfWrongObject(field));
-            if (change != null) {
-                return Optional.of(fieldWrite(hook, change));
+            Optional<SourceToOpen> write = likeliestWrite(hook, change -> hasSlot || hasNumberOfWrongObject(change));
+            if (write.isPresent()) {
+                return write;
             }
             if (given == null && hasSlot && hook.call.byUser()) {
                 given = hook;
@@ -307,27 +307,41 @@ final class CauseSearch {
                         hooks.indexOf(hook)));
     }
 
-    private SourceToOpen fieldWrite(Hook hook, String change) {
+    /** Of a hook's changes, those that hold bytes are the tags, and the others bookkeeping. With several left, the last is a guess. */
+    private Optional<SourceToOpen> likeliestWrite(Hook hook, Predicate<String> wanted) {
+        List<String> changes = hook.call.changes().stream().filter(wanted).toList();
+        List<String> ofTags =
+                changes.stream().filter(change -> change.contains(" bytes ")).toList();
+        List<String> likely = ofTags.isEmpty() ? changes : ofTags;
+        return likely.isEmpty()
+                ? Optional.empty()
+                : Optional.of(fieldWrite(hook, likely.get(likely.size() - 1), likely.size() > 1));
+    }
+
+    private SourceToOpen fieldWrite(Hook hook, String change, boolean isGuess) {
+        String field = TracedCall.fieldOf(change);
         String line = FieldWrites.lineOf(design, hook.call.name(), change);
-        String evidence =
-                (line == null ? "" : "where ") + hook.name() + " wrote " + fieldOf(change) + " in step " + hook.step;
-        String place = line == null ? hook.call.place() : line;
-        if (line == null && !hook.call.byUser()) {
-            place = FailureAdvice.fileOf(design);
-            evidence = "whose inherited " + evidence;
+        String write = hook.name() + " wrote " + field + " in step " + hook.step;
+        int laterHooks = hooks.indexOf(hook);
+        if (line != null) {
+            return new SourceToOpen(line, "where " + write, isGuess, idleAmongLast(laterHooks, line, field));
         }
-        return new SourceToOpen(place, evidence, /* isGuess= */ false, idleAmongLast(hooks.indexOf(hook), place));
+        String place = hook.call.byUser() ? hook.call.place() : FailureAdvice.fileOf(design);
+        String evidence = (hook.call.byUser() ? "whose " : "whose inherited ") + write;
+        return new SourceToOpen(place, evidence, /* isGuess= */ true, idleAmongLast(laterHooks, place, field));
     }
 
     private SourceToOpen guess(String place, String evidence, int laterHooks) {
-        return new SourceToOpen(place, evidence, /* isGuess= */ true, idleAmongLast(laterHooks, place));
+        return new SourceToOpen(place, evidence, /* isGuess= */ true, idleAmongLast(laterHooks, place, ""));
     }
 
     /**
      * The hooks among the last so many that wrote nothing, and then those that the design lacks. Most hooks are optional, so a missing
      * one counts only for a leak, or if the design has no part in the failing step.
+     *
+     * @param field the field that has leaked or is wrong, or empty. A hook of the failing step that changed only others counts too
      */
-    private List<String> idleAmongLast(int count, String besidesPlace) {
+    private List<String> idleAmongLast(int count, String besidesPlace, String field) {
         boolean mayLackHook = isLeak(failure) || ofFailingStep().stream().noneMatch(hook -> hook.call.byUser());
         Map<String, String> idle = new LinkedHashMap<>();
         Map<String, String> missing = new LinkedHashMap<>();
@@ -341,11 +355,22 @@ final class CauseSearch {
                     && !isPteRead(hook)
                     && !hook.call.place().equals(besidesPlace)) {
                 idle.put(hook.name(), hook.call.place() + ", " + hook.name() + ", which wrote nothing " + when);
+            } else if (hook.call.byUser() && hook.step >= failure.step() && changesOnlyOthers(hook, field)) {
+                idle.put(
+                        hook.name(),
+                        hook.call.place() + ", " + hook.name() + ", which left " + field + " alone " + when);
             }
         }
         return Stream.concat(idle.values().stream(), missing.values().stream())
                 .limit(IDLE_HOOKS_SHOWN)
                 .toList();
+    }
+
+    private static boolean changesOnlyOthers(Hook hook, String field) {
+        List<String> changes = hook.call.changes();
+        return !field.isEmpty()
+                && !changes.isEmpty()
+                && changes.stream().map(TracedCall::fieldOf).noneMatch(field::equals);
     }
 
     private static boolean isPteRead(Hook hook) {
@@ -354,11 +379,6 @@ final class CauseSearch {
 
     private List<Hook> ofFailingStep() {
         return hooks.stream().filter(hook -> hook.step >= failure.step()).toList();
-    }
-
-    /** The field of a change such as {@code saved[3]: none -> bytes 07}. */
-    private static String fieldOf(String change) {
-        return change.substring(0, change.indexOf(": "));
     }
 
     private static Stream<String> idsIn(String text) {

@@ -89,10 +89,16 @@ public final class CexText {
         differences.stream()
                 .limit(DIFFERENCES_SHOWN)
                 .map(Difference::brief)
-                .forEach(d -> lines.addAll(hanging(d.path() + ": found " + d.impl() + ", expected " + d.spec())));
+                .forEach(d -> lines.addAll(hanging(describe(d))));
         if (differences.size() > DIFFERENCES_SHOWN) {
             lines.add("... " + Phrases.count(differences.size() - DIFFERENCES_SHOWN, "more difference"));
         }
+    }
+
+    private static String describe(Difference difference) {
+        boolean isContext = difference.path().startsWith("earlier lock order");
+        return difference.path() + ": "
+                + (isContext ? difference.impl() : "found " + difference.impl() + ", expected " + difference.spec());
     }
 
     private static List<String> hanging(String text) {

@@ -20,7 +20,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 /** Says in one sentence what a failure means for the program, such as "process A reads tag 0 at v0, but stored 1". */
 public final class FailureSentence {
     private static final Pattern WRONG_READ = Pattern.compile("([A-Z]) reads wrong (tags|data) at (v[0-9]+)");
-    private static final Pattern LEAKED_FIELD = Pattern.compile("saved tags leak: (\\S+)");
+    private static final Pattern LEAKED_FIELD = Pattern.compile("saved tags leak: ([\\w.]+(?:[\\[{].*)?)");
+    private static final String LEAK = "saved tags leak: ";
     private static final Pattern PROCESS = Pattern.compile("\\b[A-Z]\\b");
     private static final Pattern DIGITS = Pattern.compile("[0-9a-f]+");
 
@@ -40,14 +41,15 @@ public final class FailureSentence {
         }
         String call = Ops.kindOf(last.op()).name();
         if (failure.differences().isEmpty()) {
-            String rule =
-                    CexText.sentences(cex).values().stream().findFirst().orElse(String.join(", ", failure.broken()));
-            return call + " breaks a rule: " + rule.replaceFirst("\\.$", "");
+            return CexText.sentences(cex).values().stream()
+                    .findFirst()
+                    .map(rule -> call + " breaks a rule: " + rule.replaceFirst("\\.$", ""))
+                    .orElse(call + " breaks the design's invariant or promise " + String.join(", ", failure.broken()));
         }
         Difference first = failure.differences().get(0);
         String problem = Objects.requireNonNullElse(Thrown.where(failure), first.impl());
         return switch (failure.failure()) {
-            case CRASH -> call + " does not complete: " + problem;
+            case CRASH -> call + " goes wrong: " + problem;
             case REPRESENTATION -> call + " corrupts the kernel's state: " + problem;
             case PROGRESS -> "after " + call + ", the kernel cannot finish its work: " + problem;
             case DIVERGENCE, INVARIANT ->
@@ -85,9 +87,14 @@ public final class FailureSentence {
             }
         }
         Matcher leak = LEAKED_FIELD.matcher(words);
-        return leak.matches()
-                ? "saved tags leak: no page needs " + leak.group(1) + " any more, but it is not freed"
-                : PROCESS.matcher(words).replaceFirst("process $0");
+        if (leak.matches()) {
+            return LEAK + "no page needs " + leak.group(1) + " any more, but it is not freed";
+        }
+        if (words.startsWith(LEAK + "block ")) {
+            return "tag storage leaks: " + words.substring(LEAK.length());
+        }
+        // The name of a leak is the design's, and may have any capital letter.
+        return words.startsWith(LEAK) ? words : PROCESS.matcher(words).replaceFirst("process $0");
     }
 
     /** Returns null unless the differences leave no doubt about the page that the process reads. */

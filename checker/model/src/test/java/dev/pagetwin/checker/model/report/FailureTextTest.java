@@ -7,6 +7,7 @@ import dev.pagetwin.checker.model.bug.SeededBugs;
 import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.cex.Counterexamples;
 import dev.pagetwin.checker.model.explain.Hunt;
+import dev.pagetwin.checker.model.twin.Harm;
 import dev.pagetwin.checker.model.twin.StepGroups;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.preset.Presets;
@@ -36,6 +37,20 @@ class FailureTextTest {
             """)
     void theFirstSentenceIsAboutTheProgram(String bug, String sentence) throws Exception {
         assertThat(FailureSentence.of(committed(bug))).isEqualTo(sentence);
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            m[Key(a=0, b=1)]             | saved tags leak: no page needs m[Key(a=0, b=1)] any more, but it is not freed
+            one of l = E(slot=0)         | saved tags leak: one of l = E(slot=0)
+            block p2, which holds no tag | tag storage leaks: block p2, which holds no tag
+            """)
+    void aLeakKeepsTheDesignsOwnWords(String leaked, String sentence) throws Exception {
+        Counterexample.End end =
+                new Counterexample.End(List.of(), new Harm("NoLeakedTagStorage", "saved tags leak: " + leaked));
+
+        assertThat(FailureSentence.of(committed("adi-zap-leaks-tags").withEnd(end)))
+                .isEqualTo(sentence);
     }
 
     @Test

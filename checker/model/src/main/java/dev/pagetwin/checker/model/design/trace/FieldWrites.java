@@ -40,7 +40,7 @@ public final class FieldWrites {
      * @return the file and line, or null unless exactly one line can have made the change
      */
     public static @Nullable String lineOf(Class<?> design, String hook, String change) {
-        String path = change.substring(0, change.indexOf(": "));
+        String path = TracedCall.fieldOf(change);
         FieldWrites search = new FieldWrites(
                 design, Set.copyOf(List.of(path.replaceAll("[\\[{].*?[]}]", "").split("\\."))));
         search.visit(design, hook);

@@ -37,6 +37,23 @@ public record TracedCall(
         return place.equals(CodePlace.NOT_IMPLEMENTED.text());
     }
 
+    /** The field of one of the {@link #changes}: {@code saved[3]} for {@code saved[3]: none -> bytes 07}. A key may hold any text. */
+    public static String fieldOf(String change) {
+        int depth = 0;
+        for (int i = 0; i < change.length(); i++) {
+            if (depth == 0 && change.startsWith(": ", i)) {
+                return change.substring(0, i);
+            }
+            char c = change.charAt(i);
+            if (c == '[' || c == '{') {
+                depth++;
+            } else if (c == ']' || c == '}') {
+                depth--;
+            }
+        }
+        return change.substring(0, change.indexOf(": "));
+    }
+
     /** Whether the method is void. A missing hook with a result has a default that answers for it. */
     public boolean returnsNothing() {
         return text.endsWith(")");
