@@ -103,7 +103,7 @@ class RunStepsTest {
     @Test
     void writesACounterexampleThatReplays(@TempDir Path directory) {
         expect(ExitCode.FAIL, "FAIL", CliRun.of("run", EXAMPLE, "--design", "adi", "--out", directory));
-        expect(ExitCode.FAIL, "at step", CliRun.of("replay", directory, "--design", "adi"));
+        expect(ExitCode.FAIL, "breaks NoLeakedTagStorage", CliRun.of("replay", directory, "--design", "adi"));
     }
 
     @Test

@@ -131,7 +131,7 @@ class TargetOptionsTest {
                 "--out",
                 temp);
         assertThat(result.code()).isEqualTo(ExitCode.FAIL);
-        assertThat(result.words()).contains("fails 1 replayed counterexample", "0 random steps");
+        assertThat(result.words()).contains("fails 1 replayed counterexample").doesNotContain("random steps");
     }
 
     @Test

@@ -115,7 +115,7 @@ final class JunitCheck implements FailureWriter {
                 .min(Comparator.comparing(test -> !testsWithFiles.contains(test.name())))
                 .orElse(null);
         for (TestResult test : result.tests()) {
-            if (test.equals(first)) {
+            if (first != null && test.equals(first)) {
                 message.add(test.text());
                 test.detail().lines().forEach(message::add);
                 message.add("in " + test.name());

@@ -30,7 +30,7 @@ class SpecPagesTest {
     @Test
     void theManualsDiagramIsCurrent() throws IOException {
         String page = Files.readString(ROOT.resolve(SpecMarkdown.PAGE));
-        String damaged = page.replace("flowchart", "stale");
+        String damaged = page.replace("tags_in_page", "stale");
         assertThat(page)
                 .as("%s is stale; run checker/pagetwin spec --update", SpecMarkdown.PAGE)
                 .isNotEqualTo(damaged)

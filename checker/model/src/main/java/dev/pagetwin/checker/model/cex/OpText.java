@@ -28,7 +28,7 @@ public final class OpText {
     private static boolean isUneventful(OpKind.Arg arg, Op op) {
         Object value = arg.of(op);
         boolean injectsRace = arg.name().equals("busy") || arg.name().equals("races");
-        return Op.Alloc.OK.equals(value) || injectsRace && Boolean.FALSE.equals(value);
+        return value instanceof Op.Alloc alloc && !alloc.injects() || injectsRace && Boolean.FALSE.equals(value);
     }
 
     /** The arguments alone. */

@@ -225,7 +225,7 @@ final class CauseSearch {
         }
         for (Hook hook : ofFailingStep()) {
             Optional<SourceToOpen> write =
-                    likeliestWrite(hook, this::hasNumberOfWrongObject).or(() -> likeliestWrite(hook, any -> true));
+                    likeliestWrite(hook, this::hasNumberOfWrongObject).or(() -> likeliestWrite(hook, change -> true));
             if (write.isPresent()) {
                 return write;
             }
@@ -307,7 +307,7 @@ final class CauseSearch {
                         hooks.indexOf(hook)));
     }
 
-    /** Of a hook's changes, those that hold bytes are the tags, and the others bookkeeping. With several left, the last is a guess. */
+    /** Chooses among a hook's changes. One that holds bytes has the tags, and the others are bookkeeping. With several left, the last is a guess. */
     private Optional<SourceToOpen> likeliestWrite(Hook hook, Predicate<String> wanted) {
         List<String> changes = hook.call.changes().stream().filter(wanted).toList();
         List<String> ofTags =

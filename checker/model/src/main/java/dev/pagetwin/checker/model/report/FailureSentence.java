@@ -81,7 +81,7 @@ public final class FailureSentence {
         String words = end.harm().words();
         Matcher read = WRONG_READ.matcher(words);
         if (read.matches() && end.steps().isEmpty()) {
-            String withValues = withValues(read.group(1), read.group(2), read.group(3), failure.differences());
+            String withValues = withValues(read, failure.differences());
             if (withValues != null) {
                 return withValues;
             }
@@ -98,7 +98,10 @@ public final class FailureSentence {
     }
 
     /** Returns null unless the differences leave no doubt about the page that the process reads. */
-    private static @Nullable String withValues(String process, String field, String va, List<Difference> differences) {
+    private static @Nullable String withValues(Matcher read, List<Difference> differences) {
+        String process = String.valueOf(read.group(1));
+        String field = String.valueOf(read.group(2));
+        String va = String.valueOf(read.group(3));
         List<Difference> pages = differences.stream()
                 .filter(difference -> difference.path().matches("page p[0-9]+ / " + field))
                 .toList();

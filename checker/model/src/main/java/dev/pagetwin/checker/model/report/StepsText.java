@@ -104,9 +104,12 @@ public final class StepsText {
             prefix = call.remove(call.size() - 1);
         }
         lines.addAll(call);
-        lines.addAll(Wrap.words(
-                CexText.pad(prefix, meaningColumn),
-                OpText.phrase(steps.get(number - 1).op())));
+        lines.addAll(Wrap.words(CexText.pad(prefix, meaningColumn), meaning(steps.get(number - 1))));
+    }
+
+    private static String meaning(Counterexample.Step step) {
+        boolean hasSucceeded = !(step.result() instanceof Result.Failed || step.result() instanceof Result.Rejected);
+        return (hasSucceeded ? "" : "tried: ") + OpText.phrase(step.op());
     }
 
     private String margin(int number) {

@@ -78,7 +78,10 @@ class FailureTextTest {
     void aCallThatGoesOnAfterAnotherSaysSo() throws Exception {
         assertThat(steps(committed("adi-failed-unmap-leaks-tags")))
                 .containsSubsequence(
-                        "4  pin", "reclaim, from step 3, goes on:", "> 5    reclaim.unmap mm=A va=v0 = failed EBUSY");
+                        "4  pin",
+                        "reclaim, from step 3, goes on:",
+                        "> 5    reclaim.unmap mm=A va=v0 = failed EBUSY",
+                        "tried: v0 of A");
     }
 
     @Test

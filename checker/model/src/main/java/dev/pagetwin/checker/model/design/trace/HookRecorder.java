@@ -123,8 +123,8 @@ public final class HookRecorder implements StepListener {
                 .filter(kind -> kind.isInstance(design))
                 .toArray(Class<?>[]::new);
         return (DesignHooks) Invocation.proxy(kinds, call -> {
-            if (call.name().equals("attach") && call.arguments()[0] != null) {
-                Object env = call.arguments()[0];
+            Object env = call.name().equals("attach") ? call.arguments()[0] : null;
+            if (env != null) {
                 Object recordedEnv = Invocation.proxy(
                         call.method().getParameterTypes(), service -> callService(design, env, service));
                 attached.accept(recordedEnv);
