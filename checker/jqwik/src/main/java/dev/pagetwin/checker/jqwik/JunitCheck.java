@@ -21,6 +21,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.function.Predicate;
@@ -106,7 +107,7 @@ final class JunitCheck implements FailureWriter {
         System.out.println("pagetwin: PASS: " + test + ": " + conclusion);
     }
 
-    /** The message has the first failure, or the first that has a counterexample, with its steps. Those of the others are in the cause, which is printed only once. */
+    /** The message has the first failure, or the first that has a counterexample, with its steps. The steps of the others are in the cause, which is printed only once. */
     private AssertionError errorOf(RunResult result) {
         List<String> message = new ArrayList<>();
         List<String> details = new ArrayList<>();
@@ -115,7 +116,7 @@ final class JunitCheck implements FailureWriter {
                 .min(Comparator.comparing(test -> !testsWithFiles.contains(test.name())))
                 .orElse(null);
         for (TestResult test : result.tests()) {
-            if (first != null && test.equals(first)) {
+            if (Objects.equals(test, first)) {
                 message.add(test.text());
                 test.detail().lines().forEach(message::add);
                 message.add("in " + test.name());
@@ -125,7 +126,9 @@ final class JunitCheck implements FailureWriter {
             }
         }
         message.add(result.lastLine());
-        result.tests().stream().filter(test -> test.isInconclusive()).forEach(test -> message.add(headline(test)));
+        result.tests().stream()
+                .filter(test -> test.isInconclusive() || test.isNewFailure() && !Objects.equals(test, first))
+                .forEach(test -> message.add(headline(test)));
         details.addAll(result.summary());
         return DetailedFailure.error(message, details);
     }
