@@ -2,7 +2,7 @@ package dev.pagetwin.spec.invariant;
 
 import dev.pagetwin.spec.KernelCheck;
 import dev.pagetwin.spec.id.SlotState;
-import dev.pagetwin.spec.invariant.Invariant.Trait;
+import dev.pagetwin.spec.invariant.Invariant.Attribute;
 import dev.pagetwin.spec.state.Content;
 import dev.pagetwin.spec.state.Folio;
 import dev.pagetwin.spec.state.Page;
@@ -15,7 +15,7 @@ final class ContentInvariants {
             Invariant.named("ProgramReadsItsData")
                     .says("A load through a present PTE returns the data last stored.")
                     .harm("{0} reads wrong data at {1}")
-                    .with(Trait.SHOWS_AS_WRONG_READ)
+                    .with(Attribute.SHOWS_AS_WRONG_READ)
                     .onKernels(KernelCheck.PAGE_TABLES)
                     .checkedBy((m, accounting, checks) -> PteWalker.present(
                             m,
@@ -26,7 +26,7 @@ final class ContentInvariants {
             Invariant.named("ProgramReadsItsTags")
                     .says("A tag load through an accessible tagged PTE returns the tags last stored.")
                     .harm("{0} reads wrong tags at {1}")
-                    .with(Trait.SHOWS_AS_WRONG_READ)
+                    .with(Attribute.SHOWS_AS_WRONG_READ)
                     .onKernels(KernelCheck.PAGE_TABLES)
                     .checkedBy((m, accounting, checks) -> {
                         PteWalker.present(m, (mm, va, entry, stored) -> {
@@ -66,7 +66,7 @@ final class ContentInvariants {
             Invariant.named("NoLostData")
                     .says("Swap entries, migration entries and shmem preserve the data last stored.")
                     .harm("the data that {0} stored at {1} is lost")
-                    .with(Trait.SHOWS_AS_WRONG_READ)
+                    .with(Attribute.SHOWS_AS_WRONG_READ)
                     .onKernels(KernelCheck.PAGE_TABLES)
                     .checkedBy((m, accounting, checks) -> PteWalker.nonPresent(
                             m, (mm, va, restored, stored) -> checks.expect(restored.data() == stored.data(), mm, va))),
@@ -75,7 +75,7 @@ final class ContentInvariants {
             Invariant.named("NoLostTags")
                     .says("Swap entries, migration entries, shmem and PROT_NONE PTEs preserve the tags last stored.")
                     .harm("the tags that {0} stored at {1} are lost")
-                    .with(Trait.SHOWS_AS_WRONG_READ)
+                    .with(Attribute.SHOWS_AS_WRONG_READ)
                     .onKernels(KernelCheck.PAGE_TABLES)
                     .checkedBy((m, accounting, checks) -> {
                         PteWalker.nonPresent(
@@ -95,7 +95,7 @@ final class ContentInvariants {
             Invariant.named("NoLeakedTagStorage")
                     .says("All saved tags have an owner.")
                     .harm("saved tags leak: {0}")
-                    .with(Trait.SHOWS_AS_LEAK)
+                    .with(Attribute.SHOWS_AS_LEAK)
                     .onKernels(KernelCheck.SAVED_TAGS)
                     .checkedBy((m, accounting, checks) -> {
                         m.tagStore()
@@ -139,7 +139,7 @@ final class ContentInvariants {
             Invariant.named("OnlyLazyFreeIsDiscardable")
                     .says("A page that reclaim may discard is covered by MADV_FREE or is all zero.")
                     .harm("the content that {0} stored at {1} is lost under memory pressure")
-                    .with(Trait.SHOWS_AS_WRONG_READ)
+                    .with(Attribute.SHOWS_AS_WRONG_READ)
                     .onKernels(KernelCheck.READS)
                     .checkedBy((m, accounting, checks) -> {
                         PteWalker.present(m, (mm, va, entry, stored) -> {

@@ -1,7 +1,7 @@
 package dev.pagetwin.spec.invariant;
 
 import dev.pagetwin.spec.KernelCheck;
-import dev.pagetwin.spec.invariant.Invariant.Trait;
+import dev.pagetwin.spec.invariant.Invariant.Attribute;
 import java.util.List;
 
 /** The kernel's counters match what they count. */
@@ -10,7 +10,7 @@ final class CountInvariants {
             // The count in swap_map must match the swap entries.
             Invariant.named("SwapCountMatchesEntries")
                     .says("A slot's swap count is the number of its swap entries, including shmem's.")
-                    .with(Trait.COUNTS_HOLDERS, Trait.SHOWS_AS_LEAK)
+                    .with(Attribute.COUNTS_HOLDERS, Attribute.SHOWS_AS_LEAK)
                     .onKernels(KernelCheck.SWAP_SLOTS)
                     .checkedBy((m, accounting, checks) -> m.slots()
                             .forEach((id, slot) ->
@@ -20,7 +20,7 @@ final class CountInvariants {
             Invariant.named("MapcountMatchesMappings")
                     .says("A page's map count is the number of PTEs that map it.")
                     .risk("page frame {0} is reclaimed too early or never: its map count is wrong")
-                    .with(Trait.COUNTS_HOLDERS)
+                    .with(Attribute.COUNTS_HOLDERS)
                     .onKernels(KernelCheck.PAGES)
                     .checkedBy((m, accounting, checks) -> m.pages()
                             .forEach((page, content) ->
@@ -30,7 +30,7 @@ final class CountInvariants {
             Invariant.named("RefcountMatchesReferences")
                     .says("A page's reference count is the number of its holders.")
                     .risk("page frame {0} is freed while in use")
-                    .with(Trait.COUNTS_HOLDERS, Trait.SHOWS_AS_LEAK)
+                    .with(Attribute.COUNTS_HOLDERS, Attribute.SHOWS_AS_LEAK)
                     .onKernels(KernelCheck.PAGES)
                     .checkedBy((m, accounting, checks) -> m.pages()
                             .forEach((page, content) ->

@@ -16,9 +16,15 @@ import java.util.Set;
  * @param risk like {@code harm}, for damage that has not happened yet but may follow; empty if none
  */
 public record Invariant(
-        String name, String sentence, String harm, String risk, Set<Trait> traits, KernelCheck onKernels, Rule rule) {
+        String name,
+        String sentence,
+        String harm,
+        String risk,
+        Set<Attribute> attributes,
+        KernelCheck onKernels,
+        Rule rule) {
     /** A fact about an invariant that changes how it is tested. */
-    public enum Trait {
+    public enum Attribute {
         /**
          * The rule counts the holders of each page or slot, in quadratic time, and reads nothing that a design may choose. A large
          * state whose mappings and counters are known to be the specification's is judged without such rules.
@@ -67,25 +73,25 @@ public record Invariant(
         return new Builder(name, "", "", "", Set.of());
     }
 
-    record Builder(String name, String sentence, String harm, String risk, Set<Trait> traits) {
+    record Builder(String name, String sentence, String harm, String risk, Set<Attribute> attributes) {
         Builder says(String text) {
-            return new Builder(name, text, harm, risk, traits);
+            return new Builder(name, text, harm, risk, attributes);
         }
 
         Builder harm(String text) {
-            return new Builder(name, sentence, text, risk, traits);
+            return new Builder(name, sentence, text, risk, attributes);
         }
 
         Builder risk(String text) {
-            return new Builder(name, sentence, harm, text, traits);
+            return new Builder(name, sentence, harm, text, attributes);
         }
 
-        Builder with(Trait... values) {
+        Builder with(Attribute... values) {
             return new Builder(name, sentence, harm, risk, Set.of(values));
         }
 
         LastStep onKernels(KernelCheck check) {
-            return rule -> new Invariant(name, sentence, harm, risk, traits, check, rule);
+            return rule -> new Invariant(name, sentence, harm, risk, attributes, check, rule);
         }
     }
 

@@ -33,10 +33,10 @@ public final class Invariants {
 
     private Invariants() {}
 
-    /** The names of the invariants that have a trait. */
-    public static Set<String> namesWith(Invariant.Trait trait) {
+    /** The names of the invariants that have an attribute. */
+    public static Set<String> namesWith(Invariant.Attribute attribute) {
         return ALL.stream()
-                .filter(invariant -> invariant.traits().contains(trait))
+                .filter(invariant -> invariant.attributes().contains(attribute))
                 .map(Invariant::name)
                 .collect(Collectors.toUnmodifiableSet());
     }

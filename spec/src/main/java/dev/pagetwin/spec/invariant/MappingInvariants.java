@@ -2,7 +2,7 @@ package dev.pagetwin.spec.invariant;
 
 import dev.pagetwin.spec.KernelCheck;
 import dev.pagetwin.spec.Machine;
-import dev.pagetwin.spec.invariant.Invariant.Trait;
+import dev.pagetwin.spec.invariant.Invariant.Attribute;
 import dev.pagetwin.spec.state.FileEntry;
 import dev.pagetwin.spec.state.Mm;
 import dev.pagetwin.spec.state.Pfn;
@@ -49,7 +49,7 @@ final class MappingInvariants {
             // shmem swap-in frees the slot at once, so the slot must have no other user.
             Invariant.named("ShmemSlotHasOneUser")
                     .says("A shmem swap slot has exactly one user.")
-                    .with(Trait.COUNTS_HOLDERS)
+                    .with(Attribute.COUNTS_HOLDERS)
                     .onKernels(KernelCheck.SWAP_SLOTS)
                     .checkedBy((m, accounting, checks) -> {
                         m.file().entries().forEach((offset, entry) -> {

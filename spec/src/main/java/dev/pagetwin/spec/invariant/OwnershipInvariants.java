@@ -2,7 +2,7 @@ package dev.pagetwin.spec.invariant;
 
 import dev.pagetwin.spec.KernelCheck;
 import dev.pagetwin.spec.Machine;
-import dev.pagetwin.spec.invariant.Invariant.Trait;
+import dev.pagetwin.spec.invariant.Invariant.Attribute;
 import dev.pagetwin.spec.state.Pfn;
 import dev.pagetwin.spec.state.Pte;
 import dev.pagetwin.spec.state.SlotId;
@@ -15,7 +15,7 @@ final class OwnershipInvariants {
             Invariant.named("WritablePageHasOneOwner")
                     .says("A private page with a writable PTE or migration entry is mapped exactly once.")
                     .risk("stores by {0} at {1} are visible to other users of the page")
-                    .with(Trait.COUNTS_HOLDERS)
+                    .with(Attribute.COUNTS_HOLDERS)
                     .onKernels(KernelCheck.PAGES)
                     .checkedBy((m, accounting, checks) -> {
                         PteWalker.present(m, (mm, va, entry, stored) -> {
@@ -47,7 +47,7 @@ final class OwnershipInvariants {
             Invariant.named("ExclusivePageHasOneOwner")
                     .says("An exclusive page has exactly one PTE, swap entry or migration entry.")
                     .risk("stores by {0} at {1} may be visible to other users of the page")
-                    .with(Trait.COUNTS_HOLDERS)
+                    .with(Attribute.COUNTS_HOLDERS)
                     .onKernels(KernelCheck.PAGES)
                     .checkedBy((m, accounting, checks) -> {
                         PteWalker.present(m, (mm, va, entry, stored) -> {
@@ -73,7 +73,7 @@ final class OwnershipInvariants {
             Invariant.named("PinnedPageIsExclusive")
                     .says("A pinned private page that is mapped is exclusive.")
                     .risk("DMA to the page that {0} pinned at {1} is invisible to {0} after its next store")
-                    .with(Trait.COUNTS_HOLDERS)
+                    .with(Attribute.COUNTS_HOLDERS)
                     .onKernels(KernelCheck.PAGES)
                     .checkedBy((m, accounting, checks) -> {
                         PteWalker.present(m, (mm, va, entry, stored) -> {

@@ -8,7 +8,7 @@ import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.Profile;
 import dev.pagetwin.spec.id.FolioLock;
 import dev.pagetwin.spec.id.SlotState;
-import dev.pagetwin.spec.invariant.Invariant.Trait;
+import dev.pagetwin.spec.invariant.Invariant.Attribute;
 import dev.pagetwin.spec.state.AccessFlag;
 import dev.pagetwin.spec.state.Call;
 import dev.pagetwin.spec.state.Folio;
@@ -30,7 +30,7 @@ final class StructureInvariants {
     static final List<Invariant> ALL = List.of(
             Invariant.named("FolioIsWellFormed")
                     .says("A folio is aligned and referenced, and its lock, flags and caches fit together.")
-                    .with(Trait.COUNTS_HOLDERS)
+                    .with(Attribute.COUNTS_HOLDERS)
                     .onKernels(MODEL_ONLY)
                     .checkedBy((m, accounting, checks) -> m.folios()
                             .forEach((head, folio) -> checks.expect(
@@ -42,7 +42,7 @@ final class StructureInvariants {
                                     head))),
             Invariant.named("SlotIsWellFormed")
                     .says("A slot's data is in one place, and the swap slot cache is empty during swapoff.")
-                    .with(Trait.COUNTS_HOLDERS)
+                    .with(Attribute.COUNTS_HOLDERS)
                     .onKernels(MODEL_ONLY)
                     .checkedBy((m, accounting, checks) ->
                             m.slots().forEach((id, slot) -> checks.expect(slotFits(m, id, slot), id))),

@@ -3,7 +3,7 @@ package dev.pagetwin.spec.invariant;
 import dev.pagetwin.spec.KernelCheck;
 import dev.pagetwin.spec.id.SlotState;
 import dev.pagetwin.spec.id.SwapDeviceState;
-import dev.pagetwin.spec.invariant.Invariant.Trait;
+import dev.pagetwin.spec.invariant.Invariant.Attribute;
 import dev.pagetwin.spec.state.FileEntry;
 import dev.pagetwin.spec.state.SlotId;
 import java.util.List;
@@ -49,7 +49,7 @@ final class SwapInvariants {
             Invariant.named("SlotInUseIsReferenced")
                     .says("A slot in use is held by a swap entry, shmem, the swap cache or a swap cache bypass read.")
                     .harm("swap slot {0} leaks: it is allocated but unreferenced")
-                    .with(Trait.COUNTS_HOLDERS, Trait.SHOWS_AS_LEAK)
+                    .with(Attribute.COUNTS_HOLDERS, Attribute.SHOWS_AS_LEAK)
                     .onKernels(KernelCheck.SWAP_SLOTS)
                     .checkedBy((m, accounting, checks) -> {
                         m.slots().forEach((id, slot) -> {

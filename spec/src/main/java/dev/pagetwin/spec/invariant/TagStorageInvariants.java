@@ -2,7 +2,7 @@ package dev.pagetwin.spec.invariant;
 
 import dev.pagetwin.spec.KernelCheck;
 import dev.pagetwin.spec.id.Prot;
-import dev.pagetwin.spec.invariant.Invariant.Trait;
+import dev.pagetwin.spec.invariant.Invariant.Attribute;
 import dev.pagetwin.spec.state.Call;
 import dev.pagetwin.spec.state.Pte;
 import java.util.List;
@@ -103,7 +103,7 @@ final class TagStorageInvariants {
             Invariant.named("TagBlockCountMatchesUsers")
                     .says("The count of a block of tag storage is the number of pages whose tags are in it.")
                     .risk("tag storage block {0} is freed too early or never: tags and data may overwrite each other")
-                    .with(Trait.COUNTS_HOLDERS)
+                    .with(Attribute.COUNTS_HOLDERS)
                     .onKernels(KernelCheck.NEEDS_TAG_STORAGE)
                     .checkedBy((m, accounting, checks) -> accounting
                             .storageUsers()

@@ -31,7 +31,7 @@ final class Bless {
     }
 
     private Path file(SeededBug bug) {
-        return directory.resolve(bug.category()).resolve(bug.id() + Counterexamples.ENDING);
+        return directory.resolve(bug.category()).resolve(bug.id() + Counterexamples.EXTENSION);
     }
 
     /** Writes the file if it is missing or differs in more than prose, and returns a status message. */

@@ -13,11 +13,11 @@ import dev.pagetwin.checker.common.stop.Unsupported;
 import dev.pagetwin.checker.linux.guest.setup.Setup;
 import dev.pagetwin.checker.linux.guest.vm.GuestException;
 import dev.pagetwin.checker.linux.oracle.Runner;
-import dev.pagetwin.checker.linux.oracle.conform.CallSpace;
 import dev.pagetwin.checker.linux.oracle.conform.Conformance;
 import dev.pagetwin.checker.linux.oracle.conform.ConformanceReport;
-import dev.pagetwin.checker.linux.oracle.conform.LitmusSpaces;
+import dev.pagetwin.checker.linux.oracle.conform.LitmusWorkloads;
 import dev.pagetwin.checker.linux.oracle.conform.ObservedKernel;
+import dev.pagetwin.checker.linux.oracle.conform.Workload;
 import dev.pagetwin.checker.linux.verdict.ComparisonEvidence.ModelComparison;
 import dev.pagetwin.checker.linux.verdict.VerdictTable;
 import dev.pagetwin.checker.litmus.plan.UsualChoices;
@@ -40,13 +40,13 @@ import picocli.CommandLine.Parameters;
                 + "every change of state that Linux shows. This tests pagetwin, not the kernel.",
         footer = {"", "Example:", "  pagetwin conform --kernel 6.12"})
 final class ConformCommand extends Command {
-    /** The name of the spaces that CI runs. */
+    /** The name of the workloads that CI runs. */
     private static final String RECORDED = "recorded";
 
     @Parameters(
-            paramLabel = "SPACE",
+            paramLabel = "WORKLOAD",
             description =
-                    "A space, a litmus test such as adi/fork, or 'recorded' for the spaces whose arrows are recorded. Default: all.")
+                    "A workload, a litmus test such as adi/fork, or 'recorded' for the workloads whose arrows are recorded. Default: all.")
     private List<String> names = new ArrayList<>();
 
     @Mixin
@@ -75,12 +75,12 @@ final class ConformCommand extends Command {
         if (recording != null && !names.isEmpty() && !names.contains(RECORDED)) {
             throw new BadInput("--record: needs " + RECORDED + ", not only " + String.join(", ", names));
         }
-        List<CallSpace> spaces = spaces();
+        List<Workload> workloads = workloads();
         Setup.Prepared prepared;
         ConformanceReport report;
         try (ProgressReporter progress = progressReporter("conform")) {
             prepared = kernel.prepare(cache.cache(), this, progress);
-            report = compare(spaces, prepared, progress);
+            report = compare(workloads, prepared, progress);
         } catch (GuestException | Runner.Crash e) {
             throw new Unsupported(String.valueOf(e.getMessage()));
         }
@@ -101,25 +101,25 @@ final class ConformCommand extends Command {
         return result.verdict().exitCode();
     }
 
-    private List<CallSpace> spaces() {
-        List<CallSpace> spaces = new ArrayList<>(CallSpace.standard());
-        spaces.removeIf(space -> !isChosen(space.name()) && !(space.recorded() && isChosen(RECORDED)));
-        spaces.addAll(LitmusSpaces.committed(this::isChosen));
+    private List<Workload> workloads() {
+        List<Workload> workloads = new ArrayList<>(Workload.standard());
+        workloads.removeIf(workload -> !isChosen(workload.name()) && !(workload.recorded() && isChosen(RECORDED)));
+        workloads.addAll(LitmusWorkloads.committed(this::isChosen));
         for (String name : names) {
             if (!name.equals(RECORDED)
-                    && spaces.stream().noneMatch(space -> space.name().equals(name))) {
+                    && workloads.stream().noneMatch(workload -> workload.name().equals(name))) {
                 throw new BadInput("conform: found '" + name
-                        + "', expected a space such as zram, or a litmus test such as adi/fork");
+                        + "', expected a workload such as zram, or a litmus test such as adi/fork");
             }
         }
-        return spaces;
+        return workloads;
     }
 
     private boolean isChosen(String name) {
         return names.isEmpty() || names.contains(name);
     }
 
-    private ConformanceReport compare(List<CallSpace> spaces, Setup.Prepared prepared, Progress progress) {
+    private ConformanceReport compare(List<Workload> workloads, Setup.Prepared prepared, Progress progress) {
         LinuxRelease release = LinuxRelease.ofKernel(prepared.image().release());
         if (release == null) {
             throw new BadInput("--kernel: found " + prepared.image().release()
@@ -128,8 +128,8 @@ final class ConformCommand extends Command {
         progress.at("reading the kernel's layout", 0, 0);
         try (ObservedKernel linux = ObservedKernel.boot(prepared.vm())) {
             Conformance conformance = new Conformance(linux, UsualChoices.of(release), progress);
-            for (CallSpace space : spaces) {
-                conformance.search(space);
+            for (Workload workload : workloads) {
+                conformance.search(workload);
             }
             ConformanceReport report = ConformanceReport.of(conformance, release);
             return names.isEmpty() ? report : report.withoutUnseenLimits();

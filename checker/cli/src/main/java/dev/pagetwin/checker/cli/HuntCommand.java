@@ -160,7 +160,7 @@ final class HuntCommand extends Command {
             TestResult test = ModelVerdicts.judge(
                     new Hunted(bug.id(), /* found= */ true, cex.divergence().summary()));
             Path directory = out != null ? out : reports.html();
-            Path file = directory == null ? null : directory.resolve(bug.id() + Counterexamples.ENDING);
+            Path file = directory == null ? null : directory.resolve(bug.id() + Counterexamples.EXTENSION);
             if (file != null && tryWrite(file, cex, reports.json())) {
                 files.add("written");
                 String replay = FailureAdvice.replayCommand(

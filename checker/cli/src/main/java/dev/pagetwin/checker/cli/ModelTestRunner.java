@@ -22,7 +22,7 @@ record ModelTestRunner(TargetOptions target, boolean onlySteps, Reporter reporte
             return reporter.report(context -> new FileCheck(designs.selected(), designs.compare(), context).run(files));
         }
         for (Path file : files) {
-            if (file.toString().endsWith(StepFile.ENDING)) {
+            if (file.toString().endsWith(StepFile.EXTENSION)) {
                 throw new BadInput(file + ": model steps cannot run among litmus tests; use a command for each kind");
             }
         }

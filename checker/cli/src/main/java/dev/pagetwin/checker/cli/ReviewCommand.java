@@ -249,7 +249,7 @@ final class ReviewCommand extends Command {
     private void write(Answer answer) {
         Counterexample cex = answer.counterexample();
         if (cex != null && out != null) {
-            tryWrite(out.resolve(cex.id() + Counterexamples.ENDING), cex, reports.json());
+            tryWrite(out.resolve(cex.id() + Counterexamples.EXTENSION), cex, reports.json());
         }
     }
 }

@@ -190,10 +190,10 @@ class ArchiveIT {
         }
     }
 
-    private static void assertPublished(String artifact, String... endings) {
+    private static void assertPublished(String artifact, String... suffixs) {
         Path directory = installed.resolve("repository/dev/pagetwin/" + artifact + "/" + VERSION);
-        for (String ending : endings) {
-            String name = artifact + "-" + VERSION + ending;
+        for (String suffix : suffixs) {
+            String name = artifact + "-" + VERSION + suffix;
             assertThat(directory.resolve(name))
                     .hasDigest(
                             "SHA-1",

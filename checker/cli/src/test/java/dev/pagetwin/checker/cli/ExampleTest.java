@@ -59,7 +59,7 @@ class ExampleTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"randomRunsAgree", "knownScenariosPass"})
+    @ValueSource(strings = {"randomRunsAgree", "seededBugsAreAbsent"})
     @Tag("slow")
     void theContractFailsAndThePrintedCommandReplaysIt(String test, @TempDir Path temp) throws Exception {
         try (URLClassLoader loader =
@@ -186,7 +186,7 @@ class ExampleTest {
     void staticStateIsAnError(String test, @TempDir Path temp) {
         Jqwik.Result result = Jqwik.run(WithStaticState.class, test, temp);
         assertThat(result.skipped()).isFalse();
-        assertThat(result.failure()).contains("StaticCounter.instances: found a static field");
+        assertThat(result.failure()).contains("StaticCounter.instances: this static field changes");
     }
 
     @ParameterizedTest

@@ -33,10 +33,10 @@ import dev.pagetwin.checker.model.design.DesignPresets;
 import dev.pagetwin.checker.model.design.Designs;
 import dev.pagetwin.checker.model.design.UserDesign;
 import dev.pagetwin.checker.model.random.BatchWorkers;
-import dev.pagetwin.checker.model.random.KnownScenario;
 import dev.pagetwin.checker.model.random.Limit;
 import dev.pagetwin.checker.model.random.RandomSearch;
 import dev.pagetwin.checker.model.random.RunSchedule;
+import dev.pagetwin.checker.model.random.SeededBugRun;
 import dev.pagetwin.checker.model.script.litmus.CaseRunner;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
@@ -145,7 +145,7 @@ class OneVerdictTest {
         assertAll(verdicts, expected);
     }
 
-    /** No line reads a page back or frees all, so each failure is the ending's. */
+    /** No line reads a page back or frees all, so each failure is the cleanup's. */
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
             example.ByAddress                    | mmap len=2 mte=yes; store len=2 data=1; stg len=2 tag=7; madvise.pageout len=2; munmap | FAIL
@@ -177,10 +177,10 @@ class OneVerdictTest {
     }
 
     @Test
-    void aFailureInTheEndingShowsItsSteps() {
+    void aFailureInTheCleanupShowsItsSteps() {
         CliRun replay = CliRun.of("replay", "adi-zap-leaks-tags", "--design=example.ByAddress", "--classpath", classes);
         assertThat(replay.code()).isEqualTo(ExitCode.FAIL);
-        assertThat(replay.words()).contains("NoLeakedTagStorage", "The others are from the ending", "reclaim.putback");
+        assertThat(replay.words()).contains("NoLeakedTagStorage", "The others are from the cleanup", "reclaim.putback");
     }
 
     @Test
@@ -211,7 +211,7 @@ class OneVerdictTest {
         CliRun.of("run", test, "--design=example.ByAddress", "--classpath", classes, "--out", temp);
         CliRun replay = CliRun.of("replay", temp);
         assertThat(replay.code()).isEqualTo(ExitCode.BAD_INPUT);
-        assertThat(replay.err()).hasLineCount(1).contains("found design by-address", "--design");
+        assertThat(replay.err()).hasLineCount(1).contains("the design by-address is not built in", "--design");
         assertThat(replay.out()).doesNotContain("FAIL");
     }
 
@@ -245,7 +245,7 @@ class OneVerdictTest {
         verdicts.put("step file", ofFile(stepFile(bounds, ops, design), design));
         Preset preset = new Preset("steps", "given steps", bounds, Preset.MORE, Set.of());
         RunSchedule schedule =
-                new RunSchedule(design, Compare.REFINEMENT, List.of(preset), List.of(new KnownScenario(preset, ops)));
+                new RunSchedule(design, Compare.REFINEMENT, List.of(preset), List.of(new SeededBugRun(preset, ops)));
         verdicts.put(
                 "random search",
                 failsIf(new RandomSearch(schedule, BatchWorkers.threads(1)).run(1, Limit.ofSteps(0), Progress.NONE)

@@ -99,7 +99,7 @@ class ReviewCommandTest {
         SeededBug bug = concern.bug();
         assertThat(answer).as(concern.question()).isEqualTo(bug == null ? "PASS" : "FAIL");
         if (bug != null) {
-            Counterexample cex = Counterexamples.load(temp.resolve(bug.id() + Counterexamples.ENDING));
+            Counterexample cex = Counterexamples.load(temp.resolve(bug.id() + Counterexamples.EXTENSION));
             int shortest = WITHHELD_STEPS.getOrDefault(bug.id(), bug.shortest());
             boolean proven = bug.compare() == Compare.STATE;
             assertThat(cex.steps()).as(concern.question()).hasSizeBetween(shortest, proven ? shortest : 2 * shortest);

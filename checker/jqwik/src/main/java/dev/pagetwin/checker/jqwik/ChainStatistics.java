@@ -5,8 +5,8 @@ import dev.pagetwin.checker.model.design.UserDesign;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.Observer;
 import dev.pagetwin.checker.model.twin.Twin;
+import dev.pagetwin.checker.model.twin.cleanup.Cleanup;
 import dev.pagetwin.checker.model.twin.coverage.Coverage;
-import dev.pagetwin.checker.model.twin.ending.RunEnding;
 import dev.pagetwin.spec.op.catalog.OpKind;
 import dev.pagetwin.spec.preset.Preset;
 import java.nio.file.Path;
@@ -112,7 +112,7 @@ final class ChainStatistics {
     void ended(Twin twin) {
         if (twin.divergence() != null) {
             notes.add("the " + unit + "s found a bug, which the test expects or catches");
-        } else if (!RunEnding.leftOver(twin.machine()).isEmpty()) {
+        } else if (!Cleanup.leftOver(twin.machine()).isEmpty()) {
             addUntested("reading back and freeing some pages, which the restrictions prevent");
         }
     }

@@ -88,18 +88,21 @@ public final class CounterexampleHook implements AroundPropertyHook {
     }
 
     private static AssertionError finish(DivergenceError error, String name, long seed) {
-        Scenario s = error.scenario;
+        ChainSetup setup = error.setup;
         FailureIdentity failure = FailureIdentity.of(error.divergence);
         try {
-            if (!repeats(s, error.ops, failure)) {
+            if (!repeats(setup, error.ops, failure)) {
                 return notRepeated(error);
             }
             Heartbeat progress = Heartbeat.start("minimising the failure of " + name);
-            RandomSearch.Found found = new RandomSearch.Found(s.preset(), error.ops, error.divergence);
+            RandomSearch.Found found = new RandomSearch.Found(setup.preset(), error.ops, error.divergence);
             // The steps of a user's own action are not restricted.
-            Predicate<Op> allowed = s.allowed().or(Set.copyOf(error.ops)::contains);
-            Counterexample cex = new Hunt(seed, progress).chain(s.design(), s.compare(), found, allowed);
-            return repeats(s.in(s.preset().withBounds(cex.bounds())), cex.ops(), FailureIdentity.of(cex.divergence()))
+            Predicate<Op> allowed = setup.allowed().or(Set.copyOf(error.ops)::contains);
+            Counterexample cex = new Hunt(seed, progress).chain(setup.design(), setup.compare(), found, allowed);
+            return repeats(
+                            setup.in(setup.preset().withBounds(cex.bounds())),
+                            cex.ops(),
+                            FailureIdentity.of(cex.divergence()))
                     ? report(cex, error, seed)
                     : notRepeated(error);
         } catch (ReferenceBug e) {
@@ -111,9 +114,9 @@ public final class CounterexampleHook implements AroundPropertyHook {
     }
 
     private static AssertionError report(Counterexample cex, DivergenceError error, long seed) {
-        Scenario s = error.scenario;
-        List<String> message = new ArrayList<>(List.of(s.design().name() + ": " + FailureSentence.of(cex)));
-        message.addAll(FailureReport.write(cex, s.design(), s.reports()));
+        ChainSetup setup = error.setup;
+        List<String> message = new ArrayList<>(List.of(setup.design().name() + ": " + FailureSentence.of(cex)));
+        message.addAll(FailureReport.write(cex, setup.design(), setup.reports()));
         List<String> details = new ArrayList<>(actions(error));
         details.add("Found with @Property(seed = \"" + seed + "\").");
         return DetailedFailure.error(message, details);
@@ -124,25 +127,30 @@ public final class CounterexampleHook implements AroundPropertyHook {
             return List.of();
         }
         List<String> lines = new ArrayList<>();
-        lines.add("jqwik's chain, in " + error.scenario.preset().name() + ":");
+        lines.add("jqwik's chain, in " + error.setup.preset().name() + ":");
         error.actions.forEach(action -> lines.add("  " + action));
         lines.add("The steps above are its " + Phrases.count(error.ops.size(), "step") + ", shrunk further.");
         return lines;
     }
 
     /** Loads the user's classes again, as replay will, so that earlier chains have left nothing in them. */
-    private static boolean repeats(Scenario s, List<Op> ops, FailureIdentity failure) throws DesignException {
-        Design fresh =
-                s.design() instanceof UserDesign own ? UserDesign.load(own.fullName(), own.classpath()) : s.design();
+    private static boolean repeats(ChainSetup setup, List<Op> ops, FailureIdentity failure) throws DesignException {
+        Design fresh = setup.design() instanceof UserDesign own
+                ? UserDesign.load(own.fullName(), own.classpath())
+                : setup.design();
         return failure.keeps(
-                Run.of(s.preset().bounds(), fresh, s.compare(), ops).divergence());
+                Run.of(setup.preset().bounds(), fresh, setup.compare(), ops).divergence());
     }
 
     /** Reports a bug of the reference as such, with a counterexample that needs no other design. */
     private static AssertionError ofReference(DivergenceError error, ReferenceBug bug, String name, long seed) {
-        Scenario s = error.scenario;
-        Scenario reference = new Scenario(
-                Designs.reference(), s.preset().withBounds(bug.bounds()), Compare.STATE, s.allowed(), s.reports());
+        ChainSetup setup = error.setup;
+        ChainSetup reference = new ChainSetup(
+                Designs.reference(),
+                setup.preset().withBounds(bug.bounds()),
+                Compare.STATE,
+                setup.allowed(),
+                setup.reports());
         AssertionError report =
                 finish(new DivergenceError(reference, bug.run().ops(), bug.run().failure(), error.actions), name, seed);
         return new AssertionError(bug.getMessage() + System.lineSeparator() + report.getMessage(), report.getCause());

@@ -8,16 +8,16 @@ import java.util.List;
 final class DivergenceError extends AssertionError {
     private static final long serialVersionUID = 1;
 
-    final transient Scenario scenario;
+    final transient ChainSetup setup;
     final transient List<Op> ops;
     final transient Divergence divergence;
 
     /** The actions that took these steps. A run of pagetwin's engine has none. */
     final transient List<String> actions;
 
-    DivergenceError(Scenario scenario, List<Op> ops, Divergence divergence, List<String> actions) {
-        super(scenario.design().name() + " " + divergence.summary());
-        this.scenario = scenario;
+    DivergenceError(ChainSetup setup, List<Op> ops, Divergence divergence, List<String> actions) {
+        super(setup.design().name() + " " + divergence.summary());
+        this.setup = setup;
         this.ops = List.copyOf(ops);
         this.actions = actions;
         this.divergence = divergence;

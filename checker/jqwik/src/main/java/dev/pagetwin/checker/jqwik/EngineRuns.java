@@ -44,9 +44,9 @@ record EngineRuns(Predicate<Op> allowed, int maxSteps, Path reports) {
                         .limitedTo(Math.min(maxSteps, planned.maxSteps()));
                 RandomSearch.Found found = planned.execute(run);
                 if (found != null) {
-                    Scenario scenario =
-                            new Scenario(planned.design(), found.preset(), planned.compare(), allowed, reports);
-                    throw new DivergenceError(scenario, found.ops(), found.divergence(), List.of());
+                    ChainSetup setup =
+                            new ChainSetup(planned.design(), found.preset(), planned.compare(), allowed, reports);
+                    throw new DivergenceError(setup, found.ops(), found.divergence(), List.of());
                 }
                 statistics.ended(run.twin());
             }

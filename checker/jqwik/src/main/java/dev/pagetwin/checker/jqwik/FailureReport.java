@@ -31,7 +31,7 @@ final class FailureReport {
         Counterexample cex = withSeededBug(found, design);
         RecordedRun recording = RecordedRun.of(cex, design);
         DesignOutput.show(cex.bounds(), design, cex.compare(), cex.ops());
-        Path file = directory.resolve(cex.id() + Counterexamples.ENDING).toAbsolutePath();
+        Path file = directory.resolve(cex.id() + Counterexamples.EXTENSION).toAbsolutePath();
         Path page = file.resolveSibling(cex.id() + ".html");
         List<String> lines = new ArrayList<>(List.of(""));
         lines.addAll(CexText.steps(cex, recording));

@@ -15,17 +15,17 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 /** One of jqwik's chains, with two additions: a divergence fails it, and {@link #run} ends by reading back and freeing all pages. */
 final class LockstepChain implements ActionChain<Twin> {
     private final ActionChain<Twin> chain;
-    private final Scenario scenario;
-    private final Consumer<Twin> ending;
+    private final ChainSetup setup;
+    private final Consumer<Twin> cleanup;
     private final Consumer<Twin> afterRun;
     private @Nullable DivergenceError divergence;
     private volatile RunningState state = RunningState.NOT_RUN;
 
     /** @param afterRun gets the twin of a run that has passed or diverged */
-    LockstepChain(ActionChain<Twin> chain, Scenario scenario, Consumer<Twin> ending, Consumer<Twin> afterRun) {
+    LockstepChain(ActionChain<Twin> chain, ChainSetup setup, Consumer<Twin> cleanup, Consumer<Twin> afterRun) {
         this.chain = chain.withInvariant(LockstepChain::requireAgreement);
-        this.scenario = scenario;
-        this.ending = ending;
+        this.setup = setup;
+        this.cleanup = cleanup;
         this.afterRun = afterRun;
     }
 
@@ -46,7 +46,7 @@ final class LockstepChain implements ActionChain<Twin> {
         state = RunningState.RUNNING;
         try {
             Twin twin = chain.run();
-            ending.accept(twin);
+            cleanup.accept(twin);
             requireAgreement(twin);
             state = RunningState.SUCCEEDED;
             afterRun.accept(twin);
@@ -71,10 +71,10 @@ final class LockstepChain implements ActionChain<Twin> {
         }
         List<String> actions = new ArrayList<>(transformations());
         if (chain.running() == RunningState.SUCCEEDED) {
-            actions.add(MmActions.ENDING);
+            actions.add(MmActions.CLEANUP);
         }
         afterRun.accept(twin);
-        DivergenceError error = new DivergenceError(scenario, twin.ops(), found, actions);
+        DivergenceError error = new DivergenceError(setup, twin.ops(), found, actions);
         divergence = error;
         return error;
     }
@@ -130,6 +130,6 @@ final class LockstepChain implements ActionChain<Twin> {
 
     @Override
     public String toString() {
-        return chain + " in " + scenario.preset().name();
+        return chain + " in " + setup.preset().name();
     }
 }

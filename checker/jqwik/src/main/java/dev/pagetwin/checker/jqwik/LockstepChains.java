@@ -51,7 +51,7 @@ import org.apiguardian.api.API;
  * <p>jqwik shrinks a failing chain, and pagetwin minimises its steps. The property's failure shows both, and names a counterexample file
  * and the command that replays it. That includes the failure of an {@code @Always} method of the design. {@link #withAction} and {@link
  * ActionChain#withInvariant} add your own code. Its failure gets no file, since {@code pagetwin replay} cannot run your test.
- * An invariant is checked after each action. To check the state after the ending, take the result of {@code run()}.
+ * An invariant is checked after each action. To check the state after the cleanup, take the result of {@code run()}.
  *
  * <p>Instances are immutable: each option returns a copy.
  */

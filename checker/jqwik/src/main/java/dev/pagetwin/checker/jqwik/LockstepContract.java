@@ -96,7 +96,7 @@ public abstract class LockstepContract {
         return FailureReport.DEFAULT_DIRECTORY;
     }
 
-    /** The chains of {@link #randomRunsAgree}. To restrict them, override it and start from {@code super.chains()}. The restrictions also hold for {@link #knownScenariosPass} and {@link #searchAgrees}. */
+    /** The chains of {@link #randomRunsAgree}. To restrict them, override it and start from {@code super.chains()}. The restrictions also hold for {@link #seededBugsAreAbsent} and {@link #searchAgrees}. */
     protected LockstepChains chains() {
         return LockstepChains.of(design(), parameters(), presets().toArray(String[]::new))
                 .reportingTo(reports());
@@ -114,14 +114,14 @@ public abstract class LockstepContract {
      * @throws AssertionError if the design diverges
      */
     @Example
-    public void knownScenariosPass() {
+    public void seededBugsAreAbsent() {
         TestSetup setup = new TestSetup(chains().besideSearch());
         RunSchedule schedule = setup.schedule();
         if (schedule.replays() == 0) {
-            printNothingToRun("knownScenariosPass", "presets were named");
+            printNothingToRun("seededBugsAreAbsent", "presets were named");
             return;
         }
-        setup.engine().execute("knownScenariosPass", runs(schedule, schedule.replays(), 0));
+        setup.engine().execute("seededBugsAreAbsent", runs(schedule, schedule.replays(), 0));
     }
 
     /**
@@ -137,7 +137,7 @@ public abstract class LockstepContract {
         setup.engine().execute("searchAgrees", runs(schedule, RUNS, seed));
         ChainStatistics statistics = ChainStatistics.current();
         schedule.leftOut(RUNS).forEach(statistics::addUntested);
-        statistics.addInventory("real sizes: " + schedule.describeWaves(RUNS));
+        statistics.addInventory("real sizes: " + schedule.describeStressRuns(RUNS));
         statistics.addInventory("exhaustive: " + schedule.describeExhausted(RUNS));
     }
 
@@ -179,7 +179,7 @@ public abstract class LockstepContract {
                     "fixedCounterexamplesPass", "the optional " + DEFAULT_COUNTEREXAMPLES + " does not exist");
             return;
         }
-        List<Path> files = files(counterexamples(), Counterexamples.ENDING);
+        List<Path> files = files(counterexamples(), Counterexamples.EXTENSION);
         Rehearsal.of(() -> UserDesign.uninspected(design(), parameters()), files);
         Design design = LockstepChains.load(design(), parameters());
         JunitCheck check = new JunitCheck("fixedCounterexamplesPass", reports());
@@ -201,7 +201,7 @@ public abstract class LockstepContract {
             printNothingToRun("litmusTestsPass", "the optional " + DEFAULT_LITMUS_TESTS + " does not exist");
             return;
         }
-        List<Path> files = files(litmusTests(), Litmus.ENDING);
+        List<Path> files = files(litmusTests(), Litmus.EXTENSION);
         Design design = LockstepChains.load(design(), parameters());
         LitmusDesigns.Judged judged = new LitmusDesigns.Judged(design.name(), design, chains().compare());
         JunitCheck check = new JunitCheck("litmusTestsPass", reports());
@@ -218,15 +218,15 @@ public abstract class LockstepContract {
         System.out.println("pagetwin: " + test + ": nothing to run, since " + reason);
     }
 
-    private static List<Path> files(Path directory, String ending) throws IOException {
+    private static List<Path> files(Path directory, String suffix) throws IOException {
         if (!Files.isDirectory(directory)) {
             throw new AssertionError(directory + ": no such directory");
         }
         try (Stream<Path> paths = Files.walk(directory)) {
             List<Path> files =
-                    paths.filter(f -> f.toString().endsWith(ending)).sorted().toList();
+                    paths.filter(f -> f.toString().endsWith(suffix)).sorted().toList();
             if (files.isEmpty()) {
-                throw new AssertionError(directory + ": has no " + ending + " file");
+                throw new AssertionError(directory + ": has no " + suffix + " file");
             }
             return files;
         }

@@ -6,8 +6,8 @@ import dev.pagetwin.checker.model.random.generate.Weights;
 import dev.pagetwin.checker.model.twin.Goal;
 import dev.pagetwin.checker.model.twin.LiveRun;
 import dev.pagetwin.checker.model.twin.Twin;
-import dev.pagetwin.checker.model.twin.ending.KernelGoals;
-import dev.pagetwin.checker.model.twin.ending.RunEnding;
+import dev.pagetwin.checker.model.twin.cleanup.Cleanup;
+import dev.pagetwin.checker.model.twin.cleanup.KernelGoals;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.core.TaggedSwap.Address;
 import dev.pagetwin.spec.op.Op;
@@ -42,7 +42,7 @@ final class MmActions {
     private static final int MAX_ACTIONS = 80;
 
     /** The name of the action with which every chain also ends. */
-    static final String ENDING = "read back and free all pages";
+    static final String CLEANUP = "read back and free all pages";
 
     private final MmArbitraries draw;
     private final KernelGoals kernel;
@@ -79,14 +79,14 @@ final class MmActions {
                 .withAction(3, onFolio("unmap for migration", kernel::freeze))
                 .withAction(5, swapoff())
                 .withAction(5, finishAllWork())
-                .withAction(3, Action.just(Transformer.mutate(ENDING, this::end)))
+                .withAction(3, Action.just(Transformer.mutate(CLEANUP, this::end)))
                 .withMaxTransformations(MAX_ACTIONS)
                 .improveShrinkingWith(KeepLaterActions::new);
     }
 
     /** Many losses show only when a page is mapped again, and many leaks only when all memory is free. */
     void end(Twin twin) {
-        RunEnding.end(resume(twin));
+        Cleanup.end(resume(twin));
     }
 
     // ---- Any operation

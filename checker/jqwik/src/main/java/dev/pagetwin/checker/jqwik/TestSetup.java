@@ -3,8 +3,8 @@ package dev.pagetwin.checker.jqwik;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.model.design.DesignPresets;
-import dev.pagetwin.checker.model.random.KnownScenario;
 import dev.pagetwin.checker.model.random.RunSchedule;
+import dev.pagetwin.checker.model.random.SeededBugRun;
 import dev.pagetwin.checker.model.report.Scope;
 import dev.pagetwin.checker.model.twin.Observer;
 import dev.pagetwin.checker.model.twin.Twin;
@@ -29,7 +29,7 @@ record TestSetup(LockstepChains settings) {
     RandomGenerator<ActionChain<Twin>> generator(int genSize) {
         ChainStatistics statistics = prepareStatistics();
         if (!settings.isBesideSearch) {
-            statistics.addUntested("real sizes, known bugs and exhaustive searches, which LockstepContract has");
+            statistics.addUntested("real sizes, seeded bugs and exhaustive searches, which LockstepContract has");
         }
         RandomGenerator<Preset> anyPreset =
                 MmArbitraries.presets(settings.presets, settings.design).generator(genSize);
@@ -62,14 +62,14 @@ record TestSetup(LockstepChains settings) {
         for (Tuple2<Integer, Action<Twin>> own : settings.ownActions) {
             chains = chains.withAction(own.get1(), own.get2());
         }
-        Scenario scenario =
-                new Scenario(settings.design, machine, settings.compare, settings.allowed, settings.reports);
+        ChainSetup setup =
+                new ChainSetup(settings.design, machine, settings.compare, settings.allowed, settings.reports);
         Consumer<Twin> afterRun = twin -> {
             if (boots.get() == 1) {
                 statistics.ended(twin);
             }
         };
-        return chains.map(chain -> new LockstepChain(chain, scenario, actions::end, afterRun));
+        return chains.map(chain -> new LockstepChain(chain, setup, actions::end, afterRun));
     }
 
     /** The runs of pagetwin's own engine in the same presets. */
@@ -78,7 +78,7 @@ record TestSetup(LockstepChains settings) {
                 settings.design,
                 settings.compare,
                 settings.asked,
-                hasNamedPresets() ? List.of() : KnownScenario.committed());
+                hasNamedPresets() ? List.of() : SeededBugRun.committed());
     }
 
     /** Prepares a test that runs pagetwin's own engine, with the same restrictions. */

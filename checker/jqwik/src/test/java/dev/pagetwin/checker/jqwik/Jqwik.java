@@ -8,7 +8,7 @@ import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.LiveRun;
 import dev.pagetwin.checker.model.twin.Observer;
 import dev.pagetwin.checker.model.twin.Twin;
-import dev.pagetwin.checker.model.twin.ending.RunEnding;
+import dev.pagetwin.checker.model.twin.cleanup.Cleanup;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.preset.Preset;
 import java.io.ByteArrayOutputStream;
@@ -121,10 +121,9 @@ public final class Jqwik {
                 .withAction(Action.just(steps))
                 .withMaxTransformations(1)
                 .sample();
-        Scenario scenario =
-                new Scenario(design, preset, Compare.REFINEMENT, op -> true, FailureReport.DEFAULT_DIRECTORY);
-        return catchThrowable(
-                        new LockstepChain(chain, scenario, twin -> RunEnding.end(new LiveRun(twin)), twin -> {})::run)
+        ChainSetup setup =
+                new ChainSetup(design, preset, Compare.REFINEMENT, op -> true, FailureReport.DEFAULT_DIRECTORY);
+        return catchThrowable(new LockstepChain(chain, setup, twin -> Cleanup.end(new LiveRun(twin)), twin -> {})::run)
                 instanceof DivergenceError;
     }
 }

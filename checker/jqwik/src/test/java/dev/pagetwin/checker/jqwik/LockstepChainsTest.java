@@ -18,7 +18,7 @@ import dev.pagetwin.checker.model.twin.LiveRun;
 import dev.pagetwin.checker.model.twin.Observer;
 import dev.pagetwin.checker.model.twin.Run;
 import dev.pagetwin.checker.model.twin.Twin;
-import dev.pagetwin.checker.model.twin.ending.RunEnding;
+import dev.pagetwin.checker.model.twin.cleanup.Cleanup;
 import dev.pagetwin.impl.arch.DesignHooks;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.Result;
@@ -148,7 +148,7 @@ class LockstepChainsTest {
         run(buggy(PRESET));
         run(buggy(PRESET));
         Path first = file();
-        assertThat(first).hasFileName(Counterexamples.load(first).id() + Counterexamples.ENDING);
+        assertThat(first).hasFileName(Counterexamples.load(first).id() + Counterexamples.EXTENSION);
         SeededBug other = SeededBugs.named("fork-keeps-write");
         run(LockstepChains.of(other, other.preset()));
         assertThat(CexFiles.below(temp.resolve("out"))).hasSize(2).contains(first);
@@ -260,7 +260,7 @@ class LockstepChainsTest {
         run("fixedSeed", LockstepChains.of("mte", "swap+fork"), chain -> ends.add(chain.run()));
         assertThat(ends)
                 .hasSize(30)
-                .allMatch(twin -> RunEnding.leftOver(twin.machine()).isEmpty());
+                .allMatch(twin -> Cleanup.leftOver(twin.machine()).isEmpty());
     }
 
     @Test
@@ -383,7 +383,7 @@ class LockstepChainsTest {
     void aMailIsRefusedInOneLineWithoutItsParser() throws IOException {
         Path mail = Files.writeString(temp.resolve("mail.cex"), "Subject: a failure\n\ncex 2\n");
         assertThatThrownBy(() -> Counterexamples.load(mail))
-                .hasMessageEndingWith("found a mail, expected a plain counterexample, or mime4j on the class path");
+                .hasMessageEndingWith("this is a mail; cut the counterexample out, or put mime4j on the class path");
     }
 
     @Test

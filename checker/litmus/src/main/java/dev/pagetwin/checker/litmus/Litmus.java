@@ -40,7 +40,7 @@ public record Litmus(
         List<Case> cases,
         List<Claim> claims,
         Set<Map<String, String>> partial) {
-    public static final String ENDING = ".litmus";
+    public static final String EXTENSION = ".litmus";
 
     static final int MAX_CASES = 10_000;
 

@@ -208,6 +208,6 @@ public final class Answers {
         if (!explored.provesProgress()) {
             return "the search for deadlocks reached its limit";
         }
-        return explored.featuresNeverMet() ? "the features never met on one page" : null;
+        return explored.featuresNeverTogether() ? "the features never acted on the same page" : null;
     }
 }

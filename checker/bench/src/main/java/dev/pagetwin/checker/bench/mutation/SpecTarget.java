@@ -1,6 +1,6 @@
 package dev.pagetwin.checker.bench.mutation;
 
-import dev.pagetwin.checker.model.random.KnownScenario;
+import dev.pagetwin.checker.model.random.SeededBugRun;
 import dev.pagetwin.checker.model.random.generate.Generator;
 import dev.pagetwin.checker.model.twin.ModelSize;
 import dev.pagetwin.checker.model.twin.Oracle;
@@ -27,7 +27,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  */
 final class SpecTarget implements MutationTarget {
     private static final int RUNS_PER_PRESET = 12;
-    private static final int RUNS_PER_SCENARIO = 4;
+    private static final int RUNS_PER_BUG_RUN = 4;
     private static final List<String> STATE_AND_QUERIES = Stream.of(
                     Machine.class, Derived.class, CallQueries.class, SwapDeviceQueries.class, TagStorageQueries.class)
             .map(Class::getName)
@@ -56,18 +56,18 @@ final class SpecTarget implements MutationTarget {
 
     @Override
     public List<Group> groups() {
-        List<KnownScenario> boots = Presets.forRandomTests().stream()
-                .map(preset -> new KnownScenario(preset, List.of()))
+        List<SeededBugRun> boots = Presets.forRandomTests().stream()
+                .map(preset -> new SeededBugRun(preset, List.of()))
                 .toList();
         return List.of(
-                group("scenarios", KnownScenario.committed(), RUNS_PER_SCENARIO),
+                group("seeded bugs", SeededBugRun.committed(), RUNS_PER_BUG_RUN),
                 group("presets", boots, RUNS_PER_PRESET));
     }
 
     /** Random runs that continue each start on a small machine. On a large one, the invariants take quadratic time. */
-    private static Group group(String name, List<KnownScenario> starts, int runsPerStart) {
+    private static Group group(String name, List<SeededBugRun> starts, int runsPerStart) {
         List<Test> tests = new ArrayList<>();
-        for (KnownScenario start : starts) {
+        for (SeededBugRun start : starts) {
             if (!ModelSize.isLarge(start.preset().bounds())) {
                 for (int run = 0; run < runsPerStart; run++) {
                     long seed = tests.size();
@@ -78,7 +78,7 @@ final class SpecTarget implements MutationTarget {
         return new Group(name, tests);
     }
 
-    private static @Nullable String failure(KnownScenario start, long seed) {
+    private static @Nullable String failure(SeededBugRun start, long seed) {
         // A generator keeps operations that the mutated package has made, so no two runs share one.
         Generator.RandomRun random = new Generator(start.preset()).randomRun(seed);
         Oracle oracle = new Oracle();

@@ -4,15 +4,15 @@ import dev.pagetwin.checker.common.result.Progress;
 import dev.pagetwin.checker.model.bug.SeededBug;
 import dev.pagetwin.checker.model.bug.SeededBugs;
 import dev.pagetwin.checker.model.random.BatchWorkers;
-import dev.pagetwin.checker.model.random.KnownScenario;
 import dev.pagetwin.checker.model.random.Limit;
 import dev.pagetwin.checker.model.random.RandomSearch;
 import dev.pagetwin.checker.model.random.RunSchedule;
+import dev.pagetwin.checker.model.random.SeededBugRun;
 import dev.pagetwin.spec.preset.Presets;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Runs the search of a default {@code check} on each seeded bug, without the scenario of its own counterexample. */
+/** Runs the search of a default {@code check} on each seeded bug, without the steps of its own counterexample. */
 public final class WithheldFiles {
     private WithheldFiles() {}
 
@@ -30,9 +30,9 @@ public final class WithheldFiles {
         System.out.println("bug\tfound in\tsteps");
         int found = 0;
         for (SeededBug bug : bugs) {
-            List<KnownScenario> scenarios = new ArrayList<>(KnownScenario.committed());
-            scenarios.remove(SeededBugs.ALL.indexOf(bug));
-            RunSchedule schedule = new RunSchedule(bug.design(), bug.compare(), Presets.forRandomTests(), scenarios);
+            List<SeededBugRun> bugRuns = new ArrayList<>(SeededBugRun.committed());
+            bugRuns.remove(SeededBugs.ALL.indexOf(bug));
+            RunSchedule schedule = new RunSchedule(bug.design(), bug.compare(), Presets.forRandomTests(), bugRuns);
             RandomSearch search = new RandomSearch(schedule, BatchWorkers.threads(1));
             RandomSearch.Found failure = search.run(seed, Limit.ofSteps(schedule.defaultSteps()), Progress.NONE);
             found += failure == null ? 0 : 1;

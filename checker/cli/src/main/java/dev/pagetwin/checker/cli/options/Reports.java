@@ -16,7 +16,7 @@ import dev.pagetwin.checker.common.result.RunResult;
 import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.common.result.Verdict;
 import dev.pagetwin.checker.common.stop.Unsupported;
-import dev.pagetwin.checker.linux.triage.BaselineTraits;
+import dev.pagetwin.checker.linux.triage.BaselineCheck;
 import dev.pagetwin.checker.model.check.Failures;
 import dev.pagetwin.checker.model.check.ImplementationBugs;
 import java.io.PrintWriter;
@@ -111,7 +111,7 @@ public final class Reports {
         command.pollsStop();
         checkWritable(out);
         String name = command.commandLine().getCommandName();
-        Baseline known = baseline == null ? Baseline.NONE : Baseline.read(baseline, BaselineTraits::check);
+        Baseline known = baseline == null ? Baseline.NONE : Baseline.read(baseline, BaselineCheck::check);
         if (bisect && known.recording()) {
             throw new BadInput("--baseline " + baseline + ": no such file; record it before --bisect");
         }
@@ -211,7 +211,7 @@ public final class Reports {
         }
         Verdict verdict = report.result().verdict();
         String last = Output.oneLine(report.result().lastLine());
-        if (report.result().worstFirst()) {
+        if (report.result().hasCompleteReport()) {
             command.out().println(command.paint().verdict(verdict, last));
         } else {
             command.conclude(verdict, last);

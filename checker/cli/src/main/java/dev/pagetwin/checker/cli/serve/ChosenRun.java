@@ -11,7 +11,7 @@ import dev.pagetwin.checker.model.script.steps.Transcript;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Divergence;
 import dev.pagetwin.checker.model.twin.LiveRun;
-import dev.pagetwin.checker.model.twin.ending.RunEnding;
+import dev.pagetwin.checker.model.twin.cleanup.Cleanup;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.id.Rejection;
 import dev.pagetwin.spec.op.Op;
@@ -38,7 +38,7 @@ final class ChosenRun {
     void replay(String text) {
         Op op = read(text);
         if (!OpText.of(op).equals(text)) {
-            throw refusal("found '" + text + "', expected every argument, as in '" + OpText.of(op) + "'");
+            throw refusal("'" + text + "' lacks an argument; write them all, as in '" + OpText.of(op) + "'");
         }
         take(op);
     }
@@ -67,7 +67,7 @@ final class ChosenRun {
             throw new BadInput(OpText.of(op) + " is not possible: " + reason.description());
         }
         if (op instanceof Raced raced && !raced.race().isPossible(run.machine())) {
-            throw refusal("found a race that cannot happen, expected a PTE of a running process");
+            throw refusal("this race cannot happen; it needs a PTE of a running process");
         }
         take(op);
     }
@@ -88,14 +88,14 @@ final class ChosenRun {
 
     private void requireRoomFor(int steps) {
         if (run.ops().size() + steps > opening.mostSteps()) {
-            throw refusal("found too many steps, expected at most " + opening.mostSteps());
+            throw refusal("the run is too long; the most steps are " + opening.mostSteps());
         }
     }
 
-    /** A copy of this run with its ending. This one stays open for further steps. */
+    /** A copy of this run with its cleanup. This one stays open for further steps. */
     ChosenRun ended() {
         ChosenRun ended = upTo(run.ops().size());
-        RunEnding.end(ended.run);
+        Cleanup.end(ended.run);
         return ended;
     }
 
@@ -109,7 +109,7 @@ final class ChosenRun {
     /** A copy in which every call has ended. */
     ChosenRun withCallsFinished() {
         ChosenRun copy = upTo(run.ops().size());
-        RunEnding.of(copy.run).finishCalls();
+        Cleanup.of(copy.run).finishCalls();
         return copy;
     }
 
@@ -187,7 +187,7 @@ final class ChosenRun {
     /** The file of steps. Call only if the run has not failed. */
     String stepFile() {
         if (run.ops().isEmpty()) {
-            throw new BadInput("found no step, expected at least one to download");
+            throw new BadInput("there is nothing to download; take a step first");
         }
         LiveRun again = opening.boot(compare());
         Transcript transcript = Transcript.following(again);

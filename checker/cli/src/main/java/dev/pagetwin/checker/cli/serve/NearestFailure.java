@@ -20,7 +20,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * The result of "Search from here". It tries the calls of a litmus test's {@code any} around the chosen page, breadth first, and
- * gives each run its ending. Only a race needs single steps: one call stops half-way, and another runs there.
+ * gives each run its cleanup. Only a race needs single steps: one call stops half-way, and another runs there.
  *
  * @param failed the run up to the failure, or null if there was none
  * @param message what was found, or how far the search has looked
@@ -125,7 +125,7 @@ record NearestFailure(@Nullable ChosenRun failed, String message) {
             return calls;
         }
 
-        /** Judges a run and its ending. If the specification's state is new, the run is added to a level. */
+        /** Judges a run and its cleanup. If the specification's state is new, the run is added to a level. */
         private void add(ChosenRun run, List<ChosenRun> level) {
             runs++;
             if (run.hasFailed()) {

@@ -61,7 +61,7 @@ public record Opening(Design design, @Nullable String bug, Compare compare, Boun
         if (file == null) {
             return new Opening(design, null, compare, emptyMachine(design), List.of()).checked();
         }
-        if (file.toString().endsWith(Litmus.ENDING)) {
+        if (file.toString().endsWith(Litmus.EXTENSION)) {
             return ofLitmus(LitmusFiles.read(CexFiles.named(file)), design, compare)
                     .checked()
                     .withRoom();
@@ -104,7 +104,7 @@ public record Opening(Design design, @Nullable String bug, Compare compare, Boun
     private static Opening ofCounterexample(CexFiles.Input input, @Nullable Design selected, Compare compare) {
         if (input.hasSystemCalls()) {
             throw new BadInput(input.name()
-                    + ": found a kernel's counterexample, expected the model's; put its calls into a litmus test");
+                    + ": is a kernel's counterexample, which the model cannot run; put its calls into a litmus test");
         }
         Counterexample cex = input.steps().counterexample();
         if (selected != null) {

@@ -16,7 +16,7 @@ import java.util.Map;
 final class ServedPages {
     private record PageChoice(String name, boolean chosen) {}
 
-    private record FailingEnding(int step, String address) {}
+    private record FailingCleanup(int step, String address) {}
 
     private ServedPages() {}
 
@@ -30,7 +30,7 @@ final class ServedPages {
         Design design = run.opening().design();
         if (run.hasFailed()) {
             Counterexample cex = run.counterexample();
-            String replay = FailureAdvice.replayCommand(cex, design, cex.id() + Counterexamples.ENDING);
+            String replay = FailureAdvice.replayCommand(cex, design, cex.id() + Counterexamples.EXTENSION);
             return CexPage.ofFailure(cex, run.recording(), design, replay);
         }
         String title = run.ops().isEmpty()
@@ -55,9 +55,9 @@ final class ServedPages {
             model.put("next", NextSteps.of(near));
             ChosenRun ended = run.ended();
             model.put(
-                    "failingEnding",
+                    "failingCleanup",
                     ended.hasFailed()
-                            ? List.of(new FailingEnding(ended.ops().size(), query.addressOf(ended)))
+                            ? List.of(new FailingCleanup(ended.ops().size(), query.addressOf(ended)))
                             : List.of());
         }
         return Templates.page(ServedPages.class, "next", model, "");

@@ -110,16 +110,16 @@ public final class StepServer implements AutoCloseable {
             // Any port will do, since ssh may forward another one.
             String host = String.join(",", exchange.getRequestHeaders().getOrDefault("Host", List.of()));
             if (!host.matches("(127\\.0\\.0\\.1|localhost)(:\\d+)?")) {
-                send(exchange, HTTP_FORBIDDEN, PLAIN, "Host: found another name, expected 127.0.0.1 or localhost");
+                send(exchange, HTTP_FORBIDDEN, PLAIN, "this server answers only as 127.0.0.1 or localhost");
             } else if (!MessageDigest.isEqual(
                     root.getBytes(UTF_8), Arrays.copyOf(path.getBytes(UTF_8), root.length()))) {
                 send(
                         exchange,
                         HTTP_FORBIDDEN,
                         PLAIN,
-                        "found no valid token, expected the address that pagetwin has printed");
+                        "the token is missing or wrong; open the address that pagetwin has printed");
             } else if (!exchange.getRequestMethod().equals("GET")) {
-                send(exchange, HTTP_BAD_METHOD, PLAIN, "found another method, expected GET");
+                send(exchange, HTTP_BAD_METHOD, PLAIN, "this server answers only GET");
             } else {
                 answerOrExplain(exchange, path.substring(root.length()));
             }
@@ -165,7 +165,7 @@ public final class StepServer implements AutoCloseable {
                         exchange,
                         HTTP_NOT_FOUND,
                         PLAIN,
-                        "found no such page, expected the address that pagetwin has printed");
+                        "there is no such page; open the address that pagetwin has printed");
         }
     }
 
@@ -187,7 +187,7 @@ public final class StepServer implements AutoCloseable {
 
     private static void download(HttpExchange exchange, ChosenRun run) throws IOException {
         Counterexample cex = run.hasFailed() ? run.counterexample() : null;
-        String name = cex == null ? "by-hand" + StepFile.ENDING : cex.id() + Counterexamples.ENDING;
+        String name = cex == null ? "by-hand" + StepFile.EXTENSION : cex.id() + Counterexamples.EXTENSION;
         String text = cex == null ? run.stepFile() : Counterexamples.print(cex);
         exchange.getResponseHeaders().set("Content-Disposition", "attachment; filename=" + name);
         send(exchange, HTTP_OK, PLAIN, text);

@@ -71,7 +71,7 @@ record BrokenProperty(String name, String sentence, Counterexample cex) {
         for (Path file : CexFiles.below(directory)) {
             String name = directory.relativize(file).toString();
             if (!name.startsWith("syscalls/")
-                    && SeededBugs.named(Directories.name(file).replace(Counterexamples.ENDING, "")) != null) {
+                    && SeededBugs.named(Directories.name(file).replace(Counterexamples.EXTENSION, "")) != null) {
                 files.put(name, CexFiles.read(file).counterexample());
             }
         }

@@ -122,7 +122,7 @@ final class Saves implements AutoCloseable {
         }
         events.add(argument.resolve(".."));
         return events.addBelow(argument).stream()
-                .filter(file -> file.toString().endsWith(Litmus.ENDING))
+                .filter(file -> file.toString().endsWith(Litmus.EXTENSION))
                 .sorted()
                 .toList();
     }

@@ -18,7 +18,7 @@ import java.util.stream.Stream;
 public final class FuzzCorpus {
     private static final Path DIRECTORY =
             Path.of(System.getProperty("pagetwin.root", ".."), "checker", "cli", "src", "test", "resources", "fuzz");
-    private static final String ENDING = ".txt";
+    private static final String EXTENSION = ".txt";
     private static final int MAX = 60;
     private static final int DIGITS = 12;
 
@@ -89,7 +89,7 @@ public final class FuzzCorpus {
 
     private static void write(FuzzTarget target, String prefix, byte[] bytes) throws IOException {
         Path directory = Files.createDirectories(DIRECTORY.resolve(target.name()));
-        Files.writeString(directory.resolve(prefix + name(bytes) + ENDING), Escaped.of(bytes));
+        Files.writeString(directory.resolve(prefix + name(bytes) + EXTENSION), Escaped.of(bytes));
     }
 
     private static String name(byte[] bytes) {

@@ -8,7 +8,7 @@ import java.nio.file.Path;
 public final class LivePage {
     private LivePage() {}
 
-    /** Whether the page of a file says that its run fails, at a step or in the ending. */
+    /** Whether the page of a file says that its run fails, at a step or in the cleanup. */
     public static boolean showsFailure(Path file, Design design, Compare compare) {
         StepQuery query = StepQuery.parse(null);
         return query.replayOn(query.boot(Opening.of(file, design, compare)))

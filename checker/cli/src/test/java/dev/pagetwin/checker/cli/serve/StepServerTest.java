@@ -90,7 +90,7 @@ class StepServerTest {
     void refusesAWrongToken(String target) throws IOException {
         assertThat(answer("GET", target, address.getAuthority()))
                 .startsWith("HTTP/1.1 403")
-                .contains("found no valid token")
+                .contains("the token is missing or wrong")
                 .doesNotContain(address.getPath());
     }
 
@@ -99,7 +99,7 @@ class StepServerTest {
     void refusesAnotherHost(String host) throws IOException {
         assertThat(answer("GET", address.getPath(), host))
                 .startsWith("HTTP/1.1 403")
-                .contains("Host: found another name");
+                .contains("answers only as 127.0.0.1");
     }
 
     @Test
@@ -120,7 +120,7 @@ class StepServerTest {
                 .startsWith("HTTP/1.1 400")
                 .endsWith("expected at most 100000");
         assertThat(get("next?steps=" + "swapon;".repeat(1001)))
-                .endsWith("step 1001: found too many steps, expected at most 1000");
+                .endsWith("step 1001: the run is too long; the most steps are 1000");
         assertThat(get("next?steps=bounds+pages=4096")).contains("step 1: found 'bounds'");
     }
 
@@ -129,7 +129,7 @@ class StepServerTest {
         Document page = Jsoup.parse(get("?steps=" + MMAP + ";%3Cb%3E"));
         assertThat(page.select("#error").text()).startsWith("step 2: found '<b>', expected an operation");
         assertThat(page.select("#steps .op").eachText()).containsExactly("mmap");
-        assertThat(get("next?steps=mmap")).contains("step 1: found 'mmap', expected every argument");
+        assertThat(get("next?steps=mmap")).contains("step 1: 'mmap' lacks an argument");
     }
 
     @Test
@@ -161,7 +161,7 @@ class StepServerTest {
     }
 
     @Test
-    void aRunWhoseEndingFailsLinksToThoseSteps() throws IOException, CexException {
+    void aRunWhoseCleanupFailsLinksToThoseSteps() throws IOException, CexException {
         List<Op> swapOut = CompiledDesigns.take(
                         Designs.reference(),
                         Compare.STATE,

@@ -18,8 +18,8 @@ import java.util.regex.Pattern;
 /** Atomic file replacement. */
 public final class AtomicFile {
     private static final AtomicLong TEMPORARY = new AtomicLong();
-    private static final String ENDING = ".tmp";
-    private static final Pattern UNIQUE = Pattern.compile("([0-9]{1,18})-[0-9]+\\" + ENDING);
+    private static final String EXTENSION = ".tmp";
+    private static final Pattern UNIQUE = Pattern.compile("([0-9]{1,18})-[0-9]+\\" + EXTENSION);
 
     /** Temporary files in use, deleted on JVM shutdown. */
     private static final Set<Path> UNFINISHED = ConcurrentHashMap.newKeySet();
@@ -49,7 +49,7 @@ public final class AtomicFile {
         String prefix = "." + absolute.getFileName() + ".";
         removeLeft(directory, prefix);
         String unique = ProcessHandle.current().pid() + "-" + TEMPORARY.incrementAndGet();
-        Path temporary = directory.resolve(prefix + unique + ENDING);
+        Path temporary = directory.resolve(prefix + unique + EXTENSION);
         UNFINISHED.add(temporary);
         try {
             Files.write(temporary, bytes, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE);

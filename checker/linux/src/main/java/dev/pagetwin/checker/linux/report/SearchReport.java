@@ -10,7 +10,7 @@ import dev.pagetwin.checker.linux.guest.vm.Trace;
 import dev.pagetwin.checker.linux.oracle.finding.Finding;
 import dev.pagetwin.checker.linux.search.Corpus;
 import dev.pagetwin.checker.linux.search.Counter;
-import dev.pagetwin.checker.linux.search.Leads;
+import dev.pagetwin.checker.linux.search.DifferingStates;
 import dev.pagetwin.checker.linux.search.Scheduler.Row;
 import dev.pagetwin.checker.linux.search.Statistics;
 import dev.pagetwin.checker.linux.search.Strategy;
@@ -193,12 +193,12 @@ public record SearchReport(
     }
 
     private void describeChains(KernelSummary summary) {
-        Leads leads = corpus.leads();
-        if (leads.chains() > 0) {
+        DifferingStates differingStates = corpus.differingStates();
+        if (differingStates.chains() > 0) {
             summary.line(
                     Topic.FOLLOWED,
-                    Phrases.count(leads.followed(), "state") + " that seemed to differ from the base, by "
-                            + chains(leads.chains(), leads.longestChain()));
+                    Phrases.count(differingStates.followed(), "state") + " that seemed to differ from the base, by "
+                            + chains(differingStates.chains(), differingStates.longestChain()));
         }
     }
 

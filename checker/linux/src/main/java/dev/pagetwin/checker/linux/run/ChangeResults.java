@@ -43,7 +43,7 @@ record ChangeResults(KernelRun run, Policy policy) {
                         new BehaviourChange(name, SearchReport.headline(change), change.signature(), policy.strict);
                 TestResult test = VerdictTable.judge(evidence)
                         .withDetail(String.join("\n", SearchReport.details(change, transitions)));
-                Path file = run.failures().path(cex, name + Counterexamples.ENDING);
+                Path file = run.failures().path(cex, name + Counterexamples.EXTENSION);
                 test = new FailurePages(run).withPage(test, cex, run.failures().cex(cex, file));
                 tests.add(run.failures().write(cex, file) ? test.withCounterexample(file) : test);
                 reported.add(new ReportedChange(change, culprit, file));

@@ -42,7 +42,7 @@ final class InterimFiles implements Bugs.Listener {
     }
 
     private boolean write(KernelFailures rules, Finding finding, String suffix, Set<Path> written) {
-        Path file = rules.path(finding, KernelFailures.name(finding) + suffix + Counterexamples.ENDING);
+        Path file = rules.path(finding, KernelFailures.name(finding) + suffix + Counterexamples.EXTENSION);
         // A full disk is reported once, not for every failure.
         writable = writable && rules.write(finding, file);
         return writable && written.add(file);

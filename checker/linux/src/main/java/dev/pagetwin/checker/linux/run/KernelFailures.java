@@ -104,7 +104,7 @@ record KernelFailures(KernelTarget target, Capabilities kernel, RunContext conte
         if (bug.known()) {
             return test;
         }
-        Path file = path(finding, test.name() + Counterexamples.ENDING);
+        Path file = path(finding, test.name() + Counterexamples.EXTENSION);
         boolean written = write(finding, file);
         if (withheld(finding)) {
             // Not withCounterexample: the HTML report would copy the file.

@@ -165,7 +165,7 @@ final class KernelReplay {
     void shrink(KernelInput.Calls input, Path file) {
         Failure recorded = input.recordedFailure();
         if (recorded.kind() == Failure.Kind.CHANGE) {
-            throw new BadInput(input.name() + ": found a behaviour change, expected a failure");
+            throw new BadInput(input.name() + ": records a behaviour change, and this needs a failure");
         }
         if (recorded.kind() == Failure.Kind.REGRESSION && base == null) {
             throw new BadInput(input.name() + ": a regression needs --linux and --patch, to compare with the base");
@@ -204,8 +204,9 @@ final class KernelReplay {
     private void writeShrunk(Finding start, Finding shrunk, Judgement judgement, Path input) {
         KernelFailures rules = run.failures().of(bug(shrunk, judgement));
         boolean fromStdin = input.toString().equals("-");
-        String name =
-                fromStdin ? KernelFailures.name(shrunk) + Counterexamples.ENDING : String.valueOf(input.getFileName());
+        String name = fromStdin
+                ? KernelFailures.name(shrunk) + Counterexamples.EXTENSION
+                : String.valueOf(input.getFileName());
         Path output = rules.path(shrunk, name);
         ShrunkFile evidence = new ShrunkFile(
                 output, shrunk.program().calls().size(), start.program().calls().size(), rules.write(shrunk, output));

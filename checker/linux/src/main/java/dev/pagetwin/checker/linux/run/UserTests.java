@@ -112,7 +112,7 @@ public record UserTests(
     }
 
     private static List<Path> litmusFiles(Path path) {
-        return Files.isDirectory(path) ? CexFiles.below(path, Litmus.ENDING) : List.of(path);
+        return Files.isDirectory(path) ? CexFiles.below(path, Litmus.EXTENSION) : List.of(path);
     }
 
     boolean isEmpty() {

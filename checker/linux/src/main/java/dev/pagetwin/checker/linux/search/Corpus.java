@@ -68,7 +68,7 @@ public final class Corpus {
     private final BitSet ranPlainly = new BitSet();
 
     private final Set<State> racedStates = new HashSet<>();
-    private final Leads leads = new Leads();
+    private final DifferingStates differingStates = new DifferingStates();
     private long stepsAtNewPath;
     private boolean enteredChangedFunction;
     private boolean hit;
@@ -109,9 +109,9 @@ public final class Corpus {
         total.changedRaces().addAll(result.changedRaces());
         total.replayed().addAll(result.replayed());
         result.schedules().forEach(schedule -> racedStates.add(schedule.from()));
-        leads.count(result);
+        differingStates.count(result);
         for (JobResult.PageDifference difference : result.pageDifferences()) {
-            leads.add(difference);
+            differingStates.add(difference);
             changesBehaviour |= difference.ranPatch();
         }
         result.transitions().forEach(tested -> add(tested.transition(), tested.code()));
@@ -196,7 +196,7 @@ public final class Corpus {
         for (Behaviour.Difference difference : transition.differences()) {
             if (differingObservables.add(difference.observable().name())) {
                 found.add(Novelty.NEW_PATH);
-                leads.addFirstOfObservable(transition.after());
+                differingStates.addFirstOfObservable(transition.after());
             }
         }
         if (newCode) {
@@ -207,8 +207,8 @@ public final class Corpus {
     }
 
     /** The states in which the kernels differ. */
-    public Leads leads() {
-        return leads;
+    public DifferingStates differingStates() {
+        return differingStates;
     }
 
     /** The transitions that were new in some way, in the order of their discovery. The list only grows. */

@@ -33,27 +33,27 @@ public final class IndexBuilder implements Scheduler.Listener {
      * A transition that the index may keep.
      *
      * @param after the state whose last move is the call
-     * @param traits a bit for each value of the start state, and one for the type of call; empty unless the call is plain and judged
+     * @param features a bit for each value of the start state, and one for the type of call; empty unless the call is plain and judged
      */
-    private record Candidate(State after, boolean idle, long cost, BitSet traits) {
+    private record Candidate(State after, boolean idle, long cost, BitSet features) {
         static Candidate of(Transition transition) {
             long penalty = (transition.idle() ? IDLE_COST : 0)
                     + (transition.move().injected() ? INJECTED_COST : 0)
                     + (transition.program().uses(Arg.UNCHECKED) ? UNCHECKED_COST : 0);
-            BitSet traits = new BitSet();
+            BitSet features = new BitSet();
             if (penalty == 0) {
-                transition.from().start().values().forEach(value -> traits.set(value.id()));
-                traits.set(Dimension.VALUES.size() + transition.move().type().ordinal());
+                transition.from().start().values().forEach(value -> features.set(value.id()));
+                features.set(Dimension.VALUES.size() + transition.move().type().ordinal());
             }
             long cost = penalty + transition.steps() + transition.size();
-            return new Candidate(transition.from().then(transition.move()), transition.idle(), cost, traits);
+            return new Candidate(transition.from().then(transition.move()), transition.idle(), cost, features);
         }
     }
 
     /** The transitions that are kept for one path through a function. */
     private static final class FunctionPath {
-        final List<Candidate> withNewTrait = new ArrayList<>();
-        final BitSet traits = new BitSet();
+        final List<Candidate> withNewFeature = new ArrayList<>();
+        final BitSet features = new BitSet();
         Candidate cheapest;
         boolean ranNewCode;
 
@@ -62,11 +62,11 @@ public final class IndexBuilder implements Scheduler.Listener {
         }
 
         /** The cheapest state may hide the harm of a patch, or the patch may depend on its caller. So others are kept too. */
-        void keepIfNewTrait(Candidate candidate) {
-            int known = traits.cardinality();
-            traits.or(candidate.traits);
-            if (ranNewCode && traits.cardinality() > known) {
-                withNewTrait.add(candidate);
+        void keepIfNewFeature(Candidate candidate) {
+            int known = features.cardinality();
+            features.or(candidate.features);
+            if (ranNewCode && features.cardinality() > known) {
+                withNewFeature.add(candidate);
             }
         }
     }
@@ -165,7 +165,7 @@ public final class IndexBuilder implements Scheduler.Listener {
             path.cheapest = candidate;
             path.ranNewCode |= markRun(code, candidate);
         }
-        path.keepIfNewTrait(candidate);
+        path.keepIfNewFeature(candidate);
     }
 
     /** Returns whether the code is new. Code that only idle transitions have run is still new for a call. */
@@ -182,7 +182,7 @@ public final class IndexBuilder implements Scheduler.Listener {
         List<Candidate> kept = new ArrayList<>();
         paths.forEach(path -> kept.add(path.cheapest));
         kept.addAll(
-                Index.interleave(paths.stream().map(path -> path.withNewTrait).toList()));
+                Index.interleave(paths.stream().map(path -> path.withNewFeature).toList()));
         return kept.stream().map(Candidate::after).toList();
     }
 

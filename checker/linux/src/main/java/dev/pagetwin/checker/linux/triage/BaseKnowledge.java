@@ -81,24 +81,24 @@ final class BaseKnowledge {
         return confirmed.stream().anyMatch(known -> known.covers(finding.signature()));
     }
 
-    /** Whether a listed or confirmed bug has this title, and needs no trait that the program lacks. */
+    /** Whether a listed or confirmed bug has this title, and needs no prerequisite that the program lacks. */
     boolean covers(Finding finding) {
         return isListed(finding) || isConfirmed(finding);
     }
 
-    /** Whether the base has failed with this title, or a listed bug needs at most one trait more than the program has. */
+    /** Whether the base has failed with this title, or a listed bug needs at most one prerequisite more than the program has. */
     boolean resembles(Finding finding) {
         Signature signature = finding.signature();
         return covers(finding)
                 || examples.containsKey(finding.failure().identity())
                 || baseline.stream()
                         .anyMatch(known ->
-                                known.title().equals(signature.title()) && missingTraits(known, signature) <= 1);
+                                known.title().equals(signature.title()) && missingPrerequisites(known, signature) <= 1);
     }
 
-    private static long missingTraits(Signature needed, Signature present) {
-        return needed.traits().stream()
-                .filter(trait -> !present.traits().contains(trait))
+    private static long missingPrerequisites(Signature needed, Signature present) {
+        return needed.prerequisites().stream()
+                .filter(prerequisite -> !present.prerequisites().contains(prerequisite))
                 .count();
     }
 }

@@ -73,7 +73,7 @@ public final class Bugs {
         }
         Judgement.Known known = judge.alreadyKnown(raw);
         if (known != null) {
-            // The finding's program is not shrunk, so its traits mean nothing.
+            // The finding's program is not shrunk, so its prerequisites mean nothing.
             return merged(Signature.of(raw.failure()), new TriageResult(known, List.of()));
         }
         List<Bug> alike = bugs.stream()
@@ -93,7 +93,7 @@ public final class Bugs {
     }
 
     /**
-     * A bug that a baseline accepts, or is likely to, must not stand for a failure whose program lacks its traits.
+     * A bug that a baseline accepts, or is likely to, must not stand for a failure whose program lacks its prerequisites.
      * Nor must any bug stand for such a failure in the test of a promise.
      */
     private boolean mayBeAnother(Finding raw, List<Bug> alike) {

@@ -6,7 +6,7 @@ import dev.pagetwin.checker.common.result.Baseline;
 import dev.pagetwin.checker.common.result.Output;
 import dev.pagetwin.checker.linux.guest.vm.Trace;
 import dev.pagetwin.checker.linux.guest.vm.Traces;
-import dev.pagetwin.checker.linux.triage.BaselineTraits;
+import dev.pagetwin.checker.linux.triage.BaselineCheck;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
@@ -139,7 +139,7 @@ class CrashesTest {
     void aTitleHasNoTaskAndABaselineWithOneStillMatches(String line, String title, @TempDir Path directory) {
         assertThat(find(Traces.printed(line + "\n")).title()).isEqualTo(title);
         Output.write(directory.resolve("baseline"), line + "\n" + title + "\n");
-        assertThat(Baseline.read(directory.resolve("baseline"), BaselineTraits::check)
+        assertThat(Baseline.read(directory.resolve("baseline"), BaselineCheck::check)
                         .signatures())
                 .containsExactly(title);
     }

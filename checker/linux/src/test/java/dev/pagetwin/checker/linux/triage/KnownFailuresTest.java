@@ -43,7 +43,7 @@ class KnownFailuresTest {
             assertThat(Files.readAllLines(file).stream()
                             .filter(line -> !line.startsWith("#"))
                             .map(Signature::parse)
-                            .filter(known -> !known.traits().isEmpty())
+                            .filter(known -> !known.prerequisites().isEmpty())
                             .map(Signature::title))
                     .as(file.toString())
                     .isSubsetOf(harmless);

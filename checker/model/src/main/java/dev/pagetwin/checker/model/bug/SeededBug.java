@@ -46,7 +46,7 @@ public record SeededBug(
 
     /** The path of the committed counterexample. */
     public Path file() {
-        return Counterexamples.directory().resolve(category).resolve(id + Counterexamples.ENDING);
+        return Counterexamples.directory().resolve(category).resolve(id + Counterexamples.EXTENSION);
     }
 
     /** The title of the committed counterexample, or the id with spaces if there is none. */

@@ -15,7 +15,7 @@ import java.util.regex.Pattern;
 /** Reads and writes counterexamples. */
 public final class Counterexamples {
     /** The file name extension. */
-    public static final String ENDING = ".cex";
+    public static final String EXTENSION = ".cex";
 
     /** The size limit of a file. */
     public static final int MAX_BYTES = Texts.BYTES;

@@ -8,12 +8,12 @@ import dev.pagetwin.checker.model.twin.Divergence;
 import dev.pagetwin.checker.model.twin.LiveRun;
 import dev.pagetwin.checker.model.twin.NotApplicable;
 import dev.pagetwin.checker.model.twin.Run;
-import dev.pagetwin.checker.model.twin.ending.RunEnding;
+import dev.pagetwin.checker.model.twin.cleanup.Cleanup;
 import dev.pagetwin.spec.Bounds;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The result of running a counterexample's steps, and then the ending, as a regression test for a design.
+ * The result of running a counterexample's steps, and then the cleanup, as a regression test for a design.
  *
  * @param skipped why the steps do not test this design, or null if they do
  * @param failure the steps up to the divergence as the design ran them, or null
@@ -38,9 +38,9 @@ public record TargetReplay(
             return new TargetReplay(null, reason.getMessage(), null);
         }
         cex.allOps().forEach(run::take);
-        RunEnding.end(run);
+        Cleanup.end(run);
         if (!run.hasFailed()) {
-            return new TargetReplay(null, whyAnotherScenario(cex, run), null);
+            return new TargetReplay(null, whyAnotherBugRun(cex, run), null);
         }
         Run failed = run.replayFailure(design);
         ReferenceBug.ruleOut(bounds, design, failed.ops());
@@ -52,8 +52,8 @@ public record TargetReplay(
                         cex.id(), cex.design(), cex.preset(), bounds, judged, failed, unshrunk, cex.source()));
     }
 
-    /** If the specification refuses a step that the file took, agreement says nothing about the recorded scenario. Null if the results are as recorded. */
-    private static @Nullable String whyAnotherScenario(Counterexample cex, LiveRun run) {
+    /** If the specification refuses a step that the file took, agreement says nothing about the recorded run. Null if the results are as recorded. */
+    private static @Nullable String whyAnotherBugRun(Counterexample cex, LiveRun run) {
         if (Counterexample.steps(run.recorded()).subList(0, cex.steps().size()).equals(cex.steps())) {
             return null;
         }

@@ -138,7 +138,7 @@ public record ExhaustiveCheck(
                 strict,
                 rows,
                 cex,
-                cex == null ? null : cex.id() + Counterexamples.ENDING,
+                cex == null ? null : cex.id() + Counterexamples.EXTENSION,
                 left,
                 design.untested());
         List<TestResult> tests = new ArrayList<>(report.tests());
@@ -167,7 +167,7 @@ public record ExhaustiveCheck(
             lines.addAll(report.traceOfSpecification());
             return lines;
         }
-        scope.add(Heading.NOTE, DesignCoverage.needingReview(report.forReview()))
+        scope.add(Heading.REVIEW, DesignCoverage.needingReview(report.forReview()))
                 .add(Heading.NOTE, otherChoices(rows))
                 .add(Heading.NOTE, tableNotes)
                 .add(Heading.NOT_TESTED, Scope.LINUX)

@@ -29,7 +29,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 /** Turns step-level divergences and counterexamples into test results. */
 public final class Failures {
     /** Explains to a user the steps that no file or test has. */
-    static final String ENDING = "the ending, which finishes all calls, reads every page back and frees it.";
+    static final String CLEANUP = "the cleanup, which finishes all calls, reads every page back and frees it.";
 
     private Failures() {}
 
@@ -50,7 +50,7 @@ public final class Failures {
         lines.addAll(CexText.steps(failure, recording));
         int ownSteps = file.counterexample().allSteps().size();
         if (divergence.step() > ownSteps) {
-            lines.addAll(Wrap.words("", "The file's last step is " + ownSteps + ". The others are from " + ENDING));
+            lines.addAll(Wrap.words("", "The file's last step is " + ownSteps + ". The others are from " + CLEANUP));
         }
         lines.add("");
         lines.addAll(FailureAdvice.source(failure, recording, design));
@@ -79,7 +79,7 @@ public final class Failures {
         List<String> designNotes = design.failureNotes(cex.bounds(), cex.compare(), cex.ops());
         List<String> notes = new ArrayList<>(designNotes);
         notes.addAll(origin);
-        Path file = context.out().resolve(cex.id() + Counterexamples.ENDING);
+        Path file = context.out().resolve(cex.id() + Counterexamples.EXTENSION);
         String steps = "\n" + String.join("\n", CexText.steps(cex, run)) + "\n\n";
         String detail = steps + String.join("\n", notes);
         notes.addAll(FailureAdvice.lines(cex, run, design, file));

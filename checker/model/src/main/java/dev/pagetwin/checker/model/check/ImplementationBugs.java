@@ -72,7 +72,7 @@ public final class ImplementationBugs {
                         "seed " + context.seed())
                 .withDescription(List.of(reason), "")
                 .namedBySteps();
-        Path file = context.out().resolve(cex.id() + Counterexamples.ENDING);
+        Path file = context.out().resolve(cex.id() + Counterexamples.EXTENSION);
         List<String> lines = new ArrayList<>(List.of(
                 "The last of " + Phrases.count(run.ops().size(), "step") + ", which are not shrunk: "
                         + OpText.of(run.ops().get(run.ops().size() - 1)),
@@ -89,7 +89,7 @@ public final class ImplementationBugs {
 
     private static RunResult resultOf(TestResult failure, Counterexample cex) {
         String conclusion = cex.design() + " " + cex.divergence().brief() + " in "
-                + Phrases.count(cex.steps().size(), "step") + "; see " + cex.id() + Counterexamples.ENDING;
+                + Phrases.count(cex.steps().size(), "step") + "; see " + cex.id() + Counterexamples.EXTENSION;
         return new RunResult(List.of(failure), List.of("the check ended at this failure"), conclusion, null, null);
     }
 }

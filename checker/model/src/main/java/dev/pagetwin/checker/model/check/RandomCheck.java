@@ -15,10 +15,10 @@ import dev.pagetwin.checker.model.design.PresetSelection;
 import dev.pagetwin.checker.model.design.UserDesign;
 import dev.pagetwin.checker.model.explain.Hunt;
 import dev.pagetwin.checker.model.random.BatchWorkers;
-import dev.pagetwin.checker.model.random.KnownScenario;
 import dev.pagetwin.checker.model.random.PlannedRun;
 import dev.pagetwin.checker.model.random.RandomSearch;
 import dev.pagetwin.checker.model.random.RunSchedule;
+import dev.pagetwin.checker.model.random.SeededBugRun;
 import dev.pagetwin.checker.model.random.cluster.ClusterWorkers;
 import dev.pagetwin.checker.model.report.CheckJson;
 import dev.pagetwin.checker.model.report.CheckReport;
@@ -123,7 +123,7 @@ public final class RandomCheck {
 
     private RunResult runStages() {
         List<Preset> asked = PresetSelection.of("--preset", settings.presets());
-        RunSchedule schedule = new RunSchedule(design, compare, asked, KnownScenario.committed());
+        RunSchedule schedule = new RunSchedule(design, compare, asked, SeededBugRun.committed());
         Replays replays = replayFiles();
         Replayed files = replays.summary();
         RandomSearch search = new RandomSearch(schedule, workers());
@@ -151,8 +151,8 @@ public final class RandomCheck {
                 design.name(),
                 context.seed(),
                 budgeted.limit(),
-                given == null ? files : withScenarios(files, schedule, search),
-                schedule.describeWaves(search.runs()),
+                given == null ? files : withBugRuns(files, schedule, search),
+                schedule.describeStressRuns(search.runs()),
                 schedule.describeExhausted(search.runs()),
                 suite == null ? null : suite.summary(),
                 core,
@@ -196,7 +196,7 @@ public final class RandomCheck {
         if (given != null) {
             inapplicable.addAll(report.replayed().skips().keySet());
         }
-        scope.add(Heading.NOTE, DesignCoverage.needingReview(report.coverage().forReview()))
+        scope.add(Heading.REVIEW, DesignCoverage.needingReview(report.coverage().forReview()))
                 .add(Heading.NOTE, otherChoices(report.coverage()))
                 .add(Heading.NOT_TESTED, design.reservations())
                 .add(Heading.NOT_TESTED, leftOut)
@@ -238,13 +238,13 @@ public final class RandomCheck {
         return replays;
     }
 
-    /** Adds the committed scenarios, which are the first runs of the search. */
-    private Replayed withScenarios(Replayed files, RunSchedule schedule, RandomSearch search) {
+    /** Adds the committed runs, which are the first runs of the search. */
+    private Replayed withBugRuns(Replayed files, RunSchedule schedule, RandomSearch search) {
         int replayed = (int) Math.min(search.runs(), schedule.replays());
 
         Map<String, Integer> skips = new LinkedHashMap<>(files.skips());
-        for (KnownScenario scenario : KnownScenario.committed()) {
-            String reason = design.skipReason(scenario.preset().bounds());
+        for (SeededBugRun bugRun : SeededBugRun.committed()) {
+            String reason = design.skipReason(bugRun.preset().bounds());
             if (reason != null) {
                 skips.merge(reason, 1, Integer::sum);
             }
@@ -290,7 +290,7 @@ public final class RandomCheck {
             Counterexample cex = new Hunt(context.seed(), context.stop()).design(failing, comparison, found);
             String signature = Failures.signature(found.divergence());
             tests.add(0, Failures.writer(context).write(cex, failing, List.of()).withSignature(signature));
-            return new CheckReport.Failure(found.preset().name(), cex.id() + Counterexamples.ENDING, cex);
+            return new CheckReport.Failure(found.preset().name(), cex.id() + Counterexamples.EXTENSION, cex);
         } catch (NotRepeated e) {
             throw UnshrunkFailure.notRepeated(
                     failing, found.preset().bounds(), comparison, found.ops(), found.divergence());

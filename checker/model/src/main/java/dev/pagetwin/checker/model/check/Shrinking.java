@@ -41,7 +41,7 @@ record Shrinking(Path path, CexFile original, RunContext context) {
         Path file = context.out()
                 .resolve(
                         path.toString().equals("-")
-                                ? before.id() + Counterexamples.ENDING
+                                ? before.id() + Counterexamples.EXTENSION
                                 : String.valueOf(path.getFileName()));
         boolean same = file.equals(path) && Counterexamples.print(shrunk).equals(original.text());
         if (!same && !context.tryWrite(() -> CexFiles.write(file, shrunk))) {

@@ -18,13 +18,15 @@ import dev.pagetwin.checker.model.twin.DesignOutput;
 import dev.pagetwin.checker.model.twin.LiveRun;
 import dev.pagetwin.checker.model.twin.NotApplicable;
 import dev.pagetwin.checker.model.twin.Run;
-import dev.pagetwin.checker.model.twin.ending.RunEnding;
+import dev.pagetwin.checker.model.twin.cleanup.Cleanup;
 import dev.pagetwin.checker.model.verdict.ModelVerdicts;
 import dev.pagetwin.checker.model.verdict.RunEvidence.Agreed;
 import dev.pagetwin.checker.model.verdict.RunEvidence.Inapplicable;
 import dev.pagetwin.checker.model.verdict.RunEvidence.UnusableFile;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.catalog.Finishing;
+import dev.pagetwin.spec.op.catalog.Ops;
+import dev.pagetwin.spec.op.compound.Raced;
 import dev.pagetwin.spec.preset.Preset;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -47,7 +49,7 @@ public final class StepFileRunner {
 
     /** Whether a file holds model steps. Its name decides first, since a short litmus test can look the same. */
     public static boolean accepts(Path file) {
-        if (file.toString().endsWith(StepFile.ENDING)) {
+        if (file.toString().endsWith(StepFile.EXTENSION)) {
             return true;
         }
         return !file.toString().endsWith(".litmus")
@@ -63,8 +65,8 @@ public final class StepFileRunner {
      */
     public static void rejectOnKernel(List<Path> files) {
         for (Path file : files) {
-            if (file.toString().endsWith(StepFile.ENDING)) {
-                throw new BadInput(file + ": found model steps, expected a litmus test with --kernel or --linux");
+            if (file.toString().endsWith(StepFile.EXTENSION)) {
+                throw new BadInput(file + ": model steps do not run with --kernel or --linux; write a litmus test");
             }
         }
     }
@@ -99,13 +101,24 @@ public final class StepFileRunner {
             notes.add("still in progress: " + String.join(", ", unfinished));
         }
 
-        RunEnding.end(run);
+        int staleTag = run.machine().bounds().tags() - 1;
+        if (ownSteps.stream().anyMatch(op -> storesTag(op, staleTag))) {
+            notes.add("tag " + staleTag + " can hide a stale tag, since unused frames hold it too");
+        }
+        Cleanup.end(run);
         if (run.hasFailed()) {
-            return shrunk(path, run, Wrap.words("", "The steps of " + path + " fail in " + Failures.ENDING));
+            return shrunk(path, run, Wrap.words("", "The steps of " + path + " fail in " + Failures.CLEANUP));
         }
         DesignOutput.show(file.bounds(design), design, compare, ownSteps);
         return ModelVerdicts.judge(new Agreed(path.toString(), lines.wrongResult(), lines.withoutEffect(), notes))
                 .withDetail(steps.indent(4));
+    }
+
+    private static boolean storesTag(Op op, int tag) {
+        Op step = Raced.without(op);
+        return Ops.kindOf(step).args().stream()
+                .anyMatch(
+                        arg -> arg.name().equals("tag") && Integer.valueOf(tag).equals(arg.of(step)));
     }
 
     private TestResult shrunk(Path path, LiveRun run, List<String> notes) {

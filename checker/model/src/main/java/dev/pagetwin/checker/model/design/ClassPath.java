@@ -141,9 +141,9 @@ public final class ClassPath {
      *
      * @throws BadInput if the directory cannot be read
      */
-    static List<Path> filesIn(Path directory, String ending) {
+    static List<Path> filesIn(Path directory, String suffix) {
         try (Stream<Path> files = Files.walk(directory, FileVisitOption.FOLLOW_LINKS)) {
-            return files.filter(file -> file.toString().endsWith(ending) && Files.isRegularFile(file))
+            return files.filter(file -> file.toString().endsWith(suffix) && Files.isRegularFile(file))
                     .sorted()
                     .toList();
         } catch (IOException | UncheckedIOException e) {

@@ -66,7 +66,7 @@ final class CoverageCounters {
     static final int PROGRESS_UNDECIDED = OTHERS + 5;
 
     /** States in which the features of the preset meet on one page. */
-    static final int MET = OTHERS + 6;
+    static final int TOGETHER = OTHERS + 6;
 
     /** The first of the counters for {@link Question#sometimes}, which follow {@link #NAMES}. */
     static final int SOMETIMES = OTHERS + 7;
@@ -96,8 +96,8 @@ final class CoverageCounters {
                 names.add("rejected " + kind.name() + " " + reason.text());
             }
         }
-        names.addAll(
-                List.of("stuck", "cut", "unwanted", "differing", "progress searched", "progress undecided", "met"));
+        names.addAll(List.of(
+                "stuck", "cut", "unwanted", "differing", "progress searched", "progress undecided", "together"));
         return List.copyOf(names);
     }
 
@@ -177,7 +177,7 @@ final class CoverageCounters {
 
     /** Updates the counters for the state last passed to {@link #judge}. */
     void count(Machine m, Sink sink) {
-        count(meeting.happensIn(m), MET, sink);
+        count(meeting.happensIn(m), TOGETHER, sink);
         for (int i = 0; i < before.length; i++) {
             count(oracle.preconditions(i) > before[i], i, sink);
         }

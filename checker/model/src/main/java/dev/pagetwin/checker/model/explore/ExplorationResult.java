@@ -93,13 +93,13 @@ public record ExplorationResult(
     }
 
     /** The number of states in which the features of a generated preset meet on one page. */
-    public long met() {
-        return counter(CoverageCounters.MET);
+    public long together() {
+        return counter(CoverageCounters.TOGETHER);
     }
 
-    /** Whether a generated preset was exhausted although its features never met. */
-    public boolean featuresNeverMet() {
-        return isExhausted() && met() == 0 && !question.preset().features().isEmpty();
+    /** Whether a generated preset was exhausted although its features never acted on the same page. */
+    public boolean featuresNeverTogether() {
+        return isExhausted() && together() == 0 && !question.preset().features().isEmpty();
     }
 
     /** The design's own conditions that hold in no state. */

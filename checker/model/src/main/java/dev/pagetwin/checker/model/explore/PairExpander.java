@@ -293,8 +293,8 @@ final class PairExpander extends MachineExpander {
             if (race.isPossible(machine) && race.access() == RacingAccess.GUP) {
                 readers.add(race);
             } else if (race.isPossible(machine) && (race.access() == RacingAccess.STORE || loadsSetFlags)) {
-                Set<List<Object>> endings = new HashSet<>();
-                atEachMoment(action, race, (op, run) -> judgeAccess(action, op, race, run, endings, sink));
+                Set<List<Object>> outcomes = new HashSet<>();
+                atEachMoment(action, race, (op, run) -> judgeAccess(action, op, race, run, outcomes, sink));
             }
         }
         change.add(Ops.KINDS.size() * readers.size() + moves.kind(action));
@@ -318,12 +318,12 @@ final class PairExpander extends MachineExpander {
         moved = true;
     }
 
-    /** Many moments end alike. Each ending is one transition. */
+    /** Many moments end alike. Each outcome is one transition. */
     private void judgeAccess(
-            int action, Raced op, PteRace race, QuickChecks.Race run, Set<List<Object>> endings, Sink sink) {
+            int action, Raced op, PteRace race, QuickChecks.Race run, Set<List<Object>> outcomes, Sink sink) {
         HardwareEvent.Marked mark = run.mark();
         if (run.monitorsMet() != QuickChecks.WRONG) {
-            if (mark == null || !endings.add(List.of(run.result(), mark, kernel.snapshot(snapshot)))) {
+            if (mark == null || !outcomes.add(List.of(run.result(), mark, kernel.snapshot(snapshot)))) {
                 return;
             }
             for (Outcome allowed : race.outcomes(machine, mark.contiguous(), op::apply)) {

@@ -7,7 +7,7 @@ import java.util.function.Supplier;
 
 /** Threads that take batches in turn. */
 record BatchThreads(int count) implements BatchWorkers {
-    /** A batch with a wave takes as long as several others. */
+    /** A batch with a stress run takes as long as several others. */
     private static final int BATCHES_PER_THREAD = 4;
 
     @Override

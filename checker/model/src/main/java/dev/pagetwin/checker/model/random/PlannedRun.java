@@ -27,7 +27,7 @@ public record PlannedRun(
         CONTINUED,
         SWEEP,
         EXHAUSTIVE,
-        WAVE
+        STRESS
     }
 
     /**

@@ -1,6 +1,6 @@
 package dev.pagetwin.checker.model.random;
 
-import dev.pagetwin.checker.model.random.generate.WaveSize;
+import dev.pagetwin.checker.model.random.generate.StressSize;
 import java.io.Serializable;
 
 /** The totals of a random search in one preset: runs started, steps, and thread time in nanoseconds. */
@@ -10,8 +10,8 @@ public record PresetRow(String preset, long runs, long steps, long nanos) implem
     }
 
     /** Whether the row is that of a machine of real size. */
-    public boolean isWave() {
-        return preset.startsWith(WaveSize.PREFIX);
+    public boolean isStress() {
+        return preset.startsWith(StressSize.PREFIX);
     }
 
     /** Steps a second, or 0 if there was no time to take any. */

@@ -75,7 +75,7 @@ public final class RandomSearch {
 
     /**
      * Returns the first diverging run that is wanted, or null at the limit. Call again to continue. The replays of the
-     * scenarios are outside the limit and the coverage.
+     * seeded bugs' runs are outside the limit and the coverage.
      *
      * @param wanted may be called by any thread
      * @throws BadInput if the design throws while it boots
@@ -83,7 +83,7 @@ public final class RandomSearch {
      */
     public @Nullable Found run(long seed, Limit limit, Progress progress, Predicate<Found> wanted) {
         while (runs < schedule.replays() && !limit.stop().requested()) {
-            progress.at("replaying scenarios", 0, limit.steps());
+            progress.at("replaying seeded bugs", 0, limit.steps());
             int count = (int) Math.min(RUNS_PER_BATCH, schedule.replays() - runs);
             RunBatch.Executed replays = new RunBatch(seed, runs, count, Long.MAX_VALUE).execute(schedule, found -> {
                 failedReplays++;
@@ -148,7 +148,7 @@ public final class RandomSearch {
         return coverage;
     }
 
-    /** The totals of each preset and each size of wave. */
+    /** The totals of each preset and each size of stress run. */
     public List<PresetRow> rows() {
         return List.copyOf(rows.values());
     }
@@ -158,7 +158,7 @@ public final class RandomSearch {
         return runs;
     }
 
-    /** The number of scenarios that have failed, whether or not their failures were wanted. */
+    /** The number of seeded bugs' runs that have failed, whether or not their failures were wanted. */
     public int failedReplays() {
         return failedReplays;
     }

@@ -9,14 +9,14 @@ import dev.pagetwin.checker.model.random.generate.ExhaustiveRun;
 import dev.pagetwin.checker.model.random.generate.Generator;
 import dev.pagetwin.checker.model.random.generate.RandomNumbers;
 import dev.pagetwin.checker.model.random.generate.ShortRun;
-import dev.pagetwin.checker.model.random.generate.Wave;
-import dev.pagetwin.checker.model.random.generate.WaveSize;
+import dev.pagetwin.checker.model.random.generate.StressRun;
+import dev.pagetwin.checker.model.random.generate.StressSize;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.LiveRun;
 import dev.pagetwin.checker.model.twin.ModelSize;
 import dev.pagetwin.checker.model.twin.RaceSweep;
-import dev.pagetwin.checker.model.twin.ending.RunEnding;
+import dev.pagetwin.checker.model.twin.cleanup.Cleanup;
 import dev.pagetwin.spec.id.Cpu;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.SavesTags;
@@ -39,8 +39,8 @@ import java.util.stream.IntStream;
  * What each run of a random search does. {@code check}, its workers on a cluster and {@code LockstepContract} all follow it. A run
  * depends only on the design, its number and its seed. Thread-safe.
  *
- * <p>The first runs replay each scenario once. Then short runs from boot alternate with runs that continue a scenario,
- * and now and then there is a {@link Wave} or an {@link ExhaustiveRun}. Every run ends by reading back and freeing all.
+ * <p>The first runs replay the steps of each seeded bug once. Then short runs from boot alternate with runs that continue such steps,
+ * and now and then there is a {@link StressRun} or an {@link ExhaustiveRun}. Every run ends by reading back and freeing all.
  */
 public final class RunSchedule {
     /** One in so many short runs starts from boot. */
@@ -50,18 +50,18 @@ public final class RunSchedule {
     private static final int WHOLE_CALLS_ONE_IN = 5;
 
     private static final int MAX_SHORT_STEPS = 600;
-    private static final int MAX_WAVE_STEPS = 48_000;
+    private static final int MAX_STRESS_STEPS = 48_000;
 
-    /** Each size of wave comes within so many runs. For hooks, these lie within the first 1,000 runs. */
+    /** Each size of stress run comes within so many runs. For hooks, these lie within the first 1,000 runs. */
     private static final int FIRST_LAP = 700;
 
     /** A change to core mm is most likely wrong in some interleaving, so short runs come first. Hooks are few, and soon covered. */
-    private static final int RUNS_BEFORE_WAVES_OF_CORE_MM = 3_000;
+    private static final int RUNS_BEFORE_STRESS_RUNS_OF_CORE_MM = 3_000;
 
-    /** Later waves are rarer, since each costs as much as dozens of short runs. */
-    private static final int RUNS_PER_LATER_WAVE = 600;
+    /** Later stress runs are rarer, since each costs as much as dozens of short runs. */
+    private static final int RUNS_PER_LATER_STRESS_RUN = 600;
 
-    /** The exhaustive runs lie among so many of the runs that are neither replays nor waves, and so within the first lap. */
+    /** The exhaustive runs lie among so many of the runs that are neither replays nor stress runs, and so within the first lap. */
     private static final int TURNS_WITH_EXHAUSTIVE_RUNS = 600;
 
     /** The default budget is so many steps for each preset that applies, but at least {@link #MIN_STEPS}. */
@@ -70,7 +70,7 @@ public final class RunSchedule {
     private static final long MIN_STEPS = 120_000;
     private static final long STEPS_FOR_C = 100_000;
 
-    /** A design that changes core mm has far more code to test than hooks have, and gets every wave. */
+    /** A design that changes core mm has far more code to test than hooks have, and gets every stress run. */
     private static final long STEPS_FOR_CORE_MM = 600_000;
 
     private static final long PRIME = 100_003;
@@ -84,10 +84,10 @@ public final class RunSchedule {
     /** For a design with page tables of its own. These take the first turns of {@link #continued}. */
     private final List<CleanFolioRun> sweeps;
 
-    private final int waveSizes;
+    private final int stressSizes;
 
-    /** The machines of the waves that apply to the design, by lap. */
-    private final Map<Long, List<WaveSize>> laps = new ConcurrentHashMap<>();
+    /** The machines of the stress runs that apply to the design, by lap. */
+    private final Map<Long, List<StressSize>> laps = new ConcurrentHashMap<>();
 
     private final List<ExhaustiveRun> exhaustive;
 
@@ -105,32 +105,32 @@ public final class RunSchedule {
         return new RunSchedule(design, compare, List.of(preset), List.of(), /* exact= */ true, /* whole= */ false);
     }
 
-    /** The whole search, with its short runs only in the presets and scenarios that matter to a design. */
+    /** The whole search, with its short runs only in the presets and seeded bugs' runs that matter to a design. */
     public static RunSchedule focused(Design design, Compare compare, Predicate<Preset> matters) {
-        List<KnownScenario> scenarios = KnownScenario.committed().stream()
-                .filter(scenario -> matters.test(scenario.preset()))
+        List<SeededBugRun> bugRuns = SeededBugRun.committed().stream()
+                .filter(bugRun -> matters.test(bugRun.preset()))
                 .toList();
         return new RunSchedule(
                 design,
                 compare,
                 Presets.forRandomTests().stream().filter(matters).toList(),
-                scenarios,
+                bugRuns,
                 /* exact= */ false,
                 /* whole= */ true);
     }
 
     /**
-     * Plans a search. Presets and scenarios that do not apply to the design are left out.
+     * Plans a search. Presets and seeded bugs' runs that do not apply to the design are left out.
      *
-     * @param presets {@link Presets#forRandomTests} for the whole search. With any others, there are no waves, and scenarios are only replayed
+     * @param presets {@link Presets#forRandomTests} for the whole search. With any others, there are no stress runs, and seeded bugs' runs are only replayed
      * @throws BadInput if no preset applies to the design
      */
-    public RunSchedule(Design design, Compare compare, List<Preset> presets, List<KnownScenario> scenarios) {
+    public RunSchedule(Design design, Compare compare, List<Preset> presets, List<SeededBugRun> bugRuns) {
         this(
                 design,
                 compare,
                 presets,
-                scenarios,
+                bugRuns,
                 /* exact= */ false,
                 /* whole= */ presets.equals(Presets.forRandomTests()));
     }
@@ -139,7 +139,7 @@ public final class RunSchedule {
             Design design,
             Compare compare,
             List<Preset> presets,
-            List<KnownScenario> scenarios,
+            List<SeededBugRun> bugRuns,
             boolean exact,
             boolean whole) {
         Function<Preset, List<Preset>> variants =
@@ -151,15 +151,13 @@ public final class RunSchedule {
         this.fresh = DesignPresets.applying(presets, design).stream()
                 .map(preset -> new Start(preset, List.of(), variants.apply(preset)))
                 .toList();
-        this.replayed = scenarios.stream()
-                .filter(scenario -> design.skipReason(scenario.preset().bounds()) == null)
+        this.replayed = bugRuns.stream()
+                .filter(bugRun -> design.skipReason(bugRun.preset().bounds()) == null)
                 // A failure reads best in a preset that is meant for this kind of design, so those come first.
-                .sorted(Comparator.comparing((KnownScenario scenario) ->
-                        !DesignPresets.fitting(scenario.preset(), design).equals(scenario.preset())))
-                .map(scenario -> new Start(
-                        DesignPresets.fitting(scenario.preset(), design),
-                        scenario.ops(),
-                        variants.apply(scenario.preset())))
+                .sorted(Comparator.comparing((SeededBugRun bugRun) ->
+                        !DesignPresets.fitting(bugRun.preset(), design).equals(bugRun.preset())))
+                .map(bugRun -> new Start(
+                        DesignPresets.fitting(bugRun.preset(), design), bugRun.ops(), variants.apply(bugRun.preset())))
                 .toList();
         this.continued = whole
                 ? replayed.stream()
@@ -169,7 +167,7 @@ public final class RunSchedule {
         this.sweeps = !continued.isEmpty() && design.cpus().size() > 1 && compare != Compare.RESULTS
                 ? CleanFolioRun.all(design.cpus())
                 : List.of();
-        this.waveSizes = whole ? waveSizes(design, 0).size() : 0;
+        this.stressSizes = whole ? stressSizes(design, 0).size() : 0;
         this.exhaustive = whole ? ExhaustiveRun.all(design) : List.of();
         this.wholeCalls = whole && design.hasOnlyHooks() ? ActivityRun.presets(design) : List.of();
     }
@@ -197,7 +195,7 @@ public final class RunSchedule {
         }
     }
 
-    /** A schedule for the same design, without scenarios and waves. */
+    /** A schedule for the same design, without seeded bugs' runs and stress runs. */
     public RunSchedule onlyFromBootIn(List<Preset> presets) {
         return new RunSchedule(design, compare, presets, List.of());
     }
@@ -211,28 +209,28 @@ public final class RunSchedule {
         return fresh.stream().map(start -> start.preset).toList();
     }
 
-    /** The number of scenarios. The runs below this number replay them. */
+    /** The number of seeded bugs that apply. The runs below this number replay them. */
     public int replays() {
         return replayed.size();
     }
 
-    /** Says how many scenarios the first runs replay. */
+    /** Says how many seeded bugs the first runs replay. */
     public String describeReplays(long runs) {
         return replays() == 0
-                ? "no scenario replayed"
-                : Math.min(runs, replays()) + " of " + Phrases.count(replays(), "scenario") + " replayed";
+                ? "no seeded bug replayed"
+                : Math.min(runs, replays()) + " of " + Phrases.count(replays(), "seeded bug") + " replayed";
     }
 
     /** Says which real sizes the first runs test. */
-    public String describeWaves(long runs) {
-        if (waveSizes == 0) {
+    public String describeStressRuns(long runs) {
+        if (stressSizes == 0) {
             return "none, since presets were named";
         }
-        long waves = wavesBefore(Math.max(0, runs - replays()));
-        if (waves < waveSizes) {
-            return "only " + waves + " of " + waveSizes + " machines, since the search was short";
+        long stressRuns = stressRunsBefore(Math.max(0, runs - replays()));
+        if (stressRuns < stressSizes) {
+            return "only " + stressRuns + " of " + stressSizes + " machines, since the search was short";
         }
-        return Phrases.count(waves, "run") + " on " + waveSizes + " machines, " + WaveSize.describe(lap(0));
+        return Phrases.count(stressRuns, "run") + " on " + stressSizes + " machines, " + StressSize.describe(lap(0));
     }
 
     /** The run with this number, from 0. */
@@ -241,15 +239,15 @@ public final class RunSchedule {
             return replay(replayed.get((int) number));
         }
         long turn = number - replays();
-        long waves = wavesBefore(turn);
-        if (wavesBefore(turn + 1) > waves) {
-            return wave(waves, seed);
+        long stressRuns = stressRunsBefore(turn);
+        if (stressRunsBefore(turn + 1) > stressRuns) {
+            return stressRun(stressRuns, seed);
         }
-        long exhausted = exhaustiveBefore(turn - waves);
-        if (exhaustiveBefore(turn - waves + 1) > exhausted) {
+        long exhausted = exhaustiveBefore(turn - stressRuns);
+        if (exhaustiveBefore(turn - stressRuns + 1) > exhausted) {
             return exhaustiveRun(exhausted);
         }
-        long shortRuns = turn - waves - exhausted;
+        long shortRuns = turn - stressRuns - exhausted;
         if (wholeCalls.isEmpty()) {
             return shortRun(shortRuns, seed);
         }
@@ -280,7 +278,7 @@ public final class RunSchedule {
         // Neighbours in the list are alike, so the turns step through it by a prime.
         ExhaustiveRun cases = exhaustive.get((int) (number * PRIME % exhaustive.size()));
         return new PlannedRun(
-                PlannedRun.Origin.EXHAUSTIVE, design, compare, cases.preset(), MAX_WAVE_STEPS, cases::run);
+                PlannedRun.Origin.EXHAUSTIVE, design, compare, cases.preset(), MAX_STRESS_STEPS, cases::run);
     }
 
     /** The budget of a default {@code check}, in steps. */
@@ -291,7 +289,7 @@ public final class RunSchedule {
 
     private long randomSteps() {
         if (design.stepCost() > 1) {
-            // A step of C costs several times as much. This is enough for each size of wave.
+            // A step of C costs several times as much. This is enough for each size of stress run.
             return STEPS_FOR_C;
         }
         int presets = DesignPresets.applying(Presets.forRandomTests(), design).size();
@@ -312,14 +310,14 @@ public final class RunSchedule {
                     + " on a clean folio");
         }
         if (parts.isEmpty()) {
-            return waveSizes == 0 ? "nothing, since presets were named" : "nothing";
+            return stressSizes == 0 ? "nothing, since presets were named" : "nothing";
         }
         return String.join("; ", parts);
     }
 
     private boolean hasExhausted(long runs) {
         long turns = Math.max(0, runs - replays());
-        long others = turns - wavesBefore(turns);
+        long others = turns - stressRunsBefore(turns);
         long done = exhaustiveBefore(others);
         // Every second short run is a sweep, at least, until they are over.
         return done >= exhaustive.size() && others - done >= 2L * sweeps.size();
@@ -327,14 +325,14 @@ public final class RunSchedule {
 
     /** What the first runs leave out of a default search, and why; empty if nothing. */
     public List<String> leftOut(long runs) {
-        if (waveSizes == 0) {
+        if (stressSizes == 0) {
             return List.of("other presets and real sizes, since presets were named");
         }
-        boolean complete = wavesBefore(Math.max(0, runs - replays())) >= waveSizes && hasExhausted(runs);
+        boolean complete = stressRunsBefore(Math.max(0, runs - replays())) >= stressSizes && hasExhausted(runs);
         return complete ? List.of() : List.of("some real sizes or exhaustive runs, since the search was short");
     }
 
-    /** The run that follows so many others, if replays and waves are not counted. */
+    /** The run that follows so many others, if replays and stress runs are not counted. */
     public PlannedRun shortRun(long shortRuns, long seed) {
         if (continued.isEmpty()) {
             return shortRun(PlannedRun.Origin.FRESH, fresh, shortRuns, seed);
@@ -360,12 +358,12 @@ public final class RunSchedule {
                 run -> calls.run(run, new RaceSweep(preset.bounds(), design, compare), RandomNumbers.of(seed)));
     }
 
-    private long wavesBefore(long turn) {
-        long lapEnd = design.hasOnlyHooks() ? FIRST_LAP : RUNS_BEFORE_WAVES_OF_CORE_MM + FIRST_LAP;
-        if (waveSizes == 0 || turn <= lapEnd) {
-            return Math.max(0, turn - lapEnd + FIRST_LAP) * waveSizes / FIRST_LAP;
+    private long stressRunsBefore(long turn) {
+        long lapEnd = design.hasOnlyHooks() ? FIRST_LAP : RUNS_BEFORE_STRESS_RUNS_OF_CORE_MM + FIRST_LAP;
+        if (stressSizes == 0 || turn <= lapEnd) {
+            return Math.max(0, turn - lapEnd + FIRST_LAP) * stressSizes / FIRST_LAP;
         }
-        return waveSizes + (turn - lapEnd) / RUNS_PER_LATER_WAVE;
+        return stressSizes + (turn - lapEnd) / RUNS_PER_LATER_STRESS_RUN;
     }
 
     private PlannedRun replay(Start start) {
@@ -375,14 +373,14 @@ public final class RunSchedule {
             if (design.triesLocks()) {
                 replayWithBusyLocks(run, start.ops);
             }
-            RunEnding.end(run);
+            Cleanup.end(run);
         });
     }
 
     /** Frees everything, and takes the steps again while trylocks fail. Not those of a save, which would then leave nothing to test. */
     private static void replayWithBusyLocks(LiveRun run, List<Op> ops) {
         MmId first = MmId.of(0);
-        RunEnding.of(run).appendKeeping(run.machine().alive(first) ? first : null);
+        Cleanup.of(run).appendKeeping(run.machine().alive(first) ? first : null);
         run.withRaces(
                 (op, before) -> op instanceof Raced || op instanceof SavesTags ? op : new Raced(op, new LockRace(1)));
         ops.forEach(run::takeIfEnabled);
@@ -424,38 +422,38 @@ public final class RunSchedule {
     }
 
     /**
-     * The first wave whose machine matches.
+     * The first stress run whose machine matches.
      *
-     * @throws NoSuchElementException if the design has no such wave
+     * @throws NoSuchElementException if the design has no such stress run
      */
-    public PlannedRun wave(Predicate<Preset> wanted, long seed) {
-        return IntStream.range(0, waveSizes)
-                .mapToObj(turn -> wave(turn, seed))
-                .filter(wave -> wanted.test(wave.preset()))
+    public PlannedRun stressRun(Predicate<Preset> wanted, long seed) {
+        return IntStream.range(0, stressSizes)
+                .mapToObj(turn -> stressRun(turn, seed))
+                .filter(stressRun -> wanted.test(stressRun.preset()))
                 .findFirst()
                 .orElseThrow();
     }
 
-    private List<WaveSize> lap(long number) {
-        return laps.computeIfAbsent(number, lap -> waveSizes(design, lap));
+    private List<StressSize> lap(long number) {
+        return laps.computeIfAbsent(number, lap -> stressSizes(design, lap));
     }
 
-    private PlannedRun wave(long turn, long seed) {
-        List<WaveSize> sizes = lap(turn / waveSizes);
-        WaveSize size = sizes.get((int) (turn % waveSizes % sizes.size()));
+    private PlannedRun stressRun(long turn, long seed) {
+        List<StressSize> sizes = lap(turn / stressSizes);
+        StressSize size = sizes.get((int) (turn % stressSizes % sizes.size()));
         // The first lap is on the strictest CPU.
-        Preset preset = turn < waveSizes ? size.preset() : onSomeCpu(size.preset(), RandomNumbers.of(~seed));
+        Preset preset = turn < stressSizes ? size.preset() : onSomeCpu(size.preset(), RandomNumbers.of(~seed));
         return new PlannedRun(
-                PlannedRun.Origin.WAVE,
+                PlannedRun.Origin.STRESS,
                 design,
                 compare,
                 DesignPresets.fitting(preset, design),
-                MAX_WAVE_STEPS,
-                run -> new Wave(size, run, RandomNumbers.of(seed)).run());
+                MAX_STRESS_STEPS,
+                run -> new StressRun(size, run, RandomNumbers.of(seed)).run());
     }
 
-    private static List<WaveSize> waveSizes(Design design, long lap) {
-        return WaveSize.ofLap(lap).stream()
+    private static List<StressSize> stressSizes(Design design, long lap) {
+        return StressSize.ofLap(lap).stream()
                 .filter(size ->
                         design.skipReason(size.preset().bounds()) == null && (size.fillsSwap() || !design.isStore()))
                 .toList();

@@ -35,7 +35,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * The results and coverage of a random check. {@code limit} describes the budget,
- * {@code realSizes} the waves, {@code exhausted} the races that were all tried, and {@code suite} the other parts of the implementation's suite, if the reference was checked.
+ * {@code realSizes} the stress runs, {@code exhausted} the races that were all tried, and {@code suite} the other parts of the implementation's suite, if the reference was checked.
  * {@code core} has the searches of the core specification.
  * {@code divergence} is the failure that ended the search, and {@code untested} lists gaps in patch coverage.
  */
@@ -85,7 +85,7 @@ public record CheckReport(
 
     /** The number of presets in which a step ran. */
     long presetsRun() {
-        return presets.stream().filter(row -> row.runs() > 0 && !row.isWave()).count();
+        return presets.stream().filter(row -> row.runs() > 0 && !row.isStress()).count();
     }
 
     /** The last line: the verdict and why. */
@@ -104,7 +104,7 @@ public record CheckReport(
 
     long runsAtRealSizes() {
         return presets.stream()
-                .filter(PresetRow::isWave)
+                .filter(PresetRow::isStress)
                 .mapToLong(PresetRow::runs)
                 .sum();
     }

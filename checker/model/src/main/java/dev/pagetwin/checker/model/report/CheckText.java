@@ -53,7 +53,7 @@ public final class CheckText {
             parts.add(Phrases.count(report.runsAtRealSizes(), "run") + " at real sizes");
         }
         if (replayed.onTarget() && replayed.files() > 0) {
-            parts.add("the steps of " + Phrases.count(replayed.files(), "known bug"));
+            parts.add("the steps of " + Phrases.count(replayed.files(), "seeded bug"));
         }
         boolean isReference = report.design().equals(Designs.reference().name());
         return (isReference ? Scope.subject(Designs.reference()) : report.design()) + " against the specification: "

@@ -55,7 +55,7 @@ record ExploreJson(
             long states,
             long transitions,
             int depth,
-            @Nullable Long met,
+            @Nullable Long together,
             List<Long> levels,
             long stuck,
             ProgressJson progress,
@@ -73,7 +73,7 @@ record ExploreJson(
                     outcome.distinct(),
                     outcome.transitions(),
                     row.depth(),
-                    row.question().preset().features().isEmpty() ? null : row.met(),
+                    row.question().preset().features().isEmpty() ? null : row.together(),
                     outcome.levels(),
                     row.stuck(),
                     new ProgressJson(

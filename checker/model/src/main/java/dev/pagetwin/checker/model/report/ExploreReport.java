@@ -263,8 +263,8 @@ public record ExploreReport(
     /** The reasons why a preset without a failure is no pass. */
     List<String> gaps(ExplorationResult row) {
         List<String> gaps = new ArrayList<>();
-        if (row.featuresNeverMet()) {
-            gaps.add("its features never met on one page");
+        if (row.featuresNeverTogether()) {
+            gaps.add("its features never acted on the same page");
         }
         if (!row.isExhausted()) {
             gaps.add(limit(row));
@@ -282,7 +282,7 @@ public record ExploreReport(
     }
 
     /** Why the search of a preset ended, as tables show it. */
-    public String ending(ExplorationResult row) {
+    public String outcome(ExplorationResult row) {
         if (row.failing() != null) {
             return test(row).verdict().name();
         }

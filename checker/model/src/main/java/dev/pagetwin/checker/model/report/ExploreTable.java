@@ -16,7 +16,7 @@ import java.util.stream.Stream;
 /** An exhaustive search as tab-separated values. The same search gives the same table, on threads and on Spark. */
 public final class ExploreTable {
     private final StringBuilder finished =
-            new StringBuilder(line("features", "bounds", "states", "transitions", "depth", "met", "result"));
+            new StringBuilder(line("features", "bounds", "states", "transitions", "depth", "together", "result"));
     private final Set<String> explored = new HashSet<>();
     private final boolean strict;
 
@@ -35,7 +35,7 @@ public final class ExploreTable {
                 row.outcome().distinct(),
                 row.outcome().transitions(),
                 row.depth(),
-                preset.features().isEmpty() ? "-" : row.met(),
+                preset.features().isEmpty() ? "-" : row.together(),
                 result(row)));
     }
 
@@ -56,7 +56,7 @@ public final class ExploreTable {
         ExploreReport report = new ExploreReport("", List.of(), strict, List.of(row), null, null, List.of(), List.of());
         List<String> gaps = report.gaps(row);
         return row.failing() != null || gaps.isEmpty()
-                ? report.ending(row)
+                ? report.outcome(row)
                 : report.test(row).verdict() + ": " + String.join("; ", gaps);
     }
 

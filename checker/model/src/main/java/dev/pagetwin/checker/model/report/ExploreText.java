@@ -51,7 +51,7 @@ final class ExploreText {
                 ">states",
                 ">transitions",
                 ">depth",
-                ">met",
+                ">together",
                 ">stuck",
                 ">states/s",
                 ">transitions/s",
@@ -61,11 +61,11 @@ final class ExploreText {
             SearchResult outcome = row.outcome();
             table.row(
                     row.question().preset().name(),
-                    report.ending(row),
+                    report.outcome(row),
                     outcome.distinct(),
                     outcome.transitions(),
                     row.depth(),
-                    row.question().preset().features().isEmpty() ? "-" : row.met(),
+                    row.question().preset().features().isEmpty() ? "-" : row.together(),
                     row.stuck(),
                     ExploreReport.perSecond(outcome.distinct(), row),
                     ExploreReport.perSecond(outcome.transitions(), row),

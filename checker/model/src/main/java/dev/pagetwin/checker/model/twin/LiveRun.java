@@ -17,7 +17,7 @@ import java.util.function.Supplier;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * A run in progress: takes steps on a twin. Every front end only chooses the steps, and then calls {@code RunEnding}.
+ * A run in progress: takes steps on a twin. Every front end only chooses the steps, and then calls {@code Cleanup}.
  * A run is over at the first divergence or at its limit, and then ignores further steps.
  *
  * <p>This class also decides what is checked when. By default each step gets every check. A large machine and a run {@link
@@ -115,7 +115,7 @@ public final class LiveRun {
         return comparingAt(number -> number % steps == 0);
     }
 
-    /** Prepares for {@code length} given steps. If they are as many as a wave has, the whole states are compared only as often, and at the last. */
+    /** Prepares for {@code length} given steps. If they are as many as a stress run has, the whole states are compared only as often, and at the last. */
     public LiveRun replaying(int length) {
         Bounds bounds = machine().bounds();
         return comparingAt(number -> ModelSize.comparesInReplay(bounds, number, length));

@@ -13,7 +13,7 @@ public final class ModelSize {
     /** The same for steps that change a whole contpte block. */
     private static final int ENTRIES_PER_BATCHED_STEP = 64;
 
-    /** A replay of up to so many steps compares the states after each. Only waves are longer. */
+    /** A replay of up to so many steps compares the states after each. Only stress runs are longer. */
     private static final int SHORT_REPLAY = 700;
 
     private ModelSize() {}

@@ -95,7 +95,7 @@ public final class Oracle {
         for (int rule = 0; rule < STATE_RULES.length; rule++) {
             int i = OF_STATES[rule];
             Checks checks = new Checks();
-            if (countsHolders || !Invariants.ALL.get(i).traits().contains(Invariant.Trait.COUNTS_HOLDERS)) {
+            if (countsHolders || !Invariants.ALL.get(i).attributes().contains(Invariant.Attribute.COUNTS_HOLDERS)) {
                 STATE_RULES[rule].judge(m, accounting, checks);
             }
             reached[i] = checks.reached();

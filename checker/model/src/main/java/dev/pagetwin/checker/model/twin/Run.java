@@ -15,7 +15,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  */
 public record Run(
         List<Op> ops, List<Result> results, @Nullable Divergence divergence) {
-    /** Takes exactly these steps from boot, up to the first divergence. Without the ending this can confirm a failure, but is no PASS. */
+    /** Takes exactly these steps from boot, up to the first divergence. Without the cleanup this can confirm a failure, but is no PASS. */
     public static Run of(Bounds bounds, Design design, Compare compare, List<Op> ops) {
         Run run = take(ops, boot(bounds, design, compare).replaying(ops.size()));
         int end = run.ops().size();

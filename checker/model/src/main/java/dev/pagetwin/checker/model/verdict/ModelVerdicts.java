@@ -46,7 +46,7 @@ public final class ModelVerdicts {
                             "a line has no effect",
                             steps -> !steps.withoutEffect().isEmpty())
                     .then(INCONCLUSIVE, "The file may not test what it means to."),
-            otherwise(Agreed.class).then(PASS, "The steps and their ending have passed."),
+            otherwise(Agreed.class).then(PASS, "The steps and their cleanup have passed."),
             always(Inapplicable.class).then(SKIP, "The report names the obstacle."),
             always(UnusableFile.class).then(INCONCLUSIVE, "The other files still run, and the exit code is 2."),
             when(RecordedFailure.class, "it reproduces", RecordedFailure::reproduces)

@@ -7,7 +7,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** What one run of steps has shown, whichever front end has chosen them. */
 public sealed interface RunEvidence extends ModelEvidence {
-    /** A step has failed. It may be one of the ending. */
+    /** A step has failed. It may be one of the cleanup. */
     record Diverged(String test, String message) implements RunEvidence {}
 
     /** A failure that a baseline or the unpatched code has too, and past which the search has gone on. */
@@ -19,7 +19,7 @@ public sealed interface RunEvidence extends ModelEvidence {
     }
 
     /**
-     * Every step has passed, and so has the ending.
+     * Every step has passed, and so has the cleanup.
      *
      * @param wrongResult describes a line of a step file that has not given its expected result, or is null
      * @param withoutEffect describes each line that the kernel has passed over

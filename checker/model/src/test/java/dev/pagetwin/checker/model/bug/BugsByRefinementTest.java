@@ -7,10 +7,10 @@ import dev.pagetwin.checker.model.cex.CexException;
 import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.cex.Counterexamples;
 import dev.pagetwin.checker.model.random.BatchWorkers;
-import dev.pagetwin.checker.model.random.KnownScenario;
 import dev.pagetwin.checker.model.random.Limit;
 import dev.pagetwin.checker.model.random.RandomSearch;
 import dev.pagetwin.checker.model.random.RunSchedule;
+import dev.pagetwin.checker.model.random.SeededBugRun;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Divergence;
 import dev.pagetwin.checker.model.twin.Run;
@@ -42,7 +42,7 @@ class BugsByRefinementTest {
 
     private static Divergence search(SeededBug bug) {
         RunSchedule schedule =
-                new RunSchedule(bug.design(), Compare.REFINEMENT, Presets.forRandomTests(), KnownScenario.committed());
+                new RunSchedule(bug.design(), Compare.REFINEMENT, Presets.forRandomTests(), SeededBugRun.committed());
         RandomSearch.Found found = new RandomSearch(schedule, BatchWorkers.threads(1))
                 .run(1, Limit.ofSteps(schedule.defaultSteps()), Progress.NONE);
         assertThat(found).as(bug.id()).isNotNull();

@@ -25,7 +25,7 @@ class CommittedCounterexamplesTest {
     void everyBugHasAFileAndEveryFileABug() throws IOException {
         Path directory = Counterexamples.directory();
         try (Stream<Path> tree = Files.walk(directory)) {
-            Stream<Path> files = tree.filter(file -> file.toString().endsWith(Counterexamples.ENDING))
+            Stream<Path> files = tree.filter(file -> file.toString().endsWith(Counterexamples.EXTENSION))
                     // KernelCexTest checks these.
                     .filter(file -> !file.startsWith(directory.resolve("syscalls")))
                     // ReferenceSearchTest replays these.
@@ -44,7 +44,7 @@ class CommittedCounterexamplesTest {
                     CexFile file = Counterexamples.read(bug.file());
                     Counterexample cex = file.counterexample();
                     FailureIdentity keep = new FailureIdentity(cex.divergence().failure(), bug.mustBreak());
-                    assertThat(bug.file()).hasFileName(cex.id() + Counterexamples.ENDING);
+                    assertThat(bug.file()).hasFileName(cex.id() + Counterexamples.EXTENSION);
                     assertThat(file.text()).isEqualTo(Counterexamples.print(cex));
                     assertThat(new Replay(Run::of).findings(file, bug.design(), Designs.reference(), keep))
                             .isEmpty();

@@ -80,7 +80,7 @@ public final class CompiledDesigns {
                 : Counterexample.found("test", "test", "test", bounds, compare, run, unshrunk, "a test");
     }
 
-    /** Takes steps that semicolons or line breaks separate, without the ending. */
+    /** Takes steps that semicolons or line breaks separate, without the cleanup. */
     public static LiveRun take(Design design, Compare compare, String steps) throws CexException {
         StepFile file = StepFile.parse("test.steps", steps.replace("; ", "\n").getBytes(StandardCharsets.UTF_8));
         LiveRun run = new LiveRun(new Twin(file.bounds(design), design, compare, Observer.NONE));

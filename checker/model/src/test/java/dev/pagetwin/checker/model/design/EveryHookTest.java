@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.pagetwin.checker.model.design.hooks.FoldingHooks;
 import dev.pagetwin.checker.model.design.hooks.LazyBlockHooks;
 import dev.pagetwin.checker.model.design.inspect.Wiring;
-import dev.pagetwin.checker.model.random.KnownScenario;
 import dev.pagetwin.checker.model.random.PlannedRun;
 import dev.pagetwin.checker.model.random.RunSchedule;
+import dev.pagetwin.checker.model.random.SeededBugRun;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.LiveRun;
 import dev.pagetwin.checker.model.twin.Observer;
@@ -75,7 +75,7 @@ class EveryHookTest {
     private void search(Class<? extends DesignHooks> type) throws Exception {
         UserDesign user = UserDesign.of(type);
         RunSchedule schedule =
-                new RunSchedule(user, Compare.REFINEMENT, Presets.forRandomTests(), KnownScenario.committed());
+                new RunSchedule(user, Compare.REFINEMENT, Presets.forRandomTests(), SeededBugRun.committed());
         for (int number = 0; number < RUNS && !gapsOf(kindsOf(type)).isEmpty(); number++) {
             PlannedRun planned = schedule.run(number, number);
             Bounds bounds = planned.preset().bounds();

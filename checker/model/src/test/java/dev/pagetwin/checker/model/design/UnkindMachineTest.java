@@ -6,10 +6,10 @@ import dev.pagetwin.checker.common.stop.Stop;
 import dev.pagetwin.checker.model.cex.Counterexamples;
 import dev.pagetwin.checker.model.cex.TargetReplay;
 import dev.pagetwin.checker.model.explain.Hunt;
-import dev.pagetwin.checker.model.random.KnownScenario;
 import dev.pagetwin.checker.model.random.PlannedRun;
 import dev.pagetwin.checker.model.random.RandomSearch;
 import dev.pagetwin.checker.model.random.RunSchedule;
+import dev.pagetwin.checker.model.random.SeededBugRun;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.spec.preset.Presets;
@@ -28,7 +28,7 @@ import outside.UnkindDesigns;
 /** A design's PASS must not rest on a friendly choice where the machine is free. */
 @Tag("slow")
 class UnkindMachineTest {
-    /** The runs after which a default check has done each wave and each exhaustive run. */
+    /** The runs after which a default check has done each stress run and each exhaustive run. */
     private static final int FIRST_LAP = 1_000;
 
     private static Design design(String name) throws Exception {
@@ -37,8 +37,8 @@ class UnkindMachineTest {
                 UserDesign.uninspected(UnkindDesigns.InPlace.class, List.of()).classpath());
     }
 
-    private static Stream<PlannedRun> runs(Design design, List<KnownScenario> scenarios, long seed) {
-        RunSchedule schedule = new RunSchedule(design, Compare.REFINEMENT, Presets.forRandomTests(), scenarios);
+    private static Stream<PlannedRun> runs(Design design, List<SeededBugRun> bugRuns, long seed) {
+        RunSchedule schedule = new RunSchedule(design, Compare.REFINEMENT, Presets.forRandomTests(), bugRuns);
         return IntStream.range(0, FIRST_LAP).mapToObj(number -> schedule.run(number, seed * FIRST_LAP + number));
     }
 
@@ -69,7 +69,7 @@ class UnkindMachineTest {
         "StartOnlyReads, NoLostDirtyBit"
     })
     void aWrongDesignFails(String name, String broken) throws Exception {
-        assertThat(firstFailure(runs(design(name), KnownScenario.committed(), 1))
+        assertThat(firstFailure(runs(design(name), SeededBugRun.committed(), 1))
                         .orElseThrow()
                         .divergence()
                         .broken())
@@ -85,8 +85,8 @@ class UnkindMachineTest {
     }
 
     @Test
-    void eachScenarioAlsoMeetsBusyLocks() throws Exception {
-        assertThat(firstFailure(runs(design("GivesUpRestore"), KnownScenario.committed(), 0)
+    void eachBugRunAlsoMeetsBusyLocks() throws Exception {
+        assertThat(firstFailure(runs(design("GivesUpRestore"), SeededBugRun.committed(), 0)
                         .filter(run -> run.origin() == PlannedRun.Origin.REPLAY)))
                 .isPresent();
     }
@@ -102,8 +102,8 @@ class UnkindMachineTest {
             })
     void aCorrectRelativePasses(String name) throws Exception {
         Design design = design(name);
-        Stream<PlannedRun> shortRuns = runs(design, KnownScenario.committed(), 1)
-                .filter(run -> run.origin() != PlannedRun.Origin.WAVE
+        Stream<PlannedRun> shortRuns = runs(design, SeededBugRun.committed(), 1)
+                .filter(run -> run.origin() != PlannedRun.Origin.STRESS
                         && !run.preset().name().startsWith("races-"));
 
         assertThat(firstFailure(shortRuns)).isEmpty();
@@ -112,11 +112,11 @@ class UnkindMachineTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"EvictsBlockInUse", "TrustsEvictedBlocks"})
-    void wavesReuseBlocksWithEachSeed(String name) throws Exception {
+    void stressRunsReuseBlocksWithEachSeed(String name) throws Exception {
         Design design = design(name);
         for (long seed = 0; seed < 4; seed++) {
             assertThat(firstFailure(
-                            runs(design, List.of(), seed).filter(run -> run.origin() == PlannedRun.Origin.WAVE)))
+                            runs(design, List.of(), seed).filter(run -> run.origin() == PlannedRun.Origin.STRESS)))
                     .as("seed %d", seed)
                     .isPresent();
         }
@@ -127,7 +127,7 @@ class UnkindMachineTest {
     void aFailureOfManyRoundsShrinksToAFewSteps() throws Exception {
         Design design = design("TrustsEvictedBlocks");
         RandomSearch.Found found = runs(design, List.of(), 1)
-                .filter(run -> run.origin() == PlannedRun.Origin.WAVE)
+                .filter(run -> run.origin() == PlannedRun.Origin.STRESS)
                 .map(PlannedRun::execute)
                 .filter(failure -> failure != null && failure.ops().size() > 600)
                 .findFirst()

@@ -75,7 +75,7 @@ class CountsTest {
         ExplorationResult explored =
                 explored(row.preset(), Designs.reference(), /* symmetry= */ true, Options.defaults());
         check(explored, row.states(), row.transitions(), row.depth());
-        assertThat(explored.met()).as("states in which the features meet").isEqualTo(row.met());
+        assertThat(explored.together()).as("states in which the features meet").isEqualTo(row.together());
     }
 
     @Test

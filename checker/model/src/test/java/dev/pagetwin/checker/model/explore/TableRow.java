@@ -7,7 +7,7 @@ import java.nio.file.Path;
 import java.util.List;
 
 /** A preset's row in the committed output of {@code pagetwin explore --table}. */
-record TableRow(String preset, String bounds, long states, long transitions, int depth, long met, String result) {
+record TableRow(String preset, String bounds, long states, long transitions, int depth, long together, String result) {
     private static final Path FILE = Path.of(System.getProperty("pagetwin.root"), "checker/docs/model-checked.tsv");
 
     static List<TableRow> read() throws IOException {
@@ -27,14 +27,14 @@ record TableRow(String preset, String bounds, long states, long transitions, int
 
     private static TableRow parse(String line) {
         String[] cells = line.split("\t");
-        long met = cells[5].equals("-") ? 0 : Long.parseLong(cells[5]);
+        long together = cells[5].equals("-") ? 0 : Long.parseLong(cells[5]);
         return new TableRow(
                 cells[0],
                 cells[1],
                 Long.parseLong(cells[2]),
                 Long.parseLong(cells[3]),
                 Integer.parseInt(cells[4]),
-                met,
+                together,
                 cells[6]);
     }
 

@@ -7,7 +7,7 @@ import dev.pagetwin.checker.model.bug.SeededBug;
 import dev.pagetwin.checker.model.bug.SeededBugs;
 import dev.pagetwin.checker.model.design.Designs;
 import dev.pagetwin.checker.model.random.generate.Generator;
-import dev.pagetwin.checker.model.random.generate.WaveSize;
+import dev.pagetwin.checker.model.random.generate.StressSize;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Run;
 import dev.pagetwin.checker.model.twin.coverage.Coverage;
@@ -26,15 +26,15 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 @Tag("slow")
 class RandomSearchTest {
-    /** A default check covers every wave, every operation and every property's precondition, so no check is vacuous. */
+    /** A default check covers every stress run, every operation and every property's precondition, so no check is vacuous. */
     @Test
     void everyOperationAndEveryPreconditionIsReachedOverThePresets() {
-        RunSchedule schedule = new RunSchedule(
-                Designs.reference(), Compare.STATE, Presets.forRandomTests(), KnownScenario.committed());
+        RunSchedule schedule =
+                new RunSchedule(Designs.reference(), Compare.STATE, Presets.forRandomTests(), SeededBugRun.committed());
         RandomSearch search = new RandomSearch(schedule, BatchWorkers.threads(1));
         assertThat(search.run(0, Limit.ofSteps(schedule.defaultSteps()), Progress.NONE))
                 .isNull();
-        assertThat(search.rows()).filteredOn(PresetRow::isWave).hasSameSizeAs(WaveSize.ofLap(0));
+        assertThat(search.rows()).filteredOn(PresetRow::isStress).hasSameSizeAs(StressSize.ofLap(0));
         Coverage total = search.coverage();
         assertThat(total.operations())
                 .allSatisfy((name, counts) ->

@@ -51,7 +51,7 @@ class RunScheduleTest {
 
     private static List<PlannedRun> runs(Design design, PlannedRun.Origin... origins) {
         RunSchedule schedule =
-                new RunSchedule(design, Designs.compare(design), Presets.forRandomTests(), KnownScenario.committed());
+                new RunSchedule(design, Designs.compare(design), Presets.forRandomTests(), SeededBugRun.committed());
         return IntStream.range(0, TRIES)
                 .mapToObj(number -> schedule.run(number, number))
                 .filter(run -> List.of(origins).contains(run.origin()))
@@ -66,15 +66,15 @@ class RunScheduleTest {
         return planned.execute(start(planned, planned.boot(Observer.NONE)));
     }
 
-    private static PlannedRun wave(Design design, String name) {
-        return runs(design, PlannedRun.Origin.WAVE).stream()
-                .filter(run -> isWave(run.preset(), name))
+    private static PlannedRun stressRun(Design design, String name) {
+        return runs(design, PlannedRun.Origin.STRESS).stream()
+                .filter(run -> isStress(run.preset(), name))
                 .findFirst()
                 .orElseThrow();
     }
 
     /** A generated machine has no fixed name. */
-    private static boolean isWave(Preset preset, String name) {
+    private static boolean isStress(Preset preset, String name) {
         return switch (name) {
             case "slots" ->
                 preset.bounds().slots() == 4096
@@ -82,32 +82,31 @@ class RunScheduleTest {
                         && preset.bounds().offsets() == 0;
             case "64k-pages" ->
                 preset.bounds().granules() == 4096 && preset.bounds().offsets() == 0;
-            default -> preset.name().equals("wave-" + name);
+            default -> preset.name().equals("stress-" + name);
         };
     }
 
     @Test
-    void eachScenarioIsReplayedOnce() {
+    void eachBugRunIsReplayedOnce() {
         List<PlannedRun> replays = runs(Designs.reference(), PlannedRun.Origin.REPLAY);
         assertThat(replays).hasSameSizeAs(SeededBugs.ALL);
         for (int i = 0; i < replays.size(); i++) {
             LiveRun run = start(replays.get(i), replays.get(i).boot(Observer.NONE));
             assertThat(replays.get(i).execute(run)).isNull();
             assertThat(run.ops())
-                    .startsWith(KnownScenario.committed().get(i).ops().toArray(Op[]::new));
+                    .startsWith(SeededBugRun.committed().get(i).ops().toArray(Op[]::new));
         }
     }
 
     @Test
-    void theEndingShowsTagsThatWereLostInTransit() throws Exception {
+    void theCleanupShowsTagsThatWereLostInTransit() throws Exception {
         SeededBug bug = SeededBugs.named("split-gives-tails-the-first-flag");
-        KnownScenario scenario = KnownScenario.of(Counterexamples.load(bug.file()));
-        assertThat(Run.of(scenario.preset().bounds(), bug.design(), Compare.REFINEMENT, scenario.ops())
+        SeededBugRun bugRun = SeededBugRun.of(Counterexamples.load(bug.file()));
+        assertThat(Run.of(bugRun.preset().bounds(), bug.design(), Compare.REFINEMENT, bugRun.ops())
                         .divergence())
                 .isNull();
-        assertThat(execute(
-                        new RunSchedule(bug.design(), Compare.REFINEMENT, Presets.forRandomTests(), List.of(scenario))
-                                .run(0, 0)))
+        assertThat(execute(new RunSchedule(bug.design(), Compare.REFINEMENT, Presets.forRandomTests(), List.of(bugRun))
+                        .run(0, 0)))
                 .isNotNull();
     }
 
@@ -139,8 +138,8 @@ class RunScheduleTest {
         "FlushesFirstTable, contpte-blocks"
     })
     @Tag("slow")
-    void aWaveFindsABugOfItsSize(String name, String wave) throws Exception {
-        PlannedRun planned = wave(design(name), wave);
+    void aStressRunFindsABugOfItsSize(String name, String stressRun) throws Exception {
+        PlannedRun planned = stressRun(design(name), stressRun);
         LiveRun run = start(planned, planned.boot(Observer.NONE));
         planned.script().accept(run);
         assertThat(run.hasFailed()).isTrue();
@@ -152,7 +151,7 @@ class RunScheduleTest {
         RunSchedule schedule =
                 new RunSchedule(design("CleansOnce"), Compare.REFINEMENT, Presets.forRandomTests(), List.of());
         int number = IntStream.range(0, TRIES)
-                .filter(candidate -> schedule.run(candidate, 0).preset().name().equals("wave-tag-block-history"))
+                .filter(candidate -> schedule.run(candidate, 0).preset().name().equals("stress-tag-block-history"))
                 .findFirst()
                 .orElseThrow();
         for (int seed = 0; seed < 12; seed++) {
@@ -173,11 +172,11 @@ class RunScheduleTest {
         "DropsWhenFull, full-swap, slots=65, 460"
     })
     @Tag("slow")
-    void aFailureShrinksToTheSizeThatItNeedsAndReplays(String name, String wave, String size, int maxSteps)
+    void aFailureShrinksToTheSizeThatItNeedsAndReplays(String name, String stressRun, String size, int maxSteps)
             throws Exception {
         Design design = design(name);
         String text = Counterexamples.print(
-                new Hunt(0, Stop.NEVER).design(design, Compare.REFINEMENT, execute(wave(design, wave))));
+                new Hunt(0, Stop.NEVER).design(design, Compare.REFINEMENT, execute(stressRun(design, stressRun))));
         Counterexample cex = Counterexamples.parse(name, text);
         assertThat(text).containsPattern(size + "\\s");
         assertThat(cex.steps()).hasSizeLessThanOrEqualTo(maxSteps);
@@ -190,7 +189,7 @@ class RunScheduleTest {
     void aFailureKeepsOnlyTheContpteBlocksThatItNeeds() throws Exception {
         Design design = design("FlushesSixteen");
         Counterexample cex =
-                new Hunt(0, Stop.NEVER).design(design, Compare.REFINEMENT, execute(wave(design, "contpte-16k")));
+                new Hunt(0, Stop.NEVER).design(design, Compare.REFINEMENT, execute(stressRun(design, "contpte-16k")));
         assertThat(cex.bounds().cont()).isEqualTo(32);
     }
 
@@ -234,7 +233,7 @@ class RunScheduleTest {
     @Test
     void aPassSaysWhetherTheExhaustiveRunsWereCompleted() throws Exception {
         RunSchedule schedule = new RunSchedule(
-                design("Frugal"), Compare.REFINEMENT, Presets.forRandomTests(), KnownScenario.committed());
+                design("Frugal"), Compare.REFINEMENT, Presets.forRandomTests(), SeededBugRun.committed());
         assertThat(schedule.describeExhausted(TRIES)).startsWith("each failing allocation");
         assertThat(schedule.describeExhausted(TRIES / 2)).startsWith("only ");
     }
@@ -242,7 +241,7 @@ class RunScheduleTest {
     @Test
     void aLongReplayEndsAtTheStepThatDiverges() throws Exception {
         Design design = design("DropsWhenFull");
-        RandomSearch.Found found = execute(wave(design, "full-swap"));
+        RandomSearch.Found found = execute(stressRun(design, "full-swap"));
         Op harmless = new Load(MmId.of(1), Va.of(0));
         for (int padding : List.of(1000, 1001)) {
             List<Op> ops = new ArrayList<>(Collections.nCopies(padding, harmless));
@@ -284,10 +283,10 @@ class RunScheduleTest {
     @Test
     void aShortSearchSaysWhatItLeftOut() {
         RunSchedule schedule =
-                new RunSchedule(StoreDesign.SLAB, Compare.STATE, Presets.forRandomTests(), KnownScenario.committed());
+                new RunSchedule(StoreDesign.SLAB, Compare.STATE, Presets.forRandomTests(), SeededBugRun.committed());
         assertThat(schedule.describeReplays(100)).startsWith("100 of ");
-        assertThat(schedule.describeWaves(100)).startsWith("only 0 of ");
-        assertThat(schedule.describeWaves(TRIES))
+        assertThat(schedule.describeStressRuns(100)).startsWith("only 0 of ");
+        assertThat(schedule.describeStressRuns(TRIES))
                 .contains("98,304 swap slots", "4,096 granules", "128 contiguous PTEs", "68 tag blocks");
     }
 }

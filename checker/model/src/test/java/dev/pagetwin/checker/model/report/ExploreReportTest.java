@@ -92,9 +92,10 @@ class ExploreReportTest {
         frozen.add("reclaim.add-to-swap");
         ExploreReport report = report(
                 new Preset(whole.name(), "nothing in swap", whole.bounds(), frozen), /* strict= */ false, Question.ANY);
-        assertThat(report.sentence()).isEqualTo("INCONCLUSIVE: zap+swapoff, its features never met on one page");
+        assertThat(report.sentence()).isEqualTo("INCONCLUSIVE: zap+swapoff, its features never acted on the same page");
         ExploreTable table = new ExploreTable(report.strict());
         report.rows().forEach(table::add);
-        assertThat(table.text(report.left())).endsWith("\t0\tINCONCLUSIVE: its features never met on one page\n");
+        assertThat(table.text(report.left()))
+                .endsWith("\t0\tINCONCLUSIVE: its features never acted on the same page\n");
     }
 }

@@ -19,7 +19,7 @@ import java.util.stream.Stream;
  * @param manPage such as {@code madvise(2)}; empty if there is none
  * @param weight how often the call is drawn; slow calls are rare
  * @param family calls that work on the same state, of which a program stresses one; may be empty
- * @param trait the call's name in the signature of a failure, which calls with the same effect share
+ * @param nameInSignature the call's name in the signature of a failure, which calls with the same effect share; the option {@code as=}
  * @param simpler the call that the shrinker tries in its place, or the call itself
  */
 public record CallRow(
@@ -29,7 +29,7 @@ public record CallRow(
 
         Set<Flag> flags,
         String family,
-        String trait,
+        String nameInSignature,
         CallType simpler,
         String meaning) {
     private static final int COLUMNS = 5;
@@ -42,7 +42,7 @@ public record CallRow(
         RARE,
         /** Strategies seldom choose the call, and the shrinker drops it first. */
         SLOW,
-        /** The call is no trait of a failure. */
+        /** A baseline never lists this call as a prerequisite. */
         ORDINARY,
         /** The call discards the state of its pages. */
         DESTRUCTIVE,
@@ -157,7 +157,7 @@ public record CallRow(
         Set<Flag> flags = EnumSet.noneOf(Flag.class);
         Map<String, String> options = new HashMap<>();
         for (String word : words(columns.get(3))) {
-            if (word.matches("(family|trait|simpler)=.+")) {
+            if (word.matches("(family|as|simpler)=.+")) {
                 String[] option = word.split("=");
                 options.put(option[0], option[1]);
             } else {
@@ -170,7 +170,7 @@ public record CallRow(
                 Weight.parse(columns.get(2)),
                 flags,
                 options.getOrDefault("family", ""),
-                options.getOrDefault("trait", name),
+                options.getOrDefault("as", name),
                 CallType.named(options.getOrDefault("simpler", name)),
                 columns.get(4));
     }

@@ -56,11 +56,11 @@ public final class Conformance {
     }
 
     /** @param exhausted whether the last calls led to no new state */
-    record Searched(String space, int states, int calls, int depth, boolean exhausted) {
+    record Searched(String workload, int states, int calls, int depth, boolean exhausted) {
         /** Adds another case of the same test. */
         Searched plus(Searched other) {
             return new Searched(
-                    space,
+                    workload,
                     states + other.states,
                     calls + other.calls,
                     Math.max(depth, other.depth),
@@ -79,7 +79,7 @@ public final class Conformance {
             List<Call> calls,
             Memory memory,
             List<AbstractPage> pages,
-            Set<SpaceModel.State> model,
+            Set<WorkloadModel.State> model,
             Set<Flag> ignored,
             Set<PlanLimit> limits) {
         Identity identity() {
@@ -105,8 +105,8 @@ public final class Conformance {
     /** The search visits one node of each identity. Pins and the file's holes matter, but no page's state has them. */
     private record Identity(List<AbstractPage> pages, List<Vma> vmas, List<Boolean> holes, int pins) {}
 
-    /** The state after the start of a space. The cases of a litmus test can differ in their setup and their pages. */
-    private record EndState(String space, Call setup, List<String> addresses, Identity identity) {}
+    /** The state after the start of a workload. The cases of a litmus test can differ in their setup and their pages. */
+    private record EndState(String workload, Call setup, List<String> addresses, Identity identity) {}
 
     /** How many end states of one litmus test are followed by {@code any}. Each costs up to some hundred calls. */
     static final int MAX_FOLLOWED = 4;
@@ -123,7 +123,7 @@ public final class Conformance {
     /** What the model lacks for the calls that were left out. */
     final Set<String> lacking = new TreeSet<>();
 
-    /** For each space whose start did not run to its end on both sides, the call at which it stopped. */
+    /** For each workload whose start did not run to its end on both sides, the call at which it stopped. */
     final Map<String, Call> cutShort = new TreeMap<>();
 
     /** The mismatches by their title, each list in the order of the search. */
@@ -144,53 +144,59 @@ public final class Conformance {
     }
 
     /**
-     * Makes every call of a space in every state, down to the space's depth. A sequence ends at its first mismatch, unless that is a minor one.
-     * Of the spaces with one name, only the first {@value #MAX_FOLLOWED} with distinct end states go beyond their start.
+     * Makes every call of a workload in every state, down to the workload's depth. A sequence ends at its first mismatch, unless that is a minor one.
+     * Of the workloads with one name, only the first {@value #MAX_FOLLOWED} with distinct end states go beyond their start.
      *
      * @throws Unsupported if the kernel's state cannot be read
      */
-    public void search(CallSpace space) {
+    public void search(Workload workload) {
         int comparedBefore = compared;
-        SpaceModel model = new SpaceModel(space, release);
+        WorkloadModel model = new WorkloadModel(workload, release);
         List<Node> level = List.of(new Node(
                 List.of(),
-                Memory.initial(space.start().setup()),
+                Memory.initial(workload.start().setup()),
                 model.pages(model.boot()),
                 Set.of(model.boot()),
                 Set.of(),
                 Set.of()));
-        for (Call call : space.start().calls()) {
+        for (Call call : workload.start().calls()) {
             level = expand(model, level, List.of(call), new HashSet<>());
             if (level.isEmpty()) {
-                cutShort.putIfAbsent(space.name(), call);
+                cutShort.putIfAbsent(workload.name(), call);
             }
         }
         Set<Identity> visited = new HashSet<>();
         level.forEach(node -> visited.add(node.identity()));
         boolean isNew = !level.isEmpty()
                 && endStates.add(new EndState(
-                        space.name(),
-                        space.start().setup(),
-                        space.addresses(),
+                        workload.name(),
+                        workload.start().setup(),
+                        workload.addresses(),
                         level.get(0).identity()));
-        int maxDepth = isNew && endStates(space.name()) <= MAX_FOLLOWED ? space.depth() : 0;
+        int maxDepth = isNew && endStates(workload.name()) <= MAX_FOLLOWED ? workload.depth() : 0;
         int depth = 0;
         for (; depth < maxDepth && !level.isEmpty(); depth++) {
-            level = expand(model, level, space.calls(), visited);
+            level = expand(model, level, workload.calls(), visited);
         }
         searched.merge(
-                space.name(),
+                workload.name(),
                 new Searched(
-                        space.name(), visited.size(), compared - comparedBefore, depth, depth > 0 && level.isEmpty()),
+                        workload.name(),
+                        visited.size(),
+                        compared - comparedBefore,
+                        depth,
+                        depth > 0 && level.isEmpty()),
                 Searched::plus);
     }
 
-    /** The number of distinct states in which the starts of the spaces with this name have ended. */
-    long endStates(String space) {
-        return endStates.stream().filter(state -> state.space().equals(space)).count();
+    /** The number of distinct states in which the starts of the workloads with this name have ended. */
+    long endStates(String workload) {
+        return endStates.stream()
+                .filter(state -> state.workload().equals(workload))
+                .count();
     }
 
-    private List<Node> expand(SpaceModel model, List<Node> level, List<Call> calls, Set<Identity> visited) {
+    private List<Node> expand(WorkloadModel model, List<Node> level, List<Call> calls, Set<Identity> visited) {
         List<Node> next = new ArrayList<>();
         for (Node node : level) {
             for (Call call : calls) {
@@ -204,41 +210,46 @@ public final class Conformance {
     }
 
     /** Makes a call on both sides. Returns null if it is not defined in this state, if the model lacks it, or if they differ. */
-    private @Nullable Node compare(SpaceModel model, Node node, Call call) {
+    private @Nullable Node compare(WorkloadModel model, Node node, Call call) {
         Memory memory = new Step(call).predict(node.memory());
         if (memory == null) {
             return null;
         }
-        SpaceModel.Ends ends = model.after(node.model(), call);
+        WorkloadModel.Ends ends = model.after(node.model(), call);
         if (ends.arrows().isEmpty() && !ends.lacking().isEmpty()) {
             lacking.addAll(ends.lacking());
             return null;
         }
-        CallSpace space = model.space();
+        Workload workload = model.workload();
         compared++;
-        progress.at(space.name() + ", " + Phrases.count(compared, "call"), 0, 0);
-        Program program = new Program(space.start().setup(), node.calls()).then(List.of(call));
+        progress.at(workload.name() + ", " + Phrases.count(compared, "call"), 0, 0);
+        Program program = new Program(workload.start().setup(), node.calls()).then(List.of(call));
         List<AbstractPage> observed;
         try {
-            observed = without(node.ignored(), linux.after(space, program.calls()));
+            observed = without(node.ignored(), linux.after(workload, program.calls()));
         } catch (PageSource.KernelFailure failure) {
             add(Mismatch.ofFailure(program, String.valueOf(failure.getMessage())));
             return null;
         }
         inLinux.add(node.pages(), call, observed);
 
-        Map<List<AbstractPage>, Set<SpaceModel.State>> results = results(model, ends, node.ignored());
+        Map<List<AbstractPage>, Set<WorkloadModel.State>> results = results(model, ends, node.ignored());
         results.keySet().forEach(result -> inModel.add(node.pages(), call, result));
-        Set<SpaceModel.State> agreeing = results.get(observed);
+        Set<WorkloadModel.State> agreeing = results.get(observed);
         Set<PlanLimit> limits = ends.limits();
         limits.addAll(node.limits());
         if (agreeing == null) {
             Mismatch mismatch = Mismatch.closest(
-                    program, space.addresses(), node.pages(), observed, new LinkedHashSet<>(results.keySet()), limits);
+                    program,
+                    workload.addresses(),
+                    node.pages(),
+                    observed,
+                    new LinkedHashSet<>(results.keySet()),
+                    limits);
             add(mismatch);
             Set<Flag> ignored = new HashSet<>(node.ignored());
             Mismatch.MINOR.stream().filter(mismatch::concerns).forEach(ignored::add);
-            Set<SpaceModel.State> close = results(model, ends, ignored).get(without(ignored, observed));
+            Set<WorkloadModel.State> close = results(model, ends, ignored).get(without(ignored, observed));
             return close == null
                     ? null
                     : new Node(program.calls(), memory, without(ignored, observed), close, ignored, limits);
@@ -259,10 +270,10 @@ public final class Conformance {
     }
 
     /** The states in which a call may end, by the pages that they show. */
-    private static Map<List<AbstractPage>, Set<SpaceModel.State>> results(
-            SpaceModel model, SpaceModel.Ends ends, Set<Flag> ignored) {
-        Map<List<AbstractPage>, Set<SpaceModel.State>> results = new LinkedHashMap<>();
-        for (SpaceModel.State state : ends.arrows().keySet()) {
+    private static Map<List<AbstractPage>, Set<WorkloadModel.State>> results(
+            WorkloadModel model, WorkloadModel.Ends ends, Set<Flag> ignored) {
+        Map<List<AbstractPage>, Set<WorkloadModel.State>> results = new LinkedHashMap<>();
+        for (WorkloadModel.State state : ends.arrows().keySet()) {
             results.computeIfAbsent(without(ignored, model.pages(state)), unused -> new LinkedHashSet<>())
                     .add(state);
         }

@@ -32,7 +32,7 @@ public record ConformanceReport(Conformance search, Map<ModelLimit, List<String>
         return new ConformanceReport(search, limits);
     }
 
-    /** This report for a search of only some spaces, which need not show every limit. */
+    /** This report for a search of only some workloads, which need not show every limit. */
     public ConformanceReport withoutUnseenLimits() {
         Map<ModelLimit, List<String>> seen = new LinkedHashMap<>(limits);
         seen.replaceAll((limit, titles) ->
@@ -97,23 +97,23 @@ public record ConformanceReport(Conformance search, Map<ModelLimit, List<String>
 
     /** What was searched, how much each side has shown, and each difference. */
     public List<String> lines(Colours colours) {
-        Table spaces = new Table("space", ">followed", ">states", ">calls", ">depth", "exhausted");
-        for (Conformance.Searched space : search.searched.values()) {
-            long endStates = search.endStates(space.space());
+        Table workloads = new Table("workload", ">followed", ">states", ">calls", ">depth", "exhausted");
+        for (Conformance.Searched workload : search.searched.values()) {
+            long endStates = search.endStates(workload.workload());
             String followed = Math.min(endStates, Conformance.MAX_FOLLOWED) + " of " + endStates;
-            spaces.row(
-                    space.space(),
+            workloads.row(
+                    workload.workload(),
                     followed,
-                    space.states(),
-                    space.calls(),
-                    space.depth(),
-                    space.exhausted() ? "yes" : "no");
+                    workload.states(),
+                    workload.calls(),
+                    workload.depth(),
+                    workload.exhausted() ? "yes" : "no");
         }
         Table sides = new Table("of one page", ">Linux", ">model", ">only Linux", ">only model");
         addCounts(sides, "states", search.inLinux.states(), search.inModel.states());
         addCounts(sides, "changes", search.inLinux.changes(), search.inModel.changes());
 
-        List<List<String>> paragraphs = new ArrayList<>(List.of(spaces.lines(colours), sides.lines(colours)));
+        List<List<String>> paragraphs = new ArrayList<>(List.of(workloads.lines(colours), sides.lines(colours)));
         paragraphs.add(Wrap.words(
                 "followed: ",
                 "the distinct end states of a litmus test that any has followed, at most " + Conformance.MAX_FOLLOWED
@@ -124,7 +124,7 @@ public record ConformanceReport(Conformance search, Map<ModelLimit, List<String>
         if (!search.cutShort.isEmpty()) {
             List<String> ends = new ArrayList<>();
             search.cutShort.forEach(
-                    (space, call) -> ends.add(space + " at " + call.type().text()));
+                    (workload, call) -> ends.add(workload + " at " + call.type().text()));
             paragraphs.add(Wrap.words("cut short: ", String.join("; ", ends)));
         }
         limits.forEach((limit, titles) -> paragraphs.add(describe(limit, titles)));

@@ -57,14 +57,14 @@ public final class ObservedKernel implements PageSource, AutoCloseable {
      * @throws Unsupported if the calls are abandoned, or the plugin cannot read the state
      */
     @Override
-    public List<AbstractPage> after(CallSpace space, List<Call> calls) {
+    public List<AbstractPage> after(Workload workload, List<Call> calls) {
         // Many calls follow the same earlier ones, whose result the runner keeps as a snapshot.
-        passed(runner.pauseAfter(null, program(space, calls.subList(0, calls.size() - 1))), calls);
-        Program program = program(space, calls);
-        List<Call> observations =
-                observations(space, memoryAfter(Memory.initial(space.start().setup()), calls));
+        passed(runner.pauseAfter(null, program(workload, calls.subList(0, calls.size() - 1))), calls);
+        Program program = program(workload, calls);
+        List<Call> observations = observations(
+                workload, memoryAfter(Memory.initial(workload.start().setup()), calls));
         for (int tries = 0; tries < TRIES_TO_READ; tries++) {
-            List<AbstractPage> pages = read(space, program, observations, calls);
+            List<AbstractPage> pages = read(workload, program, observations, calls);
             if (pages != null) {
                 return pages;
             }
@@ -76,7 +76,7 @@ public final class ObservedKernel implements PageSource, AutoCloseable {
 
     /** Returns null if the plugin has read nothing, as it does while a thread such as khugepaged is runnable. */
     private @Nullable List<AbstractPage> read(
-            CallSpace space, Program program, List<Call> observations, List<Call> calls) {
+            Workload workload, Program program, List<Call> observations, List<Call> calls) {
         Program observing = program.then(observations);
         Trace trace = passed(runner.resume(observing, false), calls);
         Map<String, AbstractPage> pages = new HashMap<>();
@@ -91,11 +91,11 @@ public final class ObservedKernel implements PageSource, AutoCloseable {
                 AbstractPage page =
                         GuestPages.withDirtyBits(GuestPages.of(state, end, descriptors[end.page()]), end, descriptors);
                 pages.put(
-                        Arg.MM.text(end.mm()) + end.page() / space.scale(),
-                        page.with(Flag.CONT, space.scale() == 1 && end.has("cont")));
+                        Arg.MM.text(end.mm()) + end.page() / workload.scale(),
+                        page.with(Flag.CONT, workload.scale() == 1 && end.has("cont")));
             }
         }
-        return space.addresses().stream()
+        return workload.addresses().stream()
                 .map(address -> pages.getOrDefault(address, AbstractPage.EMPTY))
                 .toList();
     }
@@ -112,10 +112,10 @@ public final class ObservedKernel implements PageSource, AutoCloseable {
     }
 
     /** The plugin reads the pages at both ends of a call's range, so one call shows two pages of the model. */
-    private static List<Call> observations(CallSpace space, Memory memory) {
+    private static List<Call> observations(Workload workload, Memory memory) {
         List<Call> observations = new ArrayList<>();
         for (int mm : processes(memory)) {
-            List<Integer> mapped = space.comparedPages().stream()
+            List<Integer> mapped = workload.comparedPages().stream()
                     .filter(va -> memory.vma(mm, va).mapped())
                     .toList();
             for (int i = 0; i < mapped.size(); i += 2) {
@@ -125,34 +125,34 @@ public final class ObservedKernel implements PageSource, AutoCloseable {
                         .with(Arg.MM, mm)
                         .with(Arg.VA, first)
                         .with(Arg.LEN, last - first + 1);
-                observations.add(scaled(pair, space));
+                observations.add(scaled(pair, workload));
             }
         }
         return observations;
     }
 
-    private static Program program(CallSpace space, List<Call> calls) {
+    private static Program program(Workload workload, List<Call> calls) {
         List<Call> real = new ArrayList<>();
-        Memory memory = Memory.initial(space.start().setup());
+        Memory memory = Memory.initial(workload.start().setup());
         for (Call call : calls) {
             if (call.type() == CallType.RECLAIM) {
                 processes(memory).forEach(mm -> real.add(CLEAR_YOUNG.with(Arg.MM, mm)));
             }
-            real.add(scaled(call, space));
+            real.add(scaled(call, workload));
             memory = memoryAfter(memory, List.of(call));
             if (call.type() == CallType.KSM) {
                 // ksmd wakes once more after it is stopped, and the plugin reads nothing while it can run.
                 real.add(AWAIT_KSMD.with(Arg.MM, call.mm()));
             }
         }
-        Call setup = space.start().setup().with(Arg.PAGES, space.pages() * space.scale());
+        Call setup = workload.start().setup().with(Arg.PAGES, workload.pages() * workload.scale());
         return new Program(setup.with(Arg.SETTLED, true).with(Arg.READAHEAD, "none"), real);
     }
 
-    private static Call scaled(Call call, CallSpace space) {
+    private static Call scaled(Call call, Workload workload) {
         Call real = call;
         for (Arg arg : List.of(Arg.VA, Arg.LEN, Arg.TO)) {
-            real = real.with(arg, call.get(arg) * space.scale());
+            real = real.with(arg, call.get(arg) * workload.scale());
         }
         return real;
     }

@@ -8,13 +8,13 @@ import java.util.List;
 /** A kernel that shows the state of its pages. */
 public interface PageSource {
     /**
-     * Makes calls after the setup of a space. The system call specification must define each of them.
+     * Makes calls after the setup of a workload. The system call specification must define each of them.
      *
      * @return the compared pages of process A by address, and then those of each child
      * @throws KernelFailure if the calls fail a check
      * @throws Unsupported if the kernel's state cannot be read
      */
-    List<AbstractPage> after(CallSpace space, List<Call> calls);
+    List<AbstractPage> after(Workload workload, List<Call> calls);
 
     /** The kernel has failed one of pagetwin's checks. The message is the failure's title. */
     final class KernelFailure extends RuntimeException {

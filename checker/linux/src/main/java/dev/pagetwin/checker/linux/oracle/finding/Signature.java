@@ -13,13 +13,13 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 
 /**
- * Identifies a bug across runs: the title of the failure, and the traits that its shrunk program could not do without.
+ * Identifies a bug across runs: the title of the failure, and the prerequisites that its shrunk program could not do without.
  * It is written as {@code lost data with fork, madvise.free}.
  *
- * <p>One bug shrinks to different programs, so a signature also covers failures with further traits. A crash is known by
+ * <p>One bug shrinks to different programs, so a signature also covers failures with further prerequisites. A crash is known by
  * its title alone, which names a function and does not tell how to cause it.
  */
-public record Signature(String title, SortedSet<String> traits) {
+public record Signature(String title, SortedSet<String> prerequisites) {
     private static final String WITH = " with ";
 
     /** The signature that covers every failure with this title. */
@@ -28,20 +28,20 @@ public record Signature(String title, SortedSet<String> traits) {
     }
 
     public static Signature of(Failure failure, List<Program> programs) {
-        SortedSet<String> traits = new TreeSet<>();
+        SortedSet<String> prerequisites = new TreeSet<>();
         if (!failure.source().inKernel()) {
-            programs.forEach(program -> traits.addAll(traits(program)));
+            programs.forEach(program -> prerequisites.addAll(prerequisites(program)));
         }
-        return new Signature(failure.title(), traits);
+        return new Signature(failure.title(), prerequisites);
     }
 
-    public static SortedSet<String> traits(Program program) {
-        SortedSet<String> traits = new TreeSet<>(traits(program.setup()));
-        program.calls().forEach(call -> traits.addAll(traits(call)));
-        return traits;
+    public static SortedSet<String> prerequisites(Program program) {
+        SortedSet<String> prerequisites = new TreeSet<>(prerequisites(program.setup()));
+        program.calls().forEach(call -> prerequisites.addAll(prerequisites(call)));
+        return prerequisites;
     }
 
-    /** Makes free text fit for a title in a baseline, where " with " would start the traits. */
+    /** Makes free text fit for a title in a baseline, where " with " would start the prerequisites. */
     public static String escape(String text) {
         return text.replace(WITH, ", ");
     }
@@ -52,19 +52,20 @@ public record Signature(String title, SortedSet<String> traits) {
                 parts[0], new TreeSet<>(parts.length < 2 ? List.<String>of() : List.of(parts[1].split(", "))));
     }
 
-    public static List<String> traits(Call call) {
-        List<String> traits = new ArrayList<>();
+    public static List<String> prerequisites(Call call) {
+        List<String> prerequisites = new ArrayList<>();
         CallRow row = CallTable.row(call.type());
         if (!row.has(CallRow.Flag.ORDINARY)) {
-            traits.add(row.trait());
+            prerequisites.add(row.nameInSignature());
         }
         for (Arg arg : call.type().args()) {
             if (call.has(arg)) {
                 switch (arg) {
-                    case ORDER -> traits.add("large-folios");
-                    case MAP -> traits.add(call.is(arg, "droppable") ? "droppable" : "file");
-                    case MTE -> traits.addAll(call.type() == CallType.MPROTECT ? List.of("late-mte") : List.of());
-                    case PROT, FILE, IO -> traits.add(arg.text() + "=" + arg.text(call.get(arg)));
+                    case ORDER -> prerequisites.add("large-folios");
+                    case MAP -> prerequisites.add(call.is(arg, "droppable") ? "droppable" : "file");
+                    case MTE ->
+                        prerequisites.addAll(call.type() == CallType.MPROTECT ? List.of("late-mte") : List.of());
+                    case PROT, FILE, IO -> prerequisites.add(arg.text() + "=" + arg.text(call.get(arg)));
                     case UNCHECKED,
                             HANDLER,
                             TRACKING,
@@ -83,21 +84,22 @@ public record Signature(String title, SortedSet<String> traits) {
                             IO_ERRORS,
                             FAIL_NTH,
                             RACE,
-                            KILL -> traits.add(arg.text());
+                            KILL -> prerequisites.add(arg.text());
                     default -> {}
                 }
             }
         }
-        return traits;
+        return prerequisites;
     }
 
     public boolean covers(Signature other) {
-        // The title of a crash may itself contain " with ", and then parses as a shorter title with traits.
-        return toString().equals(other.title) || title.equals(other.title) && other.traits.containsAll(traits);
+        // The title of a crash may itself contain " with ", and then parses as a shorter title with prerequisites.
+        return toString().equals(other.title)
+                || title.equals(other.title) && other.prerequisites.containsAll(prerequisites);
     }
 
     @Override
     public String toString() {
-        return traits.isEmpty() ? title : title + WITH + String.join(", ", traits);
+        return prerequisites.isEmpty() ? title : title + WITH + String.join(", ", prerequisites);
     }
 }

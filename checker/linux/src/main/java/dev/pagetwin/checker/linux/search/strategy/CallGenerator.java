@@ -17,7 +17,7 @@ import java.util.List;
 import java.util.Set;
 
 /** Draws the range and the other arguments of a call, in one state of memory. The call may be undefined in that state. */
-record CallGenerator(Memory memory, ProgramTraits traits, Capabilities kernel, Dice dice) {
+record CallGenerator(Memory memory, ProgramShape shape, Capabilities kernel, Dice dice) {
     /** In a larger test range, calls on uniformly drawn pages would hardly meet. */
     private static final int MAX_UNIFORM_PAGES = 128;
 
@@ -108,11 +108,11 @@ record CallGenerator(Memory memory, ProgramTraits traits, Capabilities kernel, D
         int fewPages = 1 + dice.below(4);
         int wholeHalfOrQuarter = Math.max(1, memory.pages() >> dice.below(3));
         int len = dice.of(1, 1, fewPages, wholeHalfOrQuarter);
-        if (type == CallType.COLLAPSE || chance(traits.wholeFoliosInEight(), type.access() ? 24 : 8)) {
+        if (type == CallType.COLLAPSE || chance(shape.wholeFoliosInEight(), type.access() ? 24 : 8)) {
             len = 1 << memory.setup().get(Arg.ORDER);
         }
         if (type.access() || type == CallType.UFFD_COPY) {
-            len = Math.min(len, traits.maxAccess());
+            len = Math.min(len, shape.maxAccess());
         }
         return Math.min(len, memory.pages());
     }
@@ -125,7 +125,7 @@ record CallGenerator(Memory memory, ProgramTraits traits, Capabilities kernel, D
         if (len >= focus.len()) {
             return focus.va();
         }
-        return focus.va() + dice.below(Math.min(focus.len(), traits.maxAccess()));
+        return focus.va() + dice.below(Math.min(focus.len(), shape.maxAccess()));
     }
 
     private int anyPage() {
@@ -150,15 +150,15 @@ record CallGenerator(Memory memory, ProgramTraits traits, Capabilities kernel, D
         boolean mmap = type == CallType.MMAP;
         Vma vma = memory.vma(range.mm(), range.va());
         return switch (arg) {
-            case MAP -> traits.mapWeights().draw(dice);
+            case MAP -> shape.mapWeights().draw(dice);
             case OFF -> fileOffset(vma, range);
             case PROT -> protection(type, vma);
-            case MTE -> flag(chance(traits.taggedInFour(), mmap ? 4 : 12));
+            case MTE -> flag(chance(shape.taggedInFour(), mmap ? 4 : 12));
             case POPULATE -> flag(dice.oneIn(mmap ? 8 : 2));
             case NORESERVE -> flag(dice.oneIn(memory.unchecked() ? 3 : 20));
             case GROWSDOWN -> flag(mayGrowDown(call) && dice.oneIn(4));
             case DEVICE -> flag(mayMapDevice(call) && dice.oneIn(4));
-            case WIDE -> flag(traits.wide() && mayBeWide(call, range));
+            case WIDE -> flag(shape.wide() && mayBeWide(call, range));
             case TO -> destination(type, range);
             case GROW -> growth(call, range);
             case DONTUNMAP -> call.has(Arg.GROW) || memory.hugetlb() ? 0 : anyValue(arg);
@@ -167,7 +167,7 @@ record CallGenerator(Memory memory, ProgramTraits traits, Capabilities kernel, D
             case GRANULE -> firstGranule();
             case GRANULES -> granuleCount(call);
             case DATA, TAG -> storedValue(arg);
-            case VARY -> traits.fewValues() ? arg.parse("no") : oneOf(arg, "by-page", "by-page", "by-granule");
+            case VARY -> shape.fewValues() ? arg.parse("no") : oneOf(arg, "by-page", "by-page", "by-granule");
             case IO -> ioMode();
             case WP -> flag(chance(type == CallType.UFFD_PROTECT ? 3 : 1, 4));
             case ENDS_WP -> flag(vma.has(Vma.Flag.UFFD_WP) && kernel.has(Feature.UFFD_ENDS_WP));
@@ -243,14 +243,14 @@ record CallGenerator(Memory memory, ProgramTraits traits, Capabilities kernel, D
     }
 
     private int firstGranule() {
-        if (traits.fewValues()) {
+        if (shape.fewValues()) {
             return 0;
         }
         return dice.of(0, 0, 0, 1, Arg.GRANULE.max(), dice.below(Content.GRANULES));
     }
 
     private int granuleCount(Call call) {
-        if (traits.fewValues()) {
+        if (shape.fewValues()) {
             return 1;
         }
         int restOfPage = Content.GRANULES - call.get(Arg.GRANULE);
@@ -258,7 +258,7 @@ record CallGenerator(Memory memory, ProgramTraits traits, Capabilities kernel, D
     }
 
     private int storedValue(Arg arg) {
-        if (traits.fewValues()) {
+        if (shape.fewValues()) {
             return dice.below(2);
         }
         return dice.oneIn(10) ? 0 : anyValue(arg);

@@ -1,9 +1,9 @@
 package dev.pagetwin.checker.linux.search.strategy;
 
+import dev.pagetwin.checker.linux.search.DifferingStates;
+import dev.pagetwin.checker.linux.search.DifferingStates.DifferingState;
 import dev.pagetwin.checker.linux.search.Job;
 import dev.pagetwin.checker.linux.search.JobResult;
-import dev.pagetwin.checker.linux.search.Leads;
-import dev.pagetwin.checker.linux.search.Leads.Lead;
 import dev.pagetwin.checker.linux.search.SearchBudget;
 import dev.pagetwin.checker.linux.search.TryCounts;
 import dev.pagetwin.checker.linux.search.Visit;
@@ -26,7 +26,7 @@ import java.util.stream.Stream;
 
 /**
  * Follows a difference from the base to its harm. Each job adds a call to a state in which the kernels differ, in many ways, and
- * then reclaims the pages and reads them back. A chain goes on while its pages still differ; {@link Leads} says which goes on first.
+ * then reclaims the pages and reads them back. A chain goes on while its pages still differ; {@link DifferingStates} says which goes on first.
  */
 final class DifferenceChains extends VisitSource {
     /** The calls that act on what a page has become, and that the builders of states lack. */
@@ -38,16 +38,16 @@ final class DifferenceChains extends VisitSource {
     /** How many calls go on from known states for each that looks for the difference in another start state. */
     private static final int CALLS_PER_VARIATION = 4;
 
-    private final Leads leads;
+    private final DifferingStates differingStates;
     private final TryCounts<Move> triedMoves = new TryCounts<>();
-    private final TryCounts<Lead> variedCauses = new TryCounts<>();
+    private final TryCounts<DifferingState> variedCauses = new TryCounts<>();
     private final Map<List<String>, TryCounts<Value>> triedValues = new HashMap<>();
     private final Map<State, Set<Move>> plannedMoves = new HashMap<>();
     private int callsSinceVariations;
 
     DifferenceChains(VisitPlanner planner) {
         super(planner);
-        this.leads = planner.corpus().leads();
+        this.differingStates = planner.corpus().differingStates();
     }
 
     @Override
@@ -59,7 +59,7 @@ final class DifferenceChains extends VisitSource {
                 return variations;
             }
         }
-        Plan turn = leads.nextTurn(this::calls);
+        Plan turn = differingStates.nextTurn(this::calls);
         if (turn == null) {
             return List.of();
         }
@@ -70,7 +70,7 @@ final class DifferenceChains extends VisitSource {
     /** Causes a known difference in other start states. A wrong bit may be harmless in a memfd, and lose data on a disk. */
     private List<Plan> variations() {
         List<Plan> plans = new ArrayList<>();
-        for (Lead cause : variedCauses.takeLeastTried(leads.causes(), 1)) {
+        for (DifferingState cause : variedCauses.takeLeastTried(differingStates.causes(), 1)) {
             State state = cause.state();
             List<Value> others = dice.shuffled(Dimension.VALUES);
             others.removeAll(state.start().values());
@@ -96,21 +96,21 @@ final class DifferenceChains extends VisitSource {
     }
 
     /** A new difference gets each call that changes pages. A known one first gets those that have acted on it. */
-    private List<Move> calls(Lead lead) {
-        Set<Move> planned = plannedMoves.computeIfAbsent(lead.state(), absent -> new HashSet<>());
-        List<Move> moves = calls(lead, planned);
+    private List<Move> calls(DifferingState candidate) {
+        Set<Move> planned = plannedMoves.computeIfAbsent(candidate.state(), absent -> new HashSet<>());
+        List<Move> moves = calls(candidate, planned);
         planned.addAll(moves);
         return moves;
     }
 
-    private List<Move> calls(Lead lead, Set<Move> planned) {
-        Alphabet alphabet = planner.alphabet(lead.state());
-        List<Move> changing = changingPages(alphabet, lead.state());
-        if (planned.isEmpty() && lead.isFirst()) {
+    private List<Move> calls(DifferingState candidate, Set<Move> planned) {
+        Alphabet alphabet = planner.alphabet(candidate.state());
+        List<Move> changing = changingPages(alphabet, candidate.state());
+        if (planned.isEmpty() && candidate.isFirst()) {
             return changing;
         }
         List<Move> acting = dice.shuffled(alphabet.all());
-        acting.retainAll(leads.actingOn(lead.differing()));
+        acting.retainAll(differingStates.actingOn(candidate.differing()));
         return Stream.of(acting, changing, planner.offer(alphabet.all()))
                 .map(moves ->
                         moves.stream().filter(move -> !planned.contains(move)).toList())
@@ -139,7 +139,7 @@ final class DifferenceChains extends VisitSource {
     public void learn(Job job, JobResult result) {
         super.learn(job, result);
         if (job instanceof Visit.Batch batch) {
-            batch.plans().forEach(plan -> leads.endTurn(plan.state()));
+            batch.plans().forEach(plan -> differingStates.endTurn(plan.state()));
         }
     }
 
@@ -151,6 +151,6 @@ final class DifferenceChains extends VisitSource {
 
     @Override
     public Map<String, Long> leftOut() {
-        return Map.of("states that differ from the base, and were not followed", leads.unfollowed());
+        return Map.of("states that differ from the base, and were not followed", differingStates.unfollowed());
     }
 }

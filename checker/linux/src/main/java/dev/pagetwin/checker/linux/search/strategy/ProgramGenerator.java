@@ -33,7 +33,7 @@ final class ProgramGenerator {
     private final Capabilities kernel;
     private final Dice dice;
     private final List<Call> calls = new ArrayList<>();
-    private final ProgramTraits traits;
+    private final ProgramShape shape;
 
     /** The pages that the end of the program reads back. */
     private final BitSet touched = new BitSet();
@@ -44,18 +44,18 @@ final class ProgramGenerator {
     /** The pages of the last call, which the next one tends to use. */
     private Range focus = new Range(0, 0, 1);
 
-    private ProgramGenerator(Call setup, ProgramTraits traits, Capabilities kernel, Dice dice) {
+    private ProgramGenerator(Call setup, ProgramShape shape, Capabilities kernel, Dice dice) {
         this.kernel = kernel;
         this.dice = dice;
-        this.traits = traits;
+        this.shape = shape;
         this.memory = Memory.initial(setup);
     }
 
     /** Continues a program with about {@code count} calls, and then reads its pages back. */
     static Program after(Program start, int count, List<CallType> favoured, Capabilities kernel, Dice dice) {
-        ProgramTraits traits = ProgramTraits.draw(start, dice);
-        int[] weights = traits.drawCallWeights(start.setup(), favoured, kernel, dice);
-        ProgramGenerator generator = new ProgramGenerator(start.setup(), traits, kernel, dice);
+        ProgramShape shape = ProgramShape.draw(start, dice);
+        int[] weights = shape.drawCallWeights(start.setup(), favoured, kernel, dice);
+        ProgramGenerator generator = new ProgramGenerator(start.setup(), shape, kernel, dice);
         generator.beginWith(start);
         generator.addRandomCalls(count, weights);
         return generator.finish();
@@ -80,7 +80,7 @@ final class ProgramGenerator {
     }
 
     private CallGenerator nextCall() {
-        return new CallGenerator(memory, traits, kernel, dice);
+        return new CallGenerator(memory, shape, kernel, dice);
     }
 
     /** Adds a call, mostly after the calls that it needs in order to do something. */
@@ -191,7 +191,7 @@ final class ProgramGenerator {
     private Program finish() {
         if (memory.unchecked()) {
             touched.clear();
-        } else if (dice.oneIn(traits.largeRange() ? 6 : 2)) {
+        } else if (dice.oneIn(shape.largeRange() ? 6 : 2)) {
             swapOut(focus);
         }
         boolean locksPages = calls.stream().anyMatch(call -> call.type() == CallType.MLOCK);
@@ -216,7 +216,7 @@ final class ProgramGenerator {
             add(on(CallType.POPULATE_READ, range));
         }
         add(on(CallType.PAGEOUT, range));
-        if (sharing && range.len() <= ProgramTraits.MAX_ACCESS && dice.oneIn(2)) {
+        if (sharing && range.len() <= ProgramShape.MAX_ACCESS && dice.oneIn(2)) {
             add(on(CallType.RECLAIM, range));
         }
     }
@@ -237,7 +237,7 @@ final class ProgramGenerator {
 
     /** Reads pages back. Only a guest sees the tags of an untagged VMA. */
     private void readBack(Range range) {
-        if (traits.guests()) {
+        if (shape.guests()) {
             add(on(CallType.GUEST_LDG, range));
         }
         add(on(CallType.READ, range));
@@ -291,7 +291,7 @@ final class ProgramGenerator {
 
     /** The part of a range that accesses use. */
     private Range accessed(Range range) {
-        return new Range(range.mm(), range.va(), Math.min(range.len(), traits.maxAccess()));
+        return new Range(range.mm(), range.va(), Math.min(range.len(), shape.maxAccess()));
     }
 
     private static Call on(CallType type, Range range) {

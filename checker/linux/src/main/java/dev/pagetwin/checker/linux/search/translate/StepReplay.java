@@ -12,7 +12,7 @@ import dev.pagetwin.checker.litmus.syscall.Arg;
 import dev.pagetwin.checker.litmus.syscall.Call;
 import dev.pagetwin.checker.litmus.syscall.Program;
 import dev.pagetwin.checker.model.cex.Counterexample;
-import dev.pagetwin.spec.invariant.Invariant.Trait;
+import dev.pagetwin.spec.invariant.Invariant.Attribute;
 import dev.pagetwin.spec.invariant.Invariants;
 import java.util.ArrayList;
 import java.util.List;
@@ -26,7 +26,7 @@ public final class StepReplay {
     private static final String TAG_LEAK = "NoLeakedTagStorage";
 
     /** The leak check is slow, so it runs only for counterexamples that break one of these properties. */
-    public static final Set<String> LEAKS = Invariants.namesWith(Trait.SHOWS_AS_LEAK);
+    public static final Set<String> LEAKS = Invariants.namesWith(Attribute.SHOWS_AS_LEAK);
 
     /**
      * The result of a replay.

@@ -32,7 +32,7 @@ public final class TreeFiles {
         // The name ends with a hash. A user's own mm/swap.cex must not hide mm/swap.c.
         return path.endsWith(REPORT)
                 || dot > 0
-                        && exists.test(path.substring(0, dot) + Counterexamples.ENDING)
+                        && exists.test(path.substring(0, dot) + Counterexamples.EXTENSION)
                         && path.matches(".*-\\p{XDigit}{8}\\.\\w+");
     }
 }

@@ -26,7 +26,7 @@ import dev.pagetwin.checker.litmus.syscall.Program;
 import dev.pagetwin.checker.litmus.syscall.Violation;
 import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.twin.Difference;
-import dev.pagetwin.spec.invariant.Invariant.Trait;
+import dev.pagetwin.spec.invariant.Invariant.Attribute;
 import dev.pagetwin.spec.invariant.Invariants;
 import dev.pagetwin.spec.op.access.Ptrace;
 import java.nio.file.Path;
@@ -51,7 +51,7 @@ public final class CReproducer {
     private static final String PAGE_TABLES = "user space cannot see page tables: use pagetwin replay";
     private static final int NODE_MEGABYTES = 192;
     private static final int NAME_LENGTH = 60;
-    private static final Set<String> READ_PROPERTIES = Invariants.namesWith(Trait.SHOWS_AS_WRONG_READ);
+    private static final Set<String> READ_PROPERTIES = Invariants.namesWith(Attribute.SHOWS_AS_WRONG_READ);
 
     /**
      * The contents of a reproducer's tables.

@@ -137,7 +137,7 @@ class BuiltKernelTest {
         refused(binary, "has no modules; give linux-modules" + rest);
         refused(modules("other"), "has no kernel image; give linux-binary" + rest);
         assertThatThrownBy(() -> at(List.of(binary, binary("third")), null))
-                .hasMessageEndingWith("expected one image and its modules");
+                .hasMessageEndingWith("give one image and its modules");
         assertThatThrownBy(() -> at(List.of(binary, directory), null))
                 .hasMessage("--kernel: found 2 kernels, expected one, or the .deb files of one");
     }

@@ -49,10 +49,10 @@ class ConformanceTest {
     private static Conformance afterStore(LinuxRelease release, String calls, AbstractPage... shown) {
         List<AbstractPage> states = new ArrayList<>(List.of(AbstractPage.EMPTY, WRITABLE));
         states.addAll(List.of(shown));
-        PageSource linux = (space, callsSoFar) ->
+        PageSource linux = (workload, callsSoFar) ->
                 List.of(states.get(callsSoFar.size() - 1), AbstractPage.EMPTY, AbstractPage.EMPTY, AbstractPage.EMPTY);
         Conformance conformance = new Conformance(linux, UsualChoices.of(release), Progress.NONE);
-        conformance.search(new CallSpace(
+        conformance.search(new Workload(
                 "test",
                 Program.parse("setup pages=2; mmap mte=yes; store data=1; " + calls),
                 List.of(),
@@ -115,10 +115,10 @@ class ConformanceTest {
 
     @Test
     void aBlockMustBeFoldedAsInTheReference() {
-        CallSpace space = LitmusSpaces.of("test", "setup order=4\nmmap len=16 mte=yes\nstore data=1")
+        Workload workload = LitmusWorkloads.of("test", "setup order=4\nmmap len=16 mte=yes\nstore data=1")
                 .get(0);
-        CallSpace start =
-                new CallSpace("test", space.start(), List.of(), 0, /* everyPolicy= */ false, /* recorded= */ false);
+        Workload start =
+                new Workload("test", workload.start(), List.of(), 0, /* everyPolicy= */ false, /* recorded= */ false);
         PageSource neverFolds = (unused, calls) -> {
             AbstractPage page = calls.size() == 1 ? AbstractPage.EMPTY : WRITABLE.with(Flag.LARGE, true);
             return List.of(page, page, AbstractPage.EMPTY, AbstractPage.EMPTY);
@@ -130,11 +130,11 @@ class ConformanceTest {
 
     @Test
     void aFailureOfLinuxIsReportedByItsTitleAlone() {
-        PageSource failing = (space, calls) -> {
+        PageSource failing = (workload, calls) -> {
             throw new PageSource.KernelFailure("lost tags");
         };
         Conformance conformance = new Conformance(failing, UsualChoices.of(LinuxRelease.LINUX_6_12), Progress.NONE);
-        conformance.search(CallSpace.standard().get(0));
+        conformance.search(Workload.standard().get(0));
         assertThat(new ConformanceReport(conformance, Map.of()).lines(Colours.PLAIN))
                 .contains("difference: Linux fails: lost tags (1 call)", "cut short: zram at mmap")
                 .noneMatch(line -> line.contains("mte=yes"));
@@ -142,24 +142,24 @@ class ConformanceTest {
 
     @Test
     void anyFollowsALitmusTest() {
-        CallSpace space = LitmusSpaces.of("test", "mmap\nstore data=1 fail-nth=*\nobserve")
+        Workload workload = LitmusWorkloads.of("test", "mmap\nstore data=1 fail-nth=*\nobserve")
                 .get(0);
-        assertThat(space.start().calls()).hasToString("[mmap mm=A va=0, store mm=A va=0 data=1]");
-        assertThat(space.calls()).extracting(call -> call.type().text()).contains("fork", "mremap", "swapoff");
+        assertThat(workload.start().calls()).hasToString("[mmap mm=A va=0, store mm=A va=0 data=1]");
+        assertThat(workload.calls()).extracting(call -> call.type().text()).contains("fork", "mremap", "swapoff");
     }
 
     @Test
     void anyFollowsEachDistinctEndStateWithinItsBudget() {
         Set<Call> followed = new HashSet<>();
-        PageSource empty = (space, calls) -> {
-            if (calls.size() > space.start().calls().size()) {
+        PageSource empty = (workload, calls) -> {
+            if (calls.size() > workload.start().calls().size()) {
                 followed.add(calls.get(0));
             }
-            return Collections.nCopies(space.addresses().size(), AbstractPage.EMPTY);
+            return Collections.nCopies(workload.addresses().size(), AbstractPage.EMPTY);
         };
         Conformance conformance = new Conformance(empty, UsualChoices.of(LinuxRelease.LINUX_6_12), Progress.NONE);
         // The first two calls change nothing, and the model lacks the third.
-        LitmusSpaces.of("test", "for n in 1..5\nfor call in munlock,vmlck,compact\nmmap len=$n\n$call")
+        LitmusWorkloads.of("test", "for n in 1..5\nfor call in munlock,vmlck,compact\nmmap len=$n\n$call")
                 .forEach(conformance::search);
 
         assertThat(followed).extracting(Call::len).containsOnly(2, 3, 4, 5);
@@ -230,9 +230,9 @@ class ConformanceTest {
 
     @Test
     void aTestsOwnAnyGivesStartsEvenIfNoProcessIsLeft() {
-        assertThat(LitmusSpaces.of("test", "mmap\nany"))
-                .filteredOn(space -> space.calls().isEmpty())
-                .extracting(space -> space.start().calls().get(1))
+        assertThat(LitmusWorkloads.of("test", "mmap\nany"))
+                .filteredOn(workload -> workload.calls().isEmpty())
+                .extracting(workload -> workload.start().calls().get(1))
                 .containsExactly(Call.parse("exit"));
     }
 

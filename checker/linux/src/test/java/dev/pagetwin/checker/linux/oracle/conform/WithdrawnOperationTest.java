@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Without an operation that Linux has, the search of a standard space finds a difference. Linux 7.3 has them all. */
+/** Without an operation that Linux has, the search of a standard workload finds a difference. Linux 7.3 has them all. */
 @Tag("qemu")
 class WithdrawnOperationTest {
     private static ObservedKernel linux;
@@ -36,22 +36,22 @@ class WithdrawnOperationTest {
         "writable-swap-in, zram, load on swap-entry no-folio: +writable -read-only",
         "large-reuse, large-untagged, store on read-only anon: +large"
     })
-    void findsTheDifference(String withdrawn, String space, String title) {
+    void findsTheDifference(String withdrawn, String workload, String title) {
         Predicate<Op> release = LinuxRelease.LINUX_7_3::takes;
-        assertThat(newDifferences(space, release)).isEmpty();
+        assertThat(newDifferences(workload, release)).isEmpty();
         assertThat(newDifferences(
-                        space, release.and(op -> !Ops.kindOf(op).name().equals(withdrawn))))
+                        workload, release.and(op -> !Ops.kindOf(op).name().equals(withdrawn))))
                 .containsExactly(title);
     }
 
     private static List<String> newDifferences(String name, Predicate<Op> model) {
-        CallSpace space = CallSpace.standard().stream()
+        Workload workload = Workload.standard().stream()
                 .filter(standard -> standard.name().equals(name))
                 .findFirst()
                 .orElseThrow();
         Conformance conformance = new Conformance(linux, new UsualChoices(model, /* isRecent= */ true), Progress.NONE);
-        conformance.search(
-                new CallSpace(name, space.start(), space.calls(), 3, space.everyPolicy(), /* recorded= */ false));
+        conformance.search(new Workload(
+                name, workload.start(), workload.calls(), 3, workload.everyPolicy(), /* recorded= */ false));
         return ConformanceReport.of(conformance, LinuxRelease.LINUX_7_3).unlisted();
     }
 }

@@ -45,7 +45,7 @@ class SignatureTest {
         "lost tags, false",
         "lost data with fork, false"
     })
-    void aSignatureCoversFurtherTraits(String other, boolean covered) {
+    void aSignatureCoversFurtherPrerequisites(String other, boolean covered) {
         assertThat(Signature.parse("lost tags with fork").covers(Signature.parse(other)))
                 .isEqualTo(covered);
     }

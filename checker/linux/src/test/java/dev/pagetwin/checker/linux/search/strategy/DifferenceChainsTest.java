@@ -79,9 +79,9 @@ class DifferenceChainsTest {
         FakeSearch search = FakeSearch.of(frames + "; unsaved-tags on madvise.cold", frames, CallType.COLD)
                 .make(Checks.COMPARE, "default; madvise.pageout; madvise.cold");
         assertThat(search.comparison().changes()).isEmpty();
-        assertThat(search.corpus.leads().causes())
+        assertThat(search.corpus.differingStates().causes())
                 .singleElement()
-                .satisfies(lead -> assertThat(lead.differing()).containsExactly("+no saved tags", "-saved tags"));
+                .satisfies(cause -> assertThat(cause.differing()).containsExactly("+no saved tags", "-saved tags"));
         assertThat(search.corpus.changesBehaviour()).isTrue();
     }
 
@@ -89,10 +89,13 @@ class DifferenceChainsTest {
     void otherFramesAndPlacesInTheLruListsAreNoDifference() {
         assertThat(differing("frames 100 on setup", "frames 200 on setup")
                         .corpus
-                        .leads()
+                        .differingStates()
                         .unfollowed())
                 .isZero();
-        assertThat(differing("page-flag 6 on madvise.cold", "").corpus.leads().causes())
+        assertThat(differing("page-flag 6 on madvise.cold", "")
+                        .corpus
+                        .differingStates()
+                        .causes())
                 .isEmpty();
     }
 
@@ -105,8 +108,8 @@ class DifferenceChainsTest {
     @Test
     void aChangedCounterGetsOneTurn() {
         FakeSearch search = follow(differing("count made_up on madvise.cold", ""), FakeSearch.AMPLE);
-        assertThat(search.corpus.leads().followed()).isOne();
-        assertThat(search.corpus.leads().longestChain()).isOne();
+        assertThat(search.corpus.differingStates().followed()).isOne();
+        assertThat(search.corpus.differingStates().longestChain()).isOne();
     }
 
     @Test

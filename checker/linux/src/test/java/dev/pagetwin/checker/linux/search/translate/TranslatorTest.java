@@ -40,7 +40,7 @@ class TranslatorTest {
     }
 
     private static Counterexample load(String name) throws Exception {
-        return Counterexamples.load(FILES.resolve(name + Counterexamples.ENDING));
+        return Counterexamples.load(FILES.resolve(name + Counterexamples.EXTENSION));
     }
 
     @ParameterizedTest

@@ -164,15 +164,15 @@ public final class CexFiles {
      * @throws BadInput if a directory cannot be read, or holds no counterexample
      */
     public static List<Path> below(Path directory) {
-        return below(directory, Counterexamples.ENDING);
+        return below(directory, Counterexamples.EXTENSION);
     }
 
     /**
-     * The files below a directory whose names have this ending, sorted.
+     * The files below a directory whose names have this suffix, sorted.
      *
      * @throws BadInput if the directory cannot be read, or has no such file
      */
-    public static List<Path> below(Path directory, String ending) {
+    public static List<Path> below(Path directory, String suffix) {
         if (!Files.isDirectory(directory)) {
             throw new BadInput(directory
                     + (Files.exists(directory)
@@ -180,12 +180,12 @@ public final class CexFiles {
                             : ": no such directory"));
         }
         try (Stream<Path> paths = Files.walk(directory)) {
-            List<Path> files = paths.filter(file -> file.toString().endsWith(ending))
+            List<Path> files = paths.filter(file -> file.toString().endsWith(suffix))
                     .filter(Files::isRegularFile)
                     .sorted()
                     .toList();
             if (files.isEmpty()) {
-                throw new BadInput(directory + ": has no " + ending + " file");
+                throw new BadInput(directory + ": has no " + suffix + " file");
             }
             return files;
         } catch (IOException e) {

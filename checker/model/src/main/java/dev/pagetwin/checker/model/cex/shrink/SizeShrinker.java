@@ -148,7 +148,7 @@ public final class SizeShrinker {
         offer(best.withOnlyTheLastRace());
         offer(new SizedRun(
                 best.bounds(), best.ops().stream().map(Raced::without).toList()));
-        // The profile of a preset is a part of what its name says, but that of a wave is drawn.
+        // The profile of a preset is a part of what its name says, but that of a stress run is drawn.
         if (ModelSize.isLarge(best.bounds())) {
             offer(best.onSynchronousDevice());
         }
@@ -226,7 +226,7 @@ public final class SizeShrinker {
         return groupOfStep;
     }
 
-    /** A round of a wave, or a case of an exhaustive run, ends when it has freed all its pages. */
+    /** A round of a stress run, or a case of an exhaustive run, ends when it has freed all its pages. */
     private int[] groupByRound() {
         return groupUntil((before, after) -> holdsPages(before) && !holdsPages(after));
     }

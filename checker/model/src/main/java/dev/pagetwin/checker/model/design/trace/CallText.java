@@ -26,25 +26,25 @@ final class CallText {
     }
 
     /** The method, its arguments and its result. Buffers are printed as the call has left them. */
-    String of(Invocation call, Invocation.Ending ending) {
+    String of(Invocation call, Invocation.Completion completion) {
         Method method = call.method();
         StringJoiner text = new StringJoiner(", ", method.getName() + "(", ")");
         Parameter[] parameters = method.getParameters();
         for (int i = 0; i < parameters.length; i++) {
             String name = parameters[i].getName();
             // If a query finds no tags, its buffer still holds those of some other page.
-            if (!name.equals("tagsOut") || Boolean.TRUE.equals(ending.result())) {
+            if (!name.equals("tagsOut") || Boolean.TRUE.equals(completion.result())) {
                 text.add(name + "=" + value(name, parameters[i].getAnnotatedType(), call.arguments()[i]));
             }
         }
-        Throwable thrown = ending.thrown();
+        Throwable thrown = completion.thrown();
         if (thrown != null) {
             return text + " " + abortBy(thrown);
         }
         return text
                 + (method.getReturnType() == void.class
                         ? ""
-                        : " = " + value("", method.getAnnotatedReturnType(), ending.result()));
+                        : " = " + value("", method.getAnnotatedReturnType(), completion.result()));
     }
 
     private static String abortBy(Throwable thrown) {

@@ -141,7 +141,7 @@ public final class HookRecorder implements StepListener {
         return inStep || level == Level.QUERIES && QUERIES.contains(hook.name());
     }
 
-    private Invocation.Ending callHook(DesignHooks design, Invocation call) {
+    private Invocation.Completion callHook(DesignHooks design, Invocation call) {
         CodePlace place = hookPlaces.computeIfAbsent(call.method(), hook -> CodePlace.ofHook(design.getClass(), hook));
         if (place.equals(CodePlace.NOT_IMPLEMENTED) && call.method().isDefault()) {
             return callDefault(call);
@@ -150,40 +150,40 @@ public final class HookRecorder implements StepListener {
         services = new ArrayList<>();
         unrecorded = 0;
         inHook = true;
-        Invocation.Ending ending = call.on(design);
+        Invocation.Completion completion = call.on(design);
         inHook = false;
         List<String> changes =
                 before == null ? List.of() : FieldValues.of(design).changesSince(before);
         (inStep ? hooks : queries)
                 .add(new TracedCall(
                         call.name(),
-                        text.of(call, ending),
+                        text.of(call, completion),
                         place.text(),
                         place.byUser(),
-                        ending.threw(),
+                        completion.threw(),
                         List.copyOf(services),
                         unrecorded,
                         changes,
                         inStep ? loggedEvents.getAsInt() : 0));
-        return ending;
+        return completion;
     }
 
     /** A default that calls other hooks, as that of {@code getAndClearAll} does, is not missing. Only those are recorded. */
-    private Invocation.Ending callDefault(Invocation call) {
+    private Invocation.Completion callDefault(Invocation call) {
         int hooksBefore = hooks.size();
-        Invocation.Ending ending = call.onDefault();
+        Invocation.Completion completion = call.onDefault();
         if (inStep && hooks.size() == hooksBefore) {
-            hooks.add(plainCall(call, ending, CodePlace.NOT_IMPLEMENTED));
+            hooks.add(plainCall(call, completion, CodePlace.NOT_IMPLEMENTED));
         }
-        return ending;
+        return completion;
     }
 
-    private Invocation.Ending callService(DesignHooks design, Object env, Invocation call) {
+    private Invocation.Completion callService(DesignHooks design, Object env, Invocation call) {
         List<TracedCall> earlier = services;
         boolean calledByHook = inHook;
         int hooksBefore = hooks.size();
         inService = env instanceof PageTableEnv;
-        Invocation.Ending ending = call.on(env);
+        Invocation.Completion completion = call.on(env);
         inService = false;
         inHook = calledByHook;
         services = earlier;
@@ -191,24 +191,26 @@ public final class HookRecorder implements StepListener {
             services.add(TracedCall.ofOtherCpu("here runs what is shown above this hook"));
         }
         if (!inHook || SETTINGS.contains(call.name())) {
-            return ending;
+            return completion;
         }
         if (services.size() < MAX_SERVICES) {
             services.add(plainCall(
-                    call, ending, level == Level.CALLS ? CodePlace.UNKNOWN : CodePlace.ofCaller(design.getClass())));
+                    call,
+                    completion,
+                    level == Level.CALLS ? CodePlace.UNKNOWN : CodePlace.ofCaller(design.getClass())));
         } else {
             unrecorded++;
         }
-        return ending;
+        return completion;
     }
 
-    private TracedCall plainCall(Invocation call, Invocation.Ending ending, CodePlace place) {
+    private TracedCall plainCall(Invocation call, Invocation.Completion completion, CodePlace place) {
         return new TracedCall(
                 call.name(),
-                text.of(call, ending),
+                text.of(call, completion),
                 place.text(),
                 place.byUser(),
-                ending.threw(),
+                completion.threw(),
                 List.of(),
                 0,
                 List.of(),

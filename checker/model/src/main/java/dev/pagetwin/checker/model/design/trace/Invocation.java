@@ -11,23 +11,24 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 @SuppressWarnings("nullness") // Reflection passes null arguments and results on as they come.
 record Invocation(Object proxy, Method method, @Nullable Object[] arguments) {
     /** The result or the exception of a call. */
-    record Ending(@Nullable Object result, @Nullable Throwable thrown) {
+    record Completion(@Nullable Object result, @Nullable Throwable thrown) {
         boolean threw() {
             return thrown != null;
         }
     }
 
     /** Implements the interfaces by a handler. */
-    static Object proxy(Class<?>[] interfaces, Function<Invocation, Ending> handler) {
+    static Object proxy(Class<?>[] interfaces, Function<Invocation, Completion> handler) {
         return Proxy.newProxyInstance(Invocation.class.getClassLoader(), interfaces, (proxy, method, arguments) -> {
             if (method.getName().equals("equals")) {
                 return proxy == arguments[0];
             }
-            Ending ending = handler.apply(new Invocation(proxy, method, arguments == null ? new Object[0] : arguments));
-            if (ending.threw()) {
-                throw ending.thrown();
+            Completion completion =
+                    handler.apply(new Invocation(proxy, method, arguments == null ? new Object[0] : arguments));
+            if (completion.threw()) {
+                throw completion.thrown();
             }
-            return ending.result();
+            return completion.result();
         });
     }
 
@@ -36,22 +37,22 @@ record Invocation(Object proxy, Method method, @Nullable Object[] arguments) {
     }
 
     /** Makes the call on the real object. */
-    Ending on(Object target) {
+    Completion on(Object target) {
         try {
-            return new Ending(method.invoke(target, arguments), null);
+            return new Completion(method.invoke(target, arguments), null);
         } catch (InvocationTargetException e) {
-            return new Ending(null, e.getCause());
+            return new Completion(null, e.getCause());
         } catch (IllegalAccessException e) {
             throw new IllegalStateException(e);
         }
     }
 
     /** Runs the interface's default method on the proxy, so that the calls that it makes are intercepted too. */
-    Ending onDefault() {
+    Completion onDefault() {
         try {
-            return new Ending(InvocationHandler.invokeDefault(proxy, method, arguments), null);
+            return new Completion(InvocationHandler.invokeDefault(proxy, method, arguments), null);
         } catch (Throwable e) {
-            return new Ending(null, e);
+            return new Completion(null, e);
         }
     }
 }

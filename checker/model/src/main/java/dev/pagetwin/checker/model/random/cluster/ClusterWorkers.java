@@ -8,10 +8,10 @@ import dev.pagetwin.checker.model.design.PresetSelection;
 import dev.pagetwin.checker.model.design.UserDesign;
 import dev.pagetwin.checker.model.design.lines.LineHits;
 import dev.pagetwin.checker.model.random.BatchWorkers;
-import dev.pagetwin.checker.model.random.KnownScenario;
 import dev.pagetwin.checker.model.random.RandomSearch;
 import dev.pagetwin.checker.model.random.RunBatch;
 import dev.pagetwin.checker.model.random.RunSchedule;
+import dev.pagetwin.checker.model.random.SeededBugRun;
 import dev.pagetwin.checker.model.twin.Design;
 import java.io.IOException;
 import java.io.Serializable;
@@ -48,10 +48,7 @@ public record ClusterWorkers(Cluster cluster, DesignName name, Design design, Li
             RunSchedule schedule = SCHEDULES.computeIfAbsent(
                     List.of(design, name.compare(), presets),
                     key -> new RunSchedule(
-                            design,
-                            name.compare(),
-                            PresetSelection.of("--preset", presets),
-                            KnownScenario.committed()));
+                            design, name.compare(), PresetSelection.of("--preset", presets), SeededBugRun.committed()));
             List<RunBatch.Tested> passed = new ArrayList<>();
             try {
                 for (RunBatch batch : batches) {

@@ -2,7 +2,7 @@ package dev.pagetwin.checker.model.random.generate;
 
 import dev.pagetwin.checker.model.twin.Goal;
 import dev.pagetwin.checker.model.twin.ReportedMachine;
-import dev.pagetwin.checker.model.twin.ending.KernelGoals;
+import dev.pagetwin.checker.model.twin.cleanup.KernelGoals;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.Outcome;

@@ -6,7 +6,7 @@ import dev.pagetwin.checker.model.random.generate.Activities.Kind;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.Goal;
 import dev.pagetwin.checker.model.twin.LiveRun;
-import dev.pagetwin.checker.model.twin.ending.RunEnding;
+import dev.pagetwin.checker.model.twin.cleanup.Cleanup;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.op.Op;
@@ -34,7 +34,7 @@ public final class ActivityRun {
     private final RandomNumbers random;
     private final Bounds bounds;
     private final Activities activities;
-    private final RunEnding ending;
+    private final Cleanup cleanup;
     private final List<Goal> suspended = new ArrayList<>();
 
     /** As in swarm testing, a run has only some kinds, which then meet often. */
@@ -52,7 +52,7 @@ public final class ActivityRun {
         this.random = random;
         this.bounds = run.machine().bounds();
         this.activities = new Activities(bounds);
-        this.ending = RunEnding.of(run);
+        this.cleanup = Cleanup.of(run);
         this.pressure = random.pick(List.of(0, 0, 2, 4));
         Stream.of(Kind.values()).filter(kind -> random.oneIn(3)).forEach(kinds::add);
     }
@@ -69,7 +69,7 @@ public final class ActivityRun {
                 .toList();
     }
 
-    /** Takes all steps, with the ending. */
+    /** Takes all steps, with the cleanup. */
     public void run() {
         RandomRaces.enableIn(run, random);
         MmId first = MmId.of(0);
@@ -88,7 +88,7 @@ public final class ActivityRun {
                 begin();
             }
         }
-        ending.append();
+        cleanup.append();
     }
 
     private void begin() {
@@ -97,7 +97,7 @@ public final class ActivityRun {
         Kind kind = random.pick(kinds);
         if (kind == Kind.FORK && m.mms().size() > 1 && random.nextBoolean()) {
             finishAll();
-            ending.call(new Exit(mm));
+            cleanup.call(new Exit(mm));
             return;
         }
         if (random.oneIn(3)) {
@@ -120,8 +120,8 @@ public final class ActivityRun {
 
     private void finishAll() {
         suspended.clear();
-        ending.finishCalls();
-        ending.endSwapoff();
+        cleanup.finishCalls();
+        cleanup.endSwapoff();
     }
 
     /** Returns whether the goal has taken all these steps, and so may have more. */

@@ -2,7 +2,7 @@ package dev.pagetwin.checker.model.random.generate;
 
 import dev.pagetwin.checker.model.twin.LiveRun;
 import dev.pagetwin.checker.model.twin.RaceSweep;
-import dev.pagetwin.checker.model.twin.ending.RunEnding;
+import dev.pagetwin.checker.model.twin.cleanup.Cleanup;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Profile;
 import dev.pagetwin.spec.id.Cpu;
@@ -106,21 +106,21 @@ public record CleanFolioRun(Preset preset, List<Op> calls) {
                 .toList();
     }
 
-    /** Takes all steps, with the ending. */
+    /** Takes all steps, with the cleanup. */
     public void run(LiveRun run, RaceSweep sweep, RandomNumbers random) {
         int order = preset.bounds().order();
         run.take(new Mmap(MM, START, 1 << order, Prot.RW, /* mte= */ false));
         run.take(new Large.Fault(MM, START, order, Pfn.of(0)));
         run.take(new Batch.Free(MM, START));
-        RunEnding ending = new RunEnding(run, new RandomGoals(preset, run::allows, random));
+        Cleanup cleanup = new Cleanup(run, new RandomGoals(preset, run::allows, random));
         run.withRaces((op, before) -> sweep.worst(run.ops(), before, op));
         for (Op call : calls) {
             run.takeIfEnabled(call);
             List.of(new Batch.Protect(MM), new Batch.Move(MM), new Batch.Fork(MM))
                     .forEach(run::takeIfEnabled);
-            ending.finishCalls();
+            cleanup.finishCalls();
         }
         RandomRaces.enableIn(run, random);
-        ending.append();
+        cleanup.append();
     }
 }

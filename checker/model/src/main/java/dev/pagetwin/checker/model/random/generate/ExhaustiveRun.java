@@ -31,6 +31,6 @@ public sealed interface ExhaustiveRun permits InterruptedRun, FailingSaves, Page
     /** About how many steps the run takes. The default budget adds these to those of the random runs. */
     int expectedSteps();
 
-    /** Takes the steps of every case, each with the ending. */
+    /** Takes the steps of every case, each with the cleanup. */
     void run(LiveRun run);
 }

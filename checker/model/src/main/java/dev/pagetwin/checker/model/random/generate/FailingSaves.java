@@ -6,7 +6,7 @@ import dev.pagetwin.checker.model.random.generate.Activities.Kind;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.Goal;
 import dev.pagetwin.checker.model.twin.LiveRun;
-import dev.pagetwin.checker.model.twin.ending.RunEnding;
+import dev.pagetwin.checker.model.twin.cleanup.Cleanup;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.SavesTags;
@@ -76,11 +76,11 @@ record FailingSaves(Preset preset) implements ExhaustiveRun {
 
     /** Returns the most allocations that one save has tried; 0 if the run cannot go on. */
     private int runCase(LiveRun run, int taggedPages, boolean savedBefore, Op.Alloc failing) {
-        if (run.isOver() || !RunEnding.leftOver(run.machine()).isEmpty()) {
+        if (run.isOver() || !Cleanup.leftOver(run.machine()).isEmpty()) {
             return 0;
         }
         Activities activities = new Activities(preset.bounds());
-        RunEnding ending = RunEnding.of(run);
+        Cleanup cleanup = Cleanup.of(run);
         run.compareEvery(Integer.MAX_VALUE);
         run.takeIfEnabled(activities.mmap(MM, /* mte= */ false));
         run.reach(activities.write(MM, START));
@@ -92,7 +92,7 @@ record FailingSaves(Preset preset) implements ExhaustiveRun {
         run.compareEvery(1);
         int allocations = swapOut(run, activities.begin(new Activity(Kind.SWAP_OUT, MM), run.machine()), failing);
         run.compareEvery(Integer.MAX_VALUE);
-        ending.appendKeeping(MM);
+        cleanup.appendKeeping(MM);
         return allocations;
     }
 

@@ -11,8 +11,8 @@ import dev.pagetwin.checker.model.random.generate.Situation.Start;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.Goal;
 import dev.pagetwin.checker.model.twin.LiveRun;
-import dev.pagetwin.checker.model.twin.ending.KernelGoals;
-import dev.pagetwin.checker.model.twin.ending.RunEnding;
+import dev.pagetwin.checker.model.twin.cleanup.Cleanup;
+import dev.pagetwin.checker.model.twin.cleanup.KernelGoals;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.Profile.Device;
 import dev.pagetwin.spec.op.Op;
@@ -158,7 +158,7 @@ record InterruptedRun(Preset preset, Situation situation, Start start, Activity 
     /** A step that a design's choices have made impossible is left out. */
     @Override
     public void run(LiveRun run) {
-        RunEnding ending = new RunEnding(run, new KernelGoals(preset.bounds(), run::allows) {
+        Cleanup cleanup = new Cleanup(run, new KernelGoals(preset.bounds(), run::allows) {
             @Override
             protected List<Integer> framesForData(int blockPages) {
                 return situation.tagStorage().framesWithData;
@@ -166,7 +166,7 @@ record InterruptedRun(Preset preset, Situation situation, Start start, Activity 
         });
         int windowsChecked = 0;
         for (Case interleaving : cases()) {
-            // The steps up to a window get every check once. The ending reads all tags back, and compares at its end.
+            // The steps up to a window get every check once. The cleanup reads all tags back, and compares at its end.
             run.compareEvery(interleaving.window() > windowsChecked ? 1 : Integer.MAX_VALUE);
             windowsChecked = interleaving.window();
             start.steps().forEach(run::takeIfEnabled);
@@ -174,8 +174,8 @@ record InterruptedRun(Preset preset, Situation situation, Start start, Activity 
             run.compareEvery(1);
             interleaving.steps().stream().skip(interleaving.window()).forEach(run::takeIfEnabled);
             run.compareEvery(Integer.MAX_VALUE);
-            ending.appendKeeping(FIRST);
-            if (run.isOver() || !RunEnding.leftOver(run.machine()).isEmpty()) {
+            cleanup.appendKeeping(FIRST);
+            if (run.isOver() || !Cleanup.leftOver(run.machine()).isEmpty()) {
                 return;
             }
         }

@@ -5,7 +5,7 @@ import dev.pagetwin.checker.model.random.generate.Activities.Activity;
 import dev.pagetwin.checker.model.random.generate.Activities.Kind;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.LiveRun;
-import dev.pagetwin.checker.model.twin.ending.RunEnding;
+import dev.pagetwin.checker.model.twin.cleanup.Cleanup;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.op.Op;
@@ -63,9 +63,9 @@ record PageHistories(Preset preset, boolean hasBusyLocks) implements ExhaustiveR
     /** Plans on the specification, and runs each sequence that has its full length. A call without effect does not count. */
     private static void extend(LiveRun run, Activities activities, Machine m, List<Op> steps, int callsLeft) {
         if (callsLeft == 0) {
-            if (!run.isOver() && RunEnding.leftOver(run.machine()).isEmpty()) {
+            if (!run.isOver() && Cleanup.leftOver(run.machine()).isEmpty()) {
                 steps.forEach(run::takeIfEnabled);
-                RunEnding.end(run);
+                Cleanup.end(run);
             }
             return;
         }

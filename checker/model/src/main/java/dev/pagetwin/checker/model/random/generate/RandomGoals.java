@@ -2,8 +2,8 @@ package dev.pagetwin.checker.model.random.generate;
 
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Goal;
-import dev.pagetwin.checker.model.twin.ending.KernelGoals;
-import dev.pagetwin.checker.model.twin.ending.Placement;
+import dev.pagetwin.checker.model.twin.cleanup.KernelGoals;
+import dev.pagetwin.checker.model.twin.cleanup.Placement;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.Result;

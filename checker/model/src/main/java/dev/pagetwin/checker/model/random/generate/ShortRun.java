@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.model.random.generate;
 
 import dev.pagetwin.checker.model.twin.LiveRun;
-import dev.pagetwin.checker.model.twin.ending.RunEnding;
+import dev.pagetwin.checker.model.twin.cleanup.Cleanup;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.access.Fault;
@@ -11,9 +11,9 @@ import dev.pagetwin.spec.op.large.Large;
 import dev.pagetwin.spec.state.MmId;
 import java.util.List;
 
-/** A run of some dozen steps in a small preset: from boot, or around the steps of a known scenario. */
+/** A run of some dozen steps in a small preset: from boot, or around the steps of a seeded bug. */
 public final class ShortRun {
-    private static final int STEPS_AFTER_SCENARIO = 24;
+    private static final int STEPS_AFTER_BUG_RUN = 24;
     private static final int MOST_STEPS_INSERTED = 6;
 
     private final LiveRun run;
@@ -35,29 +35,29 @@ public final class ShortRun {
     /** Takes random steps from boot, and ends the run. */
     public void fromBoot() {
         draws.take(run, draws.length(), testsRejections);
-        new RunEnding(run, goals).append();
+        new Cleanup(run, goals).append();
     }
 
     /**
-     * Leaves a scenario in its second half, since another bug tends to lie near the known one. Or asks the reviewer's
-     * question, "and if this happens just here?": inserts a few steps anywhere, and goes on with the scenario.
+     * Leaves a seeded bug's run in its second half, since another bug tends to lie near the known one. Or asks the reviewer's
+     * question, "and if this happens just here?": inserts a few steps anywhere, and goes on with the seeded bug's run.
      */
-    public void around(List<Op> scenario) {
-        int size = scenario.size();
+    public void around(List<Op> bugRun) {
+        int size = bugRun.size();
         if (random.nextBoolean()) {
-            follow(scenario.subList(0, size - random.nextInt(1 + size / 2)));
-            draws.take(run, STEPS_AFTER_SCENARIO, testsRejections);
+            follow(bugRun.subList(0, size - random.nextInt(1 + size / 2)));
+            draws.take(run, STEPS_AFTER_BUG_RUN, testsRejections);
         } else {
             int cut = 1 + random.nextInt(size);
-            follow(scenario.subList(0, cut));
+            follow(bugRun.subList(0, cut));
             insertSteps();
-            follow(scenario.subList(cut, size));
-            draws.take(run, STEPS_AFTER_SCENARIO / 2, testsRejections);
+            follow(bugRun.subList(cut, size));
+            draws.take(run, STEPS_AFTER_BUG_RUN / 2, testsRejections);
         }
-        new RunEnding(run, goals).append();
+        new Cleanup(run, goals).append();
     }
 
-    /** A call that begins here also ends here, or its process could not go on with the scenario. */
+    /** A call that begins here also ends here, or its process could not go on with the seeded bug's run. */
     private void insertSteps() {
         Machine before = run.machine();
         draws.take(run, random.ofAnyScale(MOST_STEPS_INSERTED), testsRejections);
@@ -68,7 +68,7 @@ public final class ShortRun {
         }
     }
 
-    /** A shrunk scenario stores at most the tag 1. Here its pages get other tags too, so that there is something to lose. */
+    /** A shrunk run stores at most the tag 1. Here its pages get other tags too, so that there is something to lose. */
     private void follow(List<Op> steps) {
         for (Op op : steps) {
             if (!run.takeIfEnabled(op instanceof Raced raced && random.nextBoolean() ? raced.alone() : op)

@@ -5,8 +5,8 @@ import dev.pagetwin.checker.model.random.generate.RandomNumbers;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.LiveRun;
 import dev.pagetwin.checker.model.twin.ModelSize;
-import dev.pagetwin.checker.model.twin.ending.KernelGoals;
-import dev.pagetwin.checker.model.twin.ending.RunEnding;
+import dev.pagetwin.checker.model.twin.cleanup.Cleanup;
+import dev.pagetwin.checker.model.twin.cleanup.KernelGoals;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Profile;
 import dev.pagetwin.spec.id.Prot;
@@ -62,7 +62,7 @@ final class BulkMix {
                 ModelSize.isLarge(whole) ? whole.withSizes(MMS, VAS, SLOTS).withPages(FRAMES) : whole;
         BulkDraws draws = new BulkDraws(bounds, BulkDraws.Places.anywhere(bounds), random);
         Generator.RandomRun steps = new Generator(SuiteRuns.preset("bulk-mix", bounds)).randomRun(random.nextLong());
-        RunEnding ending = RunEnding.of(run);
+        Cleanup cleanup = Cleanup.of(run);
         MmId mm = MmId.of(0);
         // Frames that are used again hold the tags of their last owner.
         run.take(new Mmap(mm, Va.of(0), VAS, Prot.RW, /* mte= */ true));
@@ -89,7 +89,7 @@ final class BulkMix {
         for (int round = 0; round < ROUNDS; round++) {
             steps.take(run, random.nextInt(6), /* testsRejections= */ run.twin().comparison() == Compare.STATE);
             if (random.nextBoolean()) {
-                ending.finishCalls();
+                cleanup.finishCalls();
             }
             run.take(draws.call(run.machine()));
             run.take(round % ROUNDS_PER_SNAPSHOT == 0 ? new Bulk.Snapshot() : draws.call(run.machine()));

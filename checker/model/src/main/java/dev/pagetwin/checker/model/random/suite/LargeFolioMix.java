@@ -4,8 +4,8 @@ import dev.pagetwin.checker.model.random.generate.Generator;
 import dev.pagetwin.checker.model.random.generate.RandomNumbers;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.LiveRun;
-import dev.pagetwin.checker.model.twin.ending.KernelGoals;
-import dev.pagetwin.checker.model.twin.ending.RunEnding;
+import dev.pagetwin.checker.model.twin.cleanup.Cleanup;
+import dev.pagetwin.checker.model.twin.cleanup.KernelGoals;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.id.Advice;
 import dev.pagetwin.spec.id.ForkAdvice;
@@ -44,7 +44,7 @@ final class LargeFolioMix {
 
     private final LiveRun run;
     private final RandomNumbers random;
-    private final RunEnding ending;
+    private final Cleanup cleanup;
     private final KernelGoals goals;
     private final Generator.RandomRun steps;
     private final int order;
@@ -57,7 +57,7 @@ final class LargeFolioMix {
         Bounds bounds = run.machine().bounds();
         this.run = run;
         this.random = random;
-        this.ending = RunEnding.of(run);
+        this.cleanup = Cleanup.of(run);
         this.goals = new KernelGoals(bounds, run::allows);
         this.steps = new Generator(SuiteRuns.preset("large-folios", bounds)).randomRun(random.nextLong());
         this.order = bounds.order();
@@ -83,7 +83,7 @@ final class LargeFolioMix {
         start = Va.of(random.nextInt(VAS / folioPages - FOLIOS + 1) * folioPages);
         fill(owner);
         if (random.nextBoolean()) {
-            ending.call(new Fork(owner, owner.equals(PARENT) ? CHILD : PARENT));
+            cleanup.call(new Fork(owner, owner.equals(PARENT) ? CHILD : PARENT));
         }
         for (int folio = 0; folio < FOLIOS; folio++) {
             vary(anyProcess(), start.plus(folio * folioPages));
@@ -94,7 +94,7 @@ final class LargeFolioMix {
             takeRandomSteps();
             run.reach(goals.finishCall(mm));
         }
-        ending.append();
+        cleanup.append();
     }
 
     /** Maps the folios, each with a PMD or with PTEs, and tags some of their pages. */
@@ -123,7 +123,7 @@ final class LargeFolioMix {
             run.takeIfEnabled(new Pmd.Unmap(mm, first));
         } else if (choice == 2) {
             // A part of the folio gets tags, or loses write access.
-            ending.call(new Mprotect(mm, va, 1, random.pick(List.of(Prot.RW, Prot.RO)), /* mte= */ true));
+            cleanup.call(new Mprotect(mm, va, 1, random.pick(List.of(Prot.RW, Prot.RO)), /* mte= */ true));
             run.machine()
                     .mms()
                     .keys()

@@ -12,9 +12,9 @@ import dev.pagetwin.checker.model.design.hooks.EagerBlockHooks;
 import dev.pagetwin.checker.model.design.hooks.FoldingHooks;
 import dev.pagetwin.checker.model.design.hooks.LazyBlockHooks;
 import dev.pagetwin.checker.model.design.hooks.TrackingHooks;
-import dev.pagetwin.checker.model.random.KnownScenario;
 import dev.pagetwin.checker.model.random.PlannedRun;
 import dev.pagetwin.checker.model.random.RunSchedule;
+import dev.pagetwin.checker.model.random.SeededBugRun;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.impl.arch.DesignHooks;
@@ -38,7 +38,7 @@ import java.util.stream.Stream;
  * check} runs them too, and mutation analysis measures them.
  */
 public enum SuitePart {
-    /** The search of {@code check}, as far as one wave of each size. */
+    /** The search of {@code check}, as far as one stress run of each size. */
     CORE_MM(SuitePart::coreMm),
     TAG_STORES(SuitePart::tagStores),
     CONTPTE(SuitePart::contpte),
@@ -60,13 +60,13 @@ public enum SuitePart {
             preset -> !preset.bounds().regions().isEmpty();
     private static final Predicate<Preset> IS_SPARC = preset -> preset.name().contains("adi");
     /** Many slots, 64 KB pages, and two devices. */
-    private static final List<Predicate<Bounds>> SWAP_WAVES = List.of(
+    private static final List<Predicate<Bounds>> SWAP_STRESS_RUNS = List.of(
             bounds -> bounds.slots() == 4096 && bounds.mms() > 1,
             bounds -> bounds.granules() == 4096,
             bounds -> bounds.devices() > 1);
 
     /** Folios of one contpte block and of several. */
-    private static final List<Predicate<Bounds>> CONTPTE_WAVES = List.of(
+    private static final List<Predicate<Bounds>> CONTPTE_STRESS_RUNS = List.of(
             bounds -> bounds.cont() == 32 && 1 << bounds.order() == bounds.cont(),
             bounds -> bounds.cont() > 1 && 1 << bounds.order() > bounds.cont());
 
@@ -92,7 +92,7 @@ public enum SuitePart {
 
     private static void coreMm(SuiteRuns runs) {
         RunSchedule schedule =
-                new RunSchedule(Reference.MTE, Compare.STATE, Presets.forRandomTests(), KnownScenario.committed());
+                new RunSchedule(Reference.MTE, Compare.STATE, Presets.forRandomTests(), SeededBugRun.committed());
         runs.search(schedule, 4_000);
         List<Preset> soleSources = soleSources();
         runs.search(schedule.onlyFromBootIn(soleSources), 50 * soleSources.size());
@@ -112,7 +112,7 @@ public enum SuitePart {
 
     private static void tagStores(SuiteRuns runs) {
         for (Design store : STORES) {
-            runs.sample(strictly(store, SWAPS), 40, SWAP_WAVES);
+            runs.sample(strictly(store, SWAPS), 40, SWAP_STRESS_RUNS);
         }
         for (Design design : List.of(StoreDesign.WITH_DATA, StoreDesign.INLINE, Mte2020Design.CACHED)) {
             runs.sample(RunSchedule.focused(design, Compare.REFINEMENT, SWAPS), 30);
@@ -128,7 +128,7 @@ public enum SuitePart {
     }
 
     private static void contpte(SuiteRuns runs) {
-        runs.sample(strictly(ContpteDesign.MERGED, FOLDS), 300, CONTPTE_WAVES);
+        runs.sample(strictly(ContpteDesign.MERGED, FOLDS), 300, CONTPTE_STRESS_RUNS);
         runs.sample(strictly(ContpteDesign.BBML3, FOLDS), 75);
         runs.sample(strictly(ContpteDesign.PER_PAGE, FOLDS), 36);
     }
@@ -191,9 +191,9 @@ public enum SuitePart {
             runs.scripted("bulk-edges", store, 30, BulkEdges::machine, BulkEdges::run);
             // A slab's chunk holds the tags of 4 pages of 64K, 16 of 16K or 64 of 4K. The fifth chunk enlarges its
             // table.
-            runs.scripted("bulk-wave", store, 1, BulkWave.machine(20, 4096), BulkWave::run);
-            runs.scripted("bulk-wave", store, 1, BulkWave.machine(36, 1024), BulkWave::run);
-            runs.scripted("bulk-wave", store, 1, BulkWave.machine(80, 256), BulkWave::run);
+            runs.scripted("bulk-stress", store, 1, BulkStress.machine(20, 4096), BulkStress::run);
+            runs.scripted("bulk-stress", store, 1, BulkStress.machine(36, 1024), BulkStress::run);
+            runs.scripted("bulk-stress", store, 1, BulkStress.machine(80, 256), BulkStress::run);
         }
     }
 
@@ -219,7 +219,7 @@ public enum SuitePart {
         // The spill store keeps its pages in memory in a queue, which grows at 16.
         for (int pagesInMemory : List.of(0, 3, 24)) {
             Design store = SuiteDesigns.load(MteSpilled.class, "(" + pagesInMemory + ")");
-            runs.scripted("bulk-wave", store, 2, BulkWave.machine(80, 4), BulkWave::run);
+            runs.scripted("bulk-stress", store, 2, BulkStress.machine(80, 4), BulkStress::run);
             runs.scripted("bulk-mix", store, 10, BulkMix::machine, BulkMix::run);
         }
         runs.scripted("slab-of-tags", Reference.MTE, 8, LargeForms::slabOfTags, BulkMix::run);
@@ -227,8 +227,8 @@ public enum SuitePart {
                 "slab-of-tags",
                 Reference.MTE,
                 1,
-                BulkWave.machine(LargeForms.FRAMES_FOR_SLAB, LargeForms.GRANULES_64K),
-                BulkWave::run);
+                BulkStress.machine(LargeForms.FRAMES_FOR_SLAB, LargeForms.GRANULES_64K),
+                BulkStress::run);
         runs.scripted("many-ptes", Reference.MTE, 1, LargeForms::manyPtes, LargeForms::shareAndPin);
         runs.scripted("wide-counts", Reference.MTE, 1, LargeForms::wideCounts, LargeForms::shareWidely);
     }

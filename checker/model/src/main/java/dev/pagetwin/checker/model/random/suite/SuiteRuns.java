@@ -11,7 +11,7 @@ import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.LiveRun;
 import dev.pagetwin.checker.model.twin.ModelSize;
-import dev.pagetwin.checker.model.twin.ending.RunEnding;
+import dev.pagetwin.checker.model.twin.cleanup.Cleanup;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.op.compound.Bulk;
 import dev.pagetwin.spec.preset.Preset;
@@ -53,14 +53,14 @@ final class SuiteRuns {
         }
     }
 
-    /** The replays of a search, so many of its short runs, and its first wave of each of these kinds. */
-    void sample(RunSchedule schedule, int shortRuns, List<Predicate<Bounds>> waves) {
+    /** The replays of a search, so many of its short runs, and its first stress run of each of these kinds. */
+    void sample(RunSchedule schedule, int shortRuns, List<Predicate<Bounds>> stressRuns) {
         search(schedule, schedule.replays());
         for (int turn = 0; turn < shortRuns; turn++) {
             runs.add(schedule.shortRun(turn, nextSeed()));
         }
-        for (Predicate<Bounds> kind : waves) {
-            runs.add(schedule.wave(preset -> kind.test(preset.bounds()), nextSeed()));
+        for (Predicate<Bounds> kind : stressRuns) {
+            runs.add(schedule.stressRun(preset -> kind.test(preset.bounds()), nextSeed()));
         }
     }
 
@@ -82,7 +82,7 @@ final class SuiteRuns {
         }
     }
 
-    /** Runs of a script, each on a machine of its own, with the ending. */
+    /** Runs of a script, each on a machine of its own, with the cleanup. */
     void scripted(
             String name,
             Design design,
@@ -99,7 +99,7 @@ final class SuiteRuns {
                     run.compareEvery(ModelSize.stepsPerComparison(preset.bounds()));
                 }
                 script.accept(run, RandomNumbers.of(runSeed));
-                RunEnding.end(run);
+                Cleanup.end(run);
             }));
         }
     }

@@ -223,7 +223,7 @@ public final class RunPages {
                     Plots.grouped(row.outcome().transitions()),
                     String.valueOf(row.depth()),
                     String.valueOf(row.stuck()),
-                    report.ending(row)));
+                    report.outcome(row)));
         }
         return new Section(
                 "States",

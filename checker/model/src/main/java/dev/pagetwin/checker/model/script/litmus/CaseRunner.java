@@ -10,7 +10,7 @@ import dev.pagetwin.checker.model.twin.Divergence;
 import dev.pagetwin.checker.model.twin.LiveRun;
 import dev.pagetwin.checker.model.twin.ModelSize;
 import dev.pagetwin.checker.model.twin.NotApplicable;
-import dev.pagetwin.checker.model.twin.ending.RunEnding;
+import dev.pagetwin.checker.model.twin.cleanup.Cleanup;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.op.Op;
 import java.util.LinkedHashMap;
@@ -145,7 +145,7 @@ public final class CaseRunner {
     }
 
     private static void end(LiveRun run) throws ModelLacks {
-        RunEnding.end(run);
+        Cleanup.end(run);
         if (run.isOver() && !run.hasFailed()) {
             throw new ModelLacks("runs of more than " + MOST_STEPS + " steps");
         }

@@ -16,9 +16,9 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 
-/** A hand-written file of model steps. {@code checker/docs/run-your-own-steps.md} describes the format. */
+/** A hand-written file of model steps. {@code checker/docs/step-files.md} describes the format. */
 public final class StepFile {
-    public static final String ENDING = ".steps";
+    public static final String EXTENSION = ".steps";
 
     private final String name;
     private final StepSettings settings;
@@ -53,7 +53,7 @@ public final class StepFile {
     /** @throws CexException if a line is malformed, a setting follows a step, or the file has no step or is too long */
     public static StepFile parse(String name, byte[] bytes) throws CexException {
         if (bytes.length > Texts.BYTES) {
-            throw new CexException(name, 1, 1, "a file that is too long", "at most " + Texts.BYTES + " bytes");
+            throw new CexException(name, 1, 1, "the file has more than " + Texts.BYTES + " bytes");
         }
         StepSettings settings = new StepSettings(name);
         List<WrittenStep> steps = new ArrayList<>();

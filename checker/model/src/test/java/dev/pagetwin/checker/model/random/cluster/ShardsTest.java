@@ -9,10 +9,10 @@ import dev.pagetwin.checker.model.design.Designs;
 import dev.pagetwin.checker.model.design.Mte2020Design;
 import dev.pagetwin.checker.model.design.PresetSelection;
 import dev.pagetwin.checker.model.random.BatchWorkers;
-import dev.pagetwin.checker.model.random.KnownScenario;
 import dev.pagetwin.checker.model.random.Limit;
 import dev.pagetwin.checker.model.random.RandomSearch;
 import dev.pagetwin.checker.model.random.RunSchedule;
+import dev.pagetwin.checker.model.random.SeededBugRun;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
 import java.io.ByteArrayInputStream;
@@ -84,8 +84,8 @@ class ShardsTest {
 
     /** A search on one thread, on three, and on a cluster. */
     private static List<RandomSearch> searches(Design design) {
-        RunSchedule schedule = new RunSchedule(
-                design, Compare.STATE, PresetSelection.of("preset", PRESETS), KnownScenario.committed());
+        RunSchedule schedule =
+                new RunSchedule(design, Compare.STATE, PresetSelection.of("preset", PRESETS), SeededBugRun.committed());
         BatchWorkers cluster =
                 new ClusterWorkers(new Copies(3), new DesignName(null, design.name(), List.of()), design, PRESETS);
         return Stream.of(BatchWorkers.threads(1), BatchWorkers.threads(3), cluster)

@@ -43,7 +43,7 @@ public final class Pages {
     static List<Counterexample> committed() throws Exception {
         List<Counterexample> counterexamples = new ArrayList<>();
         try (Stream<Path> files = Files.walk(COMMITTED)) {
-            for (Path file : files.filter(f -> f.toString().endsWith(Counterexamples.ENDING))
+            for (Path file : files.filter(f -> f.toString().endsWith(Counterexamples.EXTENSION))
                     .filter(f ->
                             !f.startsWith(COMMITTED.resolve("syscalls")) && !f.startsWith(COMMITTED.resolve("fixed")))
                     .sorted()

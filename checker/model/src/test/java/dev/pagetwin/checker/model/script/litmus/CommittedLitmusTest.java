@@ -35,7 +35,7 @@ class CommittedLitmusTest {
     private static Stream<Litmus> tests(boolean withThp) throws IOException {
         List<Litmus> tests = new ArrayList<>();
         try (Stream<Path> files = Files.walk(ROOT.resolve("counterexamples/litmus"))) {
-            for (Path file : files.filter(path -> path.toString().endsWith(Litmus.ENDING))
+            for (Path file : files.filter(path -> path.toString().endsWith(Litmus.EXTENSION))
                     .sorted()
                     .toList()) {
                 tests.add(Litmus.parse(ROOT.relativize(file).toString(), Files.readString(file)));

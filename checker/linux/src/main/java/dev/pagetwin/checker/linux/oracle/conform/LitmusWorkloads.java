@@ -16,33 +16,33 @@ import java.util.List;
 import java.util.TreeSet;
 import java.util.function.Predicate;
 
-/** The committed litmus tests as spaces. Each case is a start, which the calls of {@code any} follow. */
-public final class LitmusSpaces {
-    private LitmusSpaces() {}
+/** The committed litmus tests as workloads. Each case is a start, which the calls of {@code any} follow. */
+public final class LitmusWorkloads {
+    private LitmusWorkloads() {}
 
     /** The tests under {@code counterexamples/litmus}, and the examples of the manual if they are installed. */
-    public static List<CallSpace> committed(Predicate<String> isChosen) {
+    public static List<Workload> committed(Predicate<String> isChosen) {
         Path counterexamples = Counterexamples.directory();
-        List<CallSpace> spaces = new ArrayList<>();
+        List<Workload> workloads = new ArrayList<>();
         for (Path directory :
                 List.of(counterexamples.resolve("litmus"), counterexamples.resolveSibling("checker/example"))) {
             List<Path> files = Files.isDirectory(directory) ? Directories.files(directory) : List.of();
             for (Path file : new TreeSet<>(files)) {
                 String name = Directories.name(Directories.parent(file)) + "/"
-                        + Directories.name(file).replace(Litmus.ENDING, "");
-                if (file.toString().endsWith(Litmus.ENDING) && isChosen.test(name)) {
-                    spaces.addAll(of(name, Directories.text(file)));
+                        + Directories.name(file).replace(Litmus.EXTENSION, "");
+                if (file.toString().endsWith(Litmus.EXTENSION) && isChosen.test(name)) {
+                    workloads.addAll(of(name, Directories.text(file)));
                 }
             }
         }
-        return spaces;
+        return workloads;
     }
 
     /**
-     * A space for each case of a test, the last case first. If the test has {@code any} itself, the choice of no call
+     * A workload for each case of a test, the last case first. If the test has {@code any} itself, the choice of no call
      * comes first, and then each single call.
      */
-    static List<CallSpace> of(String name, String text) {
+    static List<Workload> of(String name, String text) {
         List<Program> starts = Litmus.parse(name, text).cases().stream()
                 .filter(testCase -> testCase.choice().calls().size() <= 1)
                 .sorted(Comparator.comparing(
@@ -50,11 +50,11 @@ public final class LitmusSpaces {
                 .map(testCase -> undisturbed(testCase.program()))
                 .distinct()
                 .toList();
-        List<CallSpace> spaces = new ArrayList<>();
+        List<Workload> workloads = new ArrayList<>();
         for (Program start : starts) {
-            spaces.add(0, followedByAny(name, start));
+            workloads.add(0, followedByAny(name, start));
         }
-        return spaces;
+        return workloads;
     }
 
     /** The calls one after the other, without injected failures and without the test's own observations. */
@@ -66,10 +66,10 @@ public final class LitmusSpaces {
         return new Program(program.setup(), calls);
     }
 
-    private static CallSpace followedByAny(String name, Program start) {
+    private static Workload followedByAny(String name, Program start) {
         boolean allHaveExited = count(start, CallType.EXIT) > count(start, CallType.FORK);
         if (allHaveExited) {
-            return space(name, start, List.of());
+            return workload(name, start, List.of());
         }
         // Without a size, the parser leaves room for mremap.
         Program unsized = new Program(start.setup().with(Arg.PAGES, 1), start.calls());
@@ -77,15 +77,15 @@ public final class LitmusSpaces {
         List<Call> calls = choices.stream()
                 .flatMap(choice -> choice.choice().calls().stream())
                 .toList();
-        return space(name, new Program(choices.get(0).program().setup(), start.calls()), calls);
+        return workload(name, new Program(choices.get(0).program().setup(), start.calls()), calls);
     }
 
     private static long count(Program program, CallType type) {
         return program.calls().stream().filter(call -> call.type() == type).count();
     }
 
-    private static CallSpace space(String name, Program start, List<Call> calls) {
-        int scale = CallSpace.scale(start.setup());
+    private static Workload workload(String name, Program start, List<Call> calls) {
+        int scale = Workload.scale(start.setup());
         Call setup = start.setup().with(Arg.PAGES, Math.max(2, (start.setup().get(Arg.PAGES) + scale - 1) / scale));
         // A call without a length would change only one of the real pages that a page of the model stands for.
         List<Call> following = calls.stream()
@@ -96,7 +96,7 @@ public final class LitmusSpaces {
                 .toList();
         Program scaled =
                 new Program(setup, start.map(call -> scaledDown(call, scale)).calls());
-        return new CallSpace(name, scaled, following, /* depth= */ 1, /* everyPolicy= */ false, /* recorded= */ false);
+        return new Workload(name, scaled, following, /* depth= */ 1, /* everyPolicy= */ false, /* recorded= */ false);
     }
 
     private static Call scaledDown(Call call, int scale) {

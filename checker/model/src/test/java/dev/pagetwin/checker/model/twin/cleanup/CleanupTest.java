@@ -1,4 +1,4 @@
-package dev.pagetwin.checker.model.twin.ending;
+package dev.pagetwin.checker.model.twin.cleanup;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 import dev.pagetwin.checker.model.cex.CexException;
 import dev.pagetwin.checker.model.design.CompiledDesigns;
 import dev.pagetwin.checker.model.design.Designs;
-import dev.pagetwin.checker.model.random.KnownScenario;
+import dev.pagetwin.checker.model.random.SeededBugRun;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.LiveRun;
 import dev.pagetwin.checker.model.twin.NotApplicable;
@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-class RunEndingTest {
+class CleanupTest {
     private static final String SHMEM_IN_SWAP =
             "profile device=sync; shmem.mmap mte=yes; shmem.add; shmem.fault; stg tag=7; munmap; pageout.isolate; pageout.writepage";
 
@@ -27,10 +27,10 @@ class RunEndingTest {
         return CompiledDesigns.take(Designs.reference(), Compare.STATE, steps);
     }
 
-    private static List<String> endingOf(String steps) throws CexException {
+    private static List<String> cleanupOf(String steps) throws CexException {
         LiveRun run = after(steps);
         int ownSteps = run.ops().size();
-        RunEnding.end(run);
+        Cleanup.end(run);
         assertThat(run.divergence()).isNull();
         return run.ops().stream()
                 .skip(ownSteps)
@@ -38,42 +38,42 @@ class RunEndingTest {
                 .toList();
     }
 
-    /** Each operation has a seeded bug, so a new step that the ending cannot finish fails here. */
+    /** Each operation has a seeded bug, so a new step that the cleanup cannot finish fails here. */
     @Test
-    void endsEveryScenarioAfterEachOfItsSteps() throws NotApplicable {
-        for (KnownScenario scenario : KnownScenario.committed()) {
-            for (int steps = 1; steps <= scenario.ops().size(); steps++) {
-                LiveRun run = LiveRun.boot(scenario.preset().bounds(), Designs.reference(), Compare.STATE)
+    void endsEveryBugRunAfterEachOfItsSteps() throws NotApplicable {
+        for (SeededBugRun bugRun : SeededBugRun.committed()) {
+            for (int steps = 1; steps <= bugRun.ops().size(); steps++) {
+                LiveRun run = LiveRun.boot(bugRun.preset().bounds(), Designs.reference(), Compare.STATE)
                         .withShortcuts();
-                scenario.ops().subList(0, steps).forEach(run::take);
-                RunEnding.end(run);
+                bugRun.ops().subList(0, steps).forEach(run::take);
+                Cleanup.end(run);
                 assertThat(run.divergence()).isNull();
-                assertThat(RunEnding.leftOver(run.machine())).isEmpty();
+                assertThat(Cleanup.leftOver(run.machine())).isEmpty();
             }
         }
     }
 
     @Test
     void readsShmemThatNoProcessMaps() throws CexException {
-        assertThat(endingOf(SHMEM_IN_SWAP)).containsSubsequence("shmem.mmap", "shmem.swap-in", "shmem.fault", "punch");
+        assertThat(cleanupOf(SHMEM_IN_SWAP)).containsSubsequence("shmem.mmap", "shmem.swap-in", "shmem.fault", "punch");
     }
 
     @Test
     void opensAPageWithProtNone() throws CexException {
-        assertThat(endingOf("mmap mte=yes; fault; mprotect prot=none mte=yes"))
+        assertThat(cleanupOf("mmap mte=yes; fault; mprotect prot=none mte=yes"))
                 .startsWith("mprotect", "mprotect.change-pte");
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"mmap va=1; fault va=1; mlock va=1", "mmap va=1; fault va=1; pin va=1", "shmem.add"})
     void freesTheOnlyFrameForAPageInSwap(String holder) throws CexException {
-        assertThat(endingOf("bounds pages=1 vas=2; " + CompiledDesigns.SWAP_OUT + "; " + holder))
+        assertThat(cleanupOf("bounds pages=1 vas=2; " + CompiledDesigns.SWAP_OUT + "; " + holder))
                 .contains("swap-in.map");
     }
 
     @Test
     void readsAResidentPageBeforeItTakesItsFrame() throws CexException {
-        assertThat(endingOf("bounds pages=1 vas=2; " + CompiledDesigns.SWAP_OUT
+        assertThat(cleanupOf("bounds pages=1 vas=2; " + CompiledDesigns.SWAP_OUT
                         + "; mmap va=1; fault va=1; mprotect va=1 prot=none"))
                 .containsSubsequence("mprotect.change-pte", "zap", "swap-in.map");
     }
@@ -81,13 +81,13 @@ class RunEndingTest {
     @Test
     void mapsShmemWithoutTagsWithoutMte() throws CexException {
         LiveRun run = after("shmem.add");
-        RunEnding.end(run);
+        Cleanup.end(run);
         assertThat(run.ops()).anyMatch(op -> op instanceof Shmem.Mmap mmap && !mmap.mte());
     }
 
     @Test
     void storesDataInFormerTagStorage() throws CexException {
-        assertThat(endingOf("bounds pages=5 ratio=4 regions=0+4:4+1/1; mmap mte=yes; fault"))
+        assertThat(cleanupOf("bounds pages=5 ratio=4 regions=0+4:4+1/1; mmap mte=yes; fault"))
                 .containsSubsequence("munmap", "fault", "store");
     }
 
@@ -96,7 +96,7 @@ class RunEndingTest {
         LiveRun run = after("mmap; fault; fork.begin");
         KernelGoals incomplete = new KernelGoals(run.machine().bounds(), op -> !(op instanceof Fork.CopyPte));
         assertThatIllegalStateException()
-                .isThrownBy(new RunEnding(run, incomplete)::append)
+                .isThrownBy(new Cleanup(run, incomplete)::append)
                 .withMessageContaining("cannot finish its calls")
                 .withMessageContaining("A forking");
     }
@@ -106,14 +106,14 @@ class RunEndingTest {
         LiveRun run = after(CompiledDesigns.SWAP_OUT);
         KernelGoals incomplete = new KernelGoals(run.machine().bounds(), op -> !(op instanceof SwapIn.Lookup));
         assertThatIllegalStateException()
-                .isThrownBy(new RunEnding(run, incomplete)::append)
+                .isThrownBy(new Cleanup(run, incomplete)::append)
                 .withMessageContaining("cannot read every page");
     }
 
     @Test
     void aStepThatTheUserRulesOutIsNoError() throws CexException {
         LiveRun run = after("mmap; fault; fork.begin").restrictedTo(op -> !(op instanceof Fork.CopyPte));
-        RunEnding.end(run);
-        assertThat(RunEnding.leftOver(run.machine())).contains("A forking");
+        Cleanup.end(run);
+        assertThat(Cleanup.leftOver(run.machine())).contains("A forking");
     }
 }

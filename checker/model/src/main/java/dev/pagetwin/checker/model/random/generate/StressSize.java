@@ -14,14 +14,14 @@ import java.util.Set;
 import java.util.function.ToIntFunction;
 
 /**
- * The machine of a {@link Wave}.
+ * The machine of a {@link StressRun}.
  *
- * @param pages the pages that the wave fills
+ * @param pages the pages that the stress run fills
  * @param steps the number of steps after which no further round begins, once there have been two
  */
-public record WaveSize(Preset preset, int pages, int steps) {
-    /** The start of the name of each wave's preset. */
-    public static final String PREFIX = "wave-";
+public record StressSize(Preset preset, int pages, int steps) {
+    /** The start of the name of each stress run's preset. */
+    public static final String PREFIX = "stress-";
 
     private static final int GRANULES_4K = 256;
     private static final int GRANULES_16K = 1024;
@@ -30,7 +30,7 @@ public record WaveSize(Preset preset, int pages, int steps) {
     /** Page tables and tag storage never see the tags themselves. */
     private static final int FEW_GRANULES = 2;
 
-    /** Enough frames for a few races, since a wave swaps each page out before it touches the next. */
+    /** Enough frames for a few races, since a stress run swaps each page out before it touches the next. */
     private static final int FEW_FRAMES = 6;
 
     private static final List<Integer> REGION_STARTS = List.of(0, 2, 16);
@@ -51,7 +51,7 @@ public record WaveSize(Preset preset, int pages, int steps) {
     private static final Set<String> CONTPTE_PATHS =
             Set.of("tag-heap", "mremap", "migrate", "large", "split", "age", "batch", "smmu", "collapse");
 
-    /** The wave itself starts and ends processes. */
+    /** The stress run itself starts and ends processes. */
     private static final Set<String> FROZEN = Set.of("fork", "exit");
 
     /**
@@ -60,9 +60,9 @@ public record WaveSize(Preset preset, int pages, int steps) {
      *
      * @param lap from 0; each has other combinations, and every second one has twice the pages and steps at some limits
      */
-    public static List<WaveSize> ofLap(long lap) {
+    public static List<StressSize> ofLap(long lap) {
         RandomNumbers random = RandomNumbers.of(lap);
-        List<WaveSize> sizes = new ArrayList<>(atLimits(random, lap % 2 == 0 ? 1 : 2));
+        List<StressSize> sizes = new ArrayList<>(atLimits(random, lap % 2 == 0 ? 1 : 2));
         addSwapMachines(sizes, random);
         addContpteMachines(sizes, random);
         addTagStorageMachines(sizes, random);
@@ -77,7 +77,7 @@ public record WaveSize(Preset preset, int pages, int steps) {
         return new Bounds(1, 1, FEW_FRAMES, 1, GRANULES_4K, 16, 1, profile);
     }
 
-    private static List<WaveSize> atLimits(RandomNumbers random, int scale) {
+    private static List<StressSize> atLimits(RandomNumbers random, int scale) {
         Bounds base = base(random.oneIn(3), random.oneIn(3));
         Bounds contpte = base.withGranules(FEW_GRANULES);
         return List.of(
@@ -124,7 +124,7 @@ public record WaveSize(Preset preset, int pages, int steps) {
     }
 
     /** Pages, processes, page size, kind of memory, devices, spare slots, spare frames, slot cache and asynchronous I/O. */
-    private static void addSwapMachines(List<WaveSize> sizes, RandomNumbers random) {
+    private static void addSwapMachines(List<StressSize> sizes, RandomNumbers random) {
         int number = 0;
         for (int[] row : Pairs.covering(random, 3, 3, 3, 4, 2, 2, 2, 2, 2)) {
             int pages = List.of(32, 80, 144).get(row[0]);
@@ -143,7 +143,7 @@ public record WaveSize(Preset preset, int pages, int steps) {
     }
 
     /** Blocks in a folio, folios, processes, and the PTEs in a block: 16 with 4 KB pages, and 32 with 64 KB. */
-    private static void addContpteMachines(List<WaveSize> sizes, RandomNumbers random) {
+    private static void addContpteMachines(List<StressSize> sizes, RandomNumbers random) {
         int number = 0;
         for (int[] row : Pairs.covering(random, 2, 2, 2, 2)) {
             int block = 16 << row[3];
@@ -160,7 +160,7 @@ public record WaveSize(Preset preset, int pages, int steps) {
     }
 
     /** Blocks, pages in a block, folio order, processes, and whether the region begins off the alignment of its blocks. */
-    private static void addTagStorageMachines(List<WaveSize> sizes, RandomNumbers random) {
+    private static void addTagStorageMachines(List<StressSize> sizes, RandomNumbers random) {
         int number = 0;
         for (int[] row : Pairs.covering(random, 2, 2, 2, 2, 2)) {
             int order = List.of(2, 7).get(row[2]);
@@ -174,12 +174,12 @@ public record WaveSize(Preset preset, int pages, int steps) {
         }
     }
 
-    private static WaveSize of(String name, Bounds bounds, int pages, int steps) {
+    private static StressSize of(String name, Bounds bounds, int pages, int steps) {
         Set<String> paths = new HashSet<>(bounds.cont() > 1 ? CONTPTE_PATHS : PATHS);
         if (!bounds.regions().isEmpty()) {
             paths.addAll(Set.of("batch", "tagged-alloc"));
         }
-        return new WaveSize(new Preset(PREFIX + name, "real sizes", bounds, paths, FROZEN), pages, steps);
+        return new StressSize(new Preset(PREFIX + name, "real sizes", bounds, paths, FROZEN), pages, steps);
     }
 
     /** One region with the ratio of real hardware. It may begin off the alignment of its blocks. */
@@ -192,15 +192,15 @@ public record WaveSize(Preset preset, int pages, int steps) {
                         List.of(new Region(start, dataPages, start + dataPages, tagPages, blockPages, Region.RATIO)));
     }
 
-    /** Whether the wave fills swap. The others fill memory: contpte blocks, or blocks of tag storage. */
+    /** Whether the stress run fills swap. The others fill memory: contpte blocks, or blocks of tag storage. */
     public boolean fillsSwap() {
         return preset.bounds().cont() == 0 && preset.bounds().regions().isEmpty();
     }
 
     /** The largest numbers among some sizes. */
-    public static String describe(List<WaveSize> sizes) {
+    public static String describe(List<StressSize> sizes) {
         List<String> parts = new ArrayList<>();
-        addLargest(parts, sizes, "tagged page", WaveSize::pages);
+        addLargest(parts, sizes, "tagged page", StressSize::pages);
         addLargest(
                 parts,
                 sizes,
@@ -223,7 +223,7 @@ public record WaveSize(Preset preset, int pages, int steps) {
     }
 
     private static void addLargest(
-            List<String> parts, List<WaveSize> sizes, String noun, ToIntFunction<WaveSize> number) {
+            List<String> parts, List<StressSize> sizes, String noun, ToIntFunction<StressSize> number) {
         int largest = sizes.stream().mapToInt(number).max().orElse(0);
         if (largest > 0) {
             parts.add(Phrases.count(largest, noun));

@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-class BaselineTraitsTest {
+class BaselineCheckTest {
     @ParameterizedTest
     @ValueSource(
             strings = {
@@ -21,7 +21,7 @@ class BaselineTraitsTest {
                 "wrong data"
             })
     void acceptsWhatARunRecords(String line) {
-        BaselineTraits.check(line);
+        BaselineCheck.check(line);
     }
 
     @ParameterizedTest
@@ -33,8 +33,8 @@ class BaselineTraitsTest {
                 "lost tags with frok, prot=ro",
                 "NoLostTags with frok with knob=1"
             })
-    void refusesAnUnknownTrait(String line) {
-        assertThatThrownBy(() -> BaselineTraits.check(line)).hasMessageContaining("expected a trait");
+    void refusesAnUnknownPrerequisite(String line) {
+        assertThatThrownBy(() -> BaselineCheck.check(line)).hasMessageContaining("expected a prerequisite");
     }
 
     @Test
@@ -42,6 +42,6 @@ class BaselineTraitsTest {
         assertThat(Directories.files(Counterexamples.directory().resolve("known")))
                 .isNotEmpty()
                 .allSatisfy(file ->
-                        assertThat(Baseline.read(file, BaselineTraits::check)).isEqualTo(Baseline.read(file)));
+                        assertThat(Baseline.read(file, BaselineCheck::check)).isEqualTo(Baseline.read(file)));
     }
 }

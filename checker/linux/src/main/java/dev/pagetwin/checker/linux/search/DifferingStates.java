@@ -23,11 +23,11 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * The states in which the two kernels differ, in the order in which the search goes on from them. There are far more than a budget
  * can follow. So a difference that has grown comes first, and then one that has met a new fact about its pages.
  */
-public final class Leads {
+public final class DifferingStates {
     /** How many calls a chain may add to the state in which the kernels first differed. */
     private static final int MAX_CALLS = 8;
 
-    /** The terms of a lead's penalty, beside which each call of its chain counts 1. */
+    /** The terms of a differing state's penalty, beside which each call of its chain counts 1. */
     private static final int PER_RANK = 2, PER_TURN = 4;
 
     /** So many unusual values of the start state count like a call. Each may hide the harm. */
@@ -36,7 +36,7 @@ public final class Leads {
     /** Programs of fewer steps count as equally cheap. */
     private static final int CHEAP_STEPS = 8;
 
-    /** What a lead was the first to show. The most promising comes first. */
+    /** What a differing state was the first to show. The most promising comes first. */
     private enum Rank {
         /** These facts differ, and no others. */
         NEW_DIFFERENCE,
@@ -53,22 +53,22 @@ public final class Leads {
      *
      * @param differing the facts in which its pages differ. Empty if only a result, a VMA or a counter does.
      * @param calls how many calls its chain has made since the kernels first differed
-     * @param isFirst whether no earlier lead had this difference
+     * @param isFirst whether no earlier differing state had this difference
      */
-    public record Lead(State state, List<String> differing, int calls, boolean isFirst) {}
+    public record DifferingState(State state, List<String> differing, int calls, boolean isFirst) {}
 
-    /** A lead in the queue. The least penalty comes first, and of equal ones the older. */
-    private record Waiting(Lead lead, int penalty, int number) {}
+    /** A differing state in the queue. The least penalty comes first, and of equal ones the older. */
+    private record Waiting(DifferingState candidate, int penalty, int number) {}
 
     private final Queue<Waiting> waiting =
             new PriorityQueue<>(Comparator.comparingInt(Waiting::penalty).thenComparingInt(Waiting::number));
 
-    /** The leads whose turn has not ended. Its results may be better leads, so the next turn waits for them. */
+    /** The states whose turn is still running. A turn may find better states, so the next one waits for it. */
     private final Map<State, Waiting> running = new HashMap<>();
 
-    private final Map<State, Lead> byState = new HashMap<>();
+    private final Map<State, DifferingState> byState = new HashMap<>();
     private final Set<List<Object>> seen = new HashSet<>();
-    private final List<Lead> causes = new ArrayList<>();
+    private final List<DifferingState> causes = new ArrayList<>();
     private final Map<List<String>, Set<Move>> acting = new HashMap<>();
     private final Set<State> followed = new HashSet<>();
     private final Set<State> chains = new HashSet<>();
@@ -77,7 +77,7 @@ public final class Leads {
     /** Adds a state whose pages differ, unless an earlier one had the same pages on both kernels. */
     void add(PageDifference difference) {
         State state = difference.after();
-        Lead earlier = state.depth() == 0 ? null : byState.get(state.before());
+        DifferingState earlier = state.depth() == 0 ? null : byState.get(state.before());
         if (earlier != null && !earlier.differing.equals(difference.differing())) {
             acting.computeIfAbsent(earlier.differing, absent -> new LinkedHashSet<>())
                     .add(state.last());
@@ -87,38 +87,39 @@ public final class Leads {
         if (rank == null) {
             return;
         }
-        Lead lead = new Lead(state, difference.differing(), calls, rank == Rank.NEW_DIFFERENCE);
+        DifferingState candidate =
+                new DifferingState(state, difference.differing(), calls, rank == Rank.NEW_DIFFERENCE);
         int cost = Integer.SIZE - Integer.numberOfLeadingZeros(difference.steps() / CHEAP_STEPS);
         int unusual = state.start().unusual().size() / VALUES_PER_CALL;
-        add(lead, PER_RANK * rank.ordinal() + calls + cost + unusual);
+        add(candidate, PER_RANK * rank.ordinal() + calls + cost + unusual);
         if (calls == 0 && rank.compareTo(Rank.NEW_FACT) <= 0) {
-            causes.add(lead);
+            causes.add(candidate);
         }
     }
 
     /** Adds the first state in which some observable differs. A VMA's flags may reach the pages only with a later call. */
     void addFirstOfObservable(State state) {
-        add(new Lead(state, List.of(), 0, /* isFirst= */ true), 0);
+        add(new DifferingState(state, List.of(), 0, /* isFirst= */ true), 0);
     }
 
-    private void add(Lead lead, int penalty) {
-        if (byState.putIfAbsent(lead.state, lead) == null) {
-            waiting.add(new Waiting(lead, penalty, byState.size()));
+    private void add(DifferingState candidate, int penalty) {
+        if (byState.putIfAbsent(candidate.state, candidate) == null) {
+            waiting.add(new Waiting(candidate, penalty, byState.size()));
         }
     }
 
     /** Remembers all that is new about a difference. Returns null if nothing is. */
     private @Nullable Rank rank(PageDifference difference) {
         List<String> differing = difference.differing();
-        Map<Rank, List<?>> traits = Map.of(
+        Map<Rank, List<?>> features = Map.of(
                 Rank.NEW_DIFFERENCE, List.of(differing),
                 Rank.NEW_FACT, difference.ofBase(),
                 Rank.NEW_VALUE, difference.after().start().values(),
                 Rank.NEW_PAIR, List.of(difference.key()));
         Rank best = null;
         for (Rank rank : Rank.values()) {
-            for (Object trait : traits.getOrDefault(rank, List.of())) {
-                if (seen.add(List.of(differing, String.valueOf(trait))) && best == null) {
+            for (Object feature : features.getOrDefault(rank, List.of())) {
+                if (seen.add(List.of(differing, String.valueOf(feature))) && best == null) {
                     best = rank;
                 }
             }
@@ -126,8 +127,8 @@ public final class Leads {
         return best;
     }
 
-    /** The leads whose last call has made the pages differ, in a way that was new. The list only grows. */
-    public List<Lead> causes() {
+    /** The differing states whose last call has made the pages differ, in a way that was new. The list only grows. */
+    public List<DifferingState> causes() {
         return causes;
     }
 
@@ -137,27 +138,27 @@ public final class Leads {
     }
 
     /**
-     * Gives the most promising lead a turn. It then waits for its next one, unless it had no call left or its pages agree.
+     * Gives the most promising differing state a turn. It then waits for its next one, unless it had no call left or its pages agree.
      *
      * @param calls chooses the calls of a turn
-     * @return null if no lead has a call left
+     * @return null if no differing state has a call left
      */
-    public @Nullable Plan nextTurn(Function<Lead, List<Move>> calls) {
+    public @Nullable Plan nextTurn(Function<DifferingState, List<Move>> calls) {
         for (Waiting next = waiting.poll(); next != null; next = waiting.poll()) {
-            Lead lead = next.lead;
-            List<Move> moves = calls.apply(lead);
+            DifferingState candidate = next.candidate;
+            List<Move> moves = calls.apply(candidate);
             if (moves.isEmpty()) {
                 continue;
             }
-            if (!lead.differing.isEmpty()) {
-                running.put(lead.state, new Waiting(lead, next.penalty + PER_TURN, next.number));
+            if (!candidate.differing.isEmpty()) {
+                running.put(candidate.state, new Waiting(candidate, next.penalty + PER_TURN, next.number));
             }
-            return new Plan(lead.state, moves, Checks.FOLLOW);
+            return new Plan(candidate.state, moves, Checks.FOLLOW);
         }
         return null;
     }
 
-    /** Lets the lead of a state wait for its next turn, if it has had one. */
+    /** Lets a differing state wait for its next turn, if it has had one. */
     public void endTurn(State state) {
         Waiting ended = running.remove(state);
         if (ended != null) {
@@ -165,31 +166,31 @@ public final class Leads {
         }
     }
 
-    /** Counts the calls of a job that have gone on from a lead, and have been read back. */
+    /** Counts the calls of a job that have gone on from a differing state, and have been read back. */
     void count(JobResult result) {
         for (JobResult.Made tested : result.transitions()) {
             Transition transition = tested.transition();
-            Lead lead = byState.get(transition.from());
+            DifferingState candidate = byState.get(transition.from());
             boolean isReadBack = transition.result() == Result.PASSED || transition.result() == Result.COMPARED;
-            if (lead != null && isReadBack && transition.plain() && !transition.idle()) {
-                followed.add(lead.state);
+            if (candidate != null && isReadBack && transition.plain() && !transition.idle()) {
+                followed.add(candidate.state);
                 chains.add(transition.after());
-                longestChain = Math.max(longestChain, lead.calls + 1);
+                longestChain = Math.max(longestChain, candidate.calls + 1);
             }
         }
     }
 
-    /** The number of leads that no call has gone on from. */
+    /** The number of differing states that no call has gone on from. */
     public long unfollowed() {
         return byState.size() - followed.size();
     }
 
-    /** The number of leads that some call has gone on from. */
+    /** The number of differing states that some call has gone on from. */
     public long followed() {
         return followed.size();
     }
 
-    /** The number of calls that have gone on from a lead, each with its read-back. */
+    /** The number of calls that have gone on from a differing state, each with its read-back. */
     public long chains() {
         return chains.size();
     }

@@ -18,35 +18,34 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * A start, and the calls that are made in every order after it. {@code spaces.txt} and {@link LitmusSpaces} have them.
+ * A start, and the calls that are made in every order after it. {@code workloads.txt} and {@link LitmusWorkloads} have them.
  *
  * @param start the setup and the first calls. Addresses and lengths count pages of the model
  * @param depth the most calls after the start
  * @param everyPolicy whether the model may make any choice of policy. If not, it makes those of a litmus test
- * @param recorded whether CI runs the space, and its arrows are recorded
+ * @param recorded whether CI runs the workload, and its arrows are recorded
  */
-public record CallSpace(
-        String name, Program start, List<Call> calls, int depth, boolean everyPolicy, boolean recorded) {
+public record Workload(String name, Program start, List<Call> calls, int depth, boolean everyPolicy, boolean recorded) {
     /** The order of a contpte block. A larger folio has two pages in the model. */
     private static final int CONT_ORDER = 4;
 
-    /** In a space of at most this many pages, each page is compared. */
+    /** In a workload of at most this many pages, each page is compared. */
     private static final int FEW_PAGES = 4;
 
-    /** The spaces of {@code spaces.txt}, in its order. */
-    public static List<CallSpace> standard() {
-        return Section.read(CallSpace.class, "spaces.txt").stream()
-                .map(CallSpace::parse)
+    /** The workloads of {@code workloads.txt}, in its order. */
+    public static List<Workload> standard() {
+        return Section.read(Workload.class, "workloads.txt").stream()
+                .map(Workload::parse)
                 .toList();
     }
 
-    private static CallSpace parse(Section section) {
+    private static Workload parse(Section section) {
         Program start = Program.parse(String.join(";", section.values("start")));
         String[] calls = String.join(";", section.values("calls")).split(";");
         int depth = Integer.parseInt(section.values("depth").get(0));
         boolean everyPolicy = !section.values("policy").contains("usual");
         boolean recorded = !section.values("runs").contains("nightly");
-        return new CallSpace(
+        return new Workload(
                 section.heading(), start, Stream.of(calls).map(Call::parse).toList(), depth, everyPolicy, recorded);
     }
 

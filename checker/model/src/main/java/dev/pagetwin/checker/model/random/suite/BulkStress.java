@@ -14,12 +14,12 @@ import dev.pagetwin.spec.state.Va;
 import java.util.function.Function;
 
 /** Fills swap with the tags of real pages in a few bulk calls, and replaces ranges of them, so that a store grows and reuses its memory. */
-final class BulkWave {
+final class BulkStress {
     private static final int ROUNDS = 3;
     private static final MmId MM = MmId.of(0);
     private static final MmId CHILD = MmId.of(1);
 
-    private BulkWave() {}
+    private BulkStress() {}
 
     /** A freed slot that waits in the swap slot cache is not allocated again, so there are enough for each round. */
     static Function<RandomNumbers, Bounds> machine(int pages, int granules) {

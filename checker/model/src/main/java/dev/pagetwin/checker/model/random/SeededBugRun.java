@@ -15,37 +15,37 @@ import java.util.List;
 import java.util.Set;
 
 /** The steps of a counterexample. They lead to a state in which some design has gone wrong, so the search goes on from there. */
-public record KnownScenario(Preset preset, List<Op> ops) {
+public record SeededBugRun(Preset preset, List<Op> ops) {
     /** The steps of a file, in its bounds. A file without a known preset may go on with any operation. */
-    public static KnownScenario of(Counterexample cex) {
+    public static SeededBugRun of(Counterexample cex) {
         Preset named = Presets.named(cex.preset());
         Preset preset = named == null
                 ? new Preset(cex.preset(), cex.title(), cex.bounds(), Preset.MORE, Set.of())
                 : named.withBounds(cex.bounds());
-        return new KnownScenario(preset, cex.allOps());
+        return new SeededBugRun(preset, cex.allOps());
     }
 
-    /** The scenario of each seeded bug, in the order of {@link SeededBugs#ALL}. */
-    public static List<KnownScenario> committed() {
+    /** The run of each seeded bug, in the order of {@link SeededBugs#ALL}. */
+    public static List<SeededBugRun> committed() {
         return Committed.ALL;
     }
 
     /** Read on first use. */
     private static final class Committed {
-        static final List<KnownScenario> ALL = read();
+        static final List<SeededBugRun> ALL = read();
 
-        private static List<KnownScenario> read() {
-            List<KnownScenario> scenarios = new ArrayList<>();
+        private static List<SeededBugRun> read() {
+            List<SeededBugRun> bugRuns = new ArrayList<>();
             for (SeededBug bug : SeededBugs.ALL) {
                 Path file =
-                        Counterexamples.bundled().resolve(bug.category()).resolve(bug.id() + Counterexamples.ENDING);
+                        Counterexamples.bundled().resolve(bug.category()).resolve(bug.id() + Counterexamples.EXTENSION);
                 try {
-                    scenarios.add(of(Counterexamples.load(file)));
+                    bugRuns.add(of(Counterexamples.load(file)));
                 } catch (IOException | CexException e) {
                     throw new IllegalStateException("cannot read " + file, e);
                 }
             }
-            return List.copyOf(scenarios);
+            return List.copyOf(bugRuns);
         }
     }
 }

@@ -1,4 +1,4 @@
-package dev.pagetwin.checker.model.twin.ending;
+package dev.pagetwin.checker.model.twin.cleanup;
 
 import static dev.pagetwin.spec.op.Op.Alloc.OK;
 

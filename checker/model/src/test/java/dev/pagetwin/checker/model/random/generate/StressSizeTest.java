@@ -8,9 +8,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-class WaveSizeTest {
-    private static final List<Function<WaveSize, Object>> SWAP_DIMENSIONS = List.of(
-            WaveSize::pages,
+class StressSizeTest {
+    private static final List<Function<StressSize, Object>> SWAP_DIMENSIONS = List.of(
+            StressSize::pages,
             size -> size.preset().bounds().mms(),
             size -> size.preset().bounds().granules(),
             size -> size.preset().bounds().offsets() > 0
@@ -21,24 +21,24 @@ class WaveSizeTest {
             size -> size.preset().bounds().profile().slotCache(),
             size -> size.preset().bounds().profile().device());
 
-    private static List<WaveSize> swapMachines(int lap) {
-        return WaveSize.ofLap(lap).stream()
-                .filter(size -> size.preset().name().startsWith("wave-swap-"))
+    private static List<StressSize> swapMachines(int lap) {
+        return StressSize.ofLap(lap).stream()
+                .filter(size -> size.preset().name().startsWith("stress-swap-"))
                 .toList();
     }
 
-    private static long count(List<WaveSize> machines, Function<WaveSize, Object> value) {
+    private static long count(List<StressSize> machines, Function<StressSize, Object> value) {
         return machines.stream().map(value).distinct().count();
     }
 
     @ParameterizedTest
     @ValueSource(ints = {0, 1, 7})
     void theMachinesOfALapHaveEachPairOfValues(int lap) {
-        List<WaveSize> machines = swapMachines(lap);
+        List<StressSize> machines = swapMachines(lap);
         assertThat(machines).hasSizeLessThan(20);
-        for (Function<WaveSize, Object> first : SWAP_DIMENSIONS) {
+        for (Function<StressSize, Object> first : SWAP_DIMENSIONS) {
             assertThat(count(machines, first)).isGreaterThan(1);
-            for (Function<WaveSize, Object> second : SWAP_DIMENSIONS.subList(0, SWAP_DIMENSIONS.indexOf(first))) {
+            for (Function<StressSize, Object> second : SWAP_DIMENSIONS.subList(0, SWAP_DIMENSIONS.indexOf(first))) {
                 assertThat(count(machines, size -> List.of(first.apply(size), second.apply(size))))
                         .isEqualTo(count(machines, first) * count(machines, second));
             }

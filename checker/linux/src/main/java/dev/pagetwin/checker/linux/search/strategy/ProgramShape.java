@@ -23,7 +23,7 @@ import java.util.Set;
  * @param fewValues whether the program stores few different values, so that KSM can merge its pages
  * @param wholeFoliosInEight how many ranges in eight have the size of a folio
  */
-record ProgramTraits(
+record ProgramShape(
         boolean largeRange,
         boolean wide,
         boolean mapsFile,
@@ -50,8 +50,8 @@ record ProgramTraits(
         }
     }
 
-    /** Draws the traits of a program. The features that its first calls use become likely. */
-    static ProgramTraits draw(Program start, Dice dice) {
+    /** Draws the shape of a program. The features that its first calls use become likely. */
+    static ProgramShape draw(Program start, Dice dice) {
         Call setup = start.setup();
         boolean largeRange = setup.get(Arg.PAGES) > MAX_SMALL_RANGE;
         boolean wide = drawWide(start, dice);
@@ -72,7 +72,7 @@ record ProgramTraits(
         if (setup.has(Arg.ORDER)) {
             wholeFoliosInEight = largeRange ? dice.of(7, 5, 7) : dice.of(2, 5, 7);
         }
-        return new ProgramTraits(
+        return new ProgramShape(
                 largeRange,
                 wide,
                 fileWeight != NO_FILES,

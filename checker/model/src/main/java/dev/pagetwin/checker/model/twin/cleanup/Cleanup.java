@@ -1,4 +1,4 @@
-package dev.pagetwin.checker.model.twin.ending;
+package dev.pagetwin.checker.model.twin.cleanup;
 
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.LiveRun;
@@ -43,22 +43,22 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * Ends a run: finishes the calls, reads every page back, and frees everything. A design may hold tags anywhere while a
  * page is in transit, so many losses show only when it is mapped again, and leaks only when swap is empty.
  *
- * <p>Like the progress checks of the exhaustive search, the ending also uses operations that the preset disables. A wave
+ * <p>Like the progress checks of the exhaustive search, the cleanup also uses operations that the preset disables. A stress run
  * uses its parts between rounds.
  */
-public final class RunEnding {
+public final class Cleanup {
     private static final int GRANULES_LOADED = 4;
 
     private final LiveRun run;
     private final KernelGoals goals;
 
-    public RunEnding(LiveRun run, KernelGoals goals) {
+    public Cleanup(LiveRun run, KernelGoals goals) {
         this.run = run;
         this.goals = goals;
     }
 
     /**
-     * Ends a run of given steps. The ending depends on nothing but their last state, so they get one verdict from every front end.
+     * Ends a run of given steps. The cleanup depends on nothing but their last state, so they get one verdict from every front end.
      *
      * @throws IllegalStateException as {@link #append} does
      */
@@ -66,12 +66,12 @@ public final class RunEnding {
         of(run).append();
     }
 
-    /** The ending that makes no random choice. */
-    public static RunEnding of(LiveRun run) {
-        return new RunEnding(run, new KernelGoals(run.machine().bounds(), run::allows));
+    /** The cleanup that makes no random choice. */
+    public static Cleanup of(LiveRun run) {
+        return new Cleanup(run, new KernelGoals(run.machine().bounds(), run::allows));
     }
 
-    /** Names the calls, pages and slots that an ending would still have to finish or free. */
+    /** Names the calls, pages and slots that a cleanup would still have to finish or free. */
     public static List<String> leftOver(Machine m) {
         List<String> left = new ArrayList<>(Finishing.unfinished(m));
         left.addAll(Teardown.allocated(m));
@@ -79,9 +79,9 @@ public final class RunEnding {
     }
 
     /**
-     * Takes the steps of the ending, as far as the run's limit and restriction let it.
+     * Takes the steps of the cleanup, as far as the run's limit and restriction let it.
      *
-     * @throws IllegalStateException if the ending finds no way on. Its steps follow the specification, so that is no bug of a design
+     * @throws IllegalStateException if the cleanup finds no way on. Its steps follow the specification, so that is no bug of a design
      */
     public void append() {
         run.checkState();
@@ -89,7 +89,7 @@ public final class RunEnding {
     }
 
     /**
-     * The ending without its first comparison, for a run that goes on afterwards.
+     * The cleanup without its first comparison, for a run that goes on afterwards.
      *
      * @param survivor the process that is to remain, or null for the last
      * @throws IllegalStateException as {@link #append} does
@@ -117,7 +117,7 @@ public final class RunEnding {
 
     private void require(boolean done, String task) {
         if (!done && !run.isOver() && !run.wasRestricted()) {
-            throw new IllegalStateException("the ending of a run cannot " + task + " after step "
+            throw new IllegalStateException("the cleanup of a run cannot " + task + " after step "
                     + run.ops().size() + ", in " + run.machine().bounds() + "; left: "
                     + String.join(", ", leftOver(run.machine())) + ". A step is missing in KernelGoals or Teardown");
         }
@@ -289,7 +289,7 @@ public final class RunEnding {
         }
     }
 
-    /** Teardown unmaps single pages, which would take thousands of steps in a wave. */
+    /** Teardown unmaps single pages, which would take thousands of steps in a stress run. */
     private Op wholeRange(Op op) {
         if (!(op instanceof Munmap munmap)) {
             return op;

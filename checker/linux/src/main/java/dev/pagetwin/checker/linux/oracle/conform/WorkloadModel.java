@@ -37,8 +37,8 @@ import java.util.Set;
 import java.util.TreeSet;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** The model's side of a space: the specification, and with contpte also the reference implementation, which decides what is folded. */
-final class SpaceModel {
+/** The model's side of a workload: the specification, and with contpte also the reference implementation, which decides what is folded. */
+final class WorkloadModel {
     /** @param implementation null without contpte */
     record State(Machine machine, @Nullable Snapshot implementation) {}
 
@@ -54,7 +54,7 @@ final class SpaceModel {
         Set<Sighting> surelyTaken(Set<State> states) {
             return states.stream()
                     .map(state -> arrows.getOrDefault(state, Set.of()))
-                    .reduce(SpaceModel::common)
+                    .reduce(WorkloadModel::common)
                     .orElse(Set.of());
         }
     }
@@ -62,7 +62,7 @@ final class SpaceModel {
     /** A state within a call. */
     private record Point(State state, Plan rest) {}
 
-    private final CallSpace space;
+    private final Workload workload;
     private final List<Integer> comparedPages;
     private final CallPlans plans;
     private final Choosing choices;
@@ -70,19 +70,19 @@ final class SpaceModel {
     private final Implementation reference;
     private final State boot;
 
-    SpaceModel(CallSpace space, Choosing usual) {
-        Bounds bounds = space.bounds();
-        this.space = space;
-        this.comparedPages = space.comparedPages();
-        this.plans = space.plans();
-        this.choices = space.everyPolicy() ? Choosing.everyPolicy(usual::takes) : usual;
+    WorkloadModel(Workload workload, Choosing usual) {
+        Bounds bounds = workload.bounds();
+        this.workload = workload;
+        this.comparedPages = workload.comparedPages();
+        this.plans = workload.plans();
+        this.choices = workload.everyPolicy() ? Choosing.everyPolicy(usual::takes) : usual;
         this.kernel = Designs.reference().boot(bounds);
         this.reference = new Implementation(kernel, bounds);
         this.boot = new State(Machine.boot(bounds), bounds.cont() > 0 ? kernel.snapshot() : null);
     }
 
-    CallSpace space() {
-        return space;
+    Workload workload() {
+        return workload;
     }
 
     State boot() {
@@ -102,7 +102,7 @@ final class SpaceModel {
     private void follow(Point point, Set<Sighting> arrows, Map<Point, Set<Sighting>> reached, Ends ends) {
         Set<Sighting> sure = arrows;
         // The usual policy hardly branches, so remembering its states would cost more than it saves.
-        if (space.everyPolicy()) {
+        if (workload.everyPolicy()) {
             Set<Sighting> known = reached.get(point);
             if (known != null && arrows.containsAll(known)) {
                 return;
@@ -118,20 +118,20 @@ final class SpaceModel {
                 }
             }
             Op op = move.op();
-            if (op instanceof Shmem.Add && space.start().setup().has(Arg.ORDER)) {
+            if (op instanceof Shmem.Add && workload.start().setup().has(Arg.ORDER)) {
                 ends.lacking().add("large shmem folios");
             } else if (op != null) {
                 State after = step(state, op);
                 follow(
                         new Point(after, move.rest()),
-                        space.recorded() ? withArrows(sure, state, op, after) : sure,
+                        workload.recorded() ? withArrows(sure, state, op, after) : sure,
                         reached,
                         ends);
             } else if (move.leavesModel()) {
                 ends.lacking().add(move.remarks().get(move.remarks().size() - 1).value());
             } else if (!move.waits() && Finishing.unfinished(state.machine()).isEmpty()) {
                 // A call that is left half done must not pass for one that has changed nothing.
-                ends.arrows().merge(state, sure, SpaceModel::common);
+                ends.arrows().merge(state, sure, WorkloadModel::common);
             }
         }
     }
@@ -174,7 +174,7 @@ final class SpaceModel {
         return intersection;
     }
 
-    /** The pages of {@link CallSpace#addresses}. */
+    /** The pages of {@link Workload#addresses}. */
     List<AbstractPage> pages(State state) {
         Machine m = state.machine();
         boolean folds = restoreImplementation(state);

@@ -2,9 +2,9 @@ package dev.pagetwin.checker.model.random.generate;
 
 import dev.pagetwin.checker.model.twin.LiveRun;
 import dev.pagetwin.checker.model.twin.ModelSize;
-import dev.pagetwin.checker.model.twin.ending.KernelGoals;
-import dev.pagetwin.checker.model.twin.ending.Placement;
-import dev.pagetwin.checker.model.twin.ending.RunEnding;
+import dev.pagetwin.checker.model.twin.cleanup.Cleanup;
+import dev.pagetwin.checker.model.twin.cleanup.KernelGoals;
+import dev.pagetwin.checker.model.twin.cleanup.Placement;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.id.Prot;
 import dev.pagetwin.spec.id.SlotState;
@@ -35,7 +35,7 @@ import java.util.List;
  * A run at a real size. Each round fills a range with tagged pages, disturbs the full machine, and drains all or a part
  * of it. So a design's tables grow, fragment and are reused.
  */
-public final class Wave {
+public final class StressRun {
     private static final int RANDOM_STEPS = 20;
     private static final int FEWEST_STEPS_PER_ROUND = 20;
 
@@ -67,12 +67,12 @@ public final class Wave {
         EACH_NTH
     }
 
-    private final WaveSize size;
+    private final StressSize size;
     private final Bounds bounds;
     private final LiveRun run;
     private final RandomNumbers random;
     private final RandomGoals goals;
-    private final RunEnding ending;
+    private final Cleanup cleanup;
 
     /** The first address of the range in the parent. */
     private int start;
@@ -85,8 +85,8 @@ public final class Wave {
     /** The number of swap-outs that still succeed before lasting pressure begins. */
     private int savesBeforePressure;
 
-    /** Prepares a wave on a run that has just begun. */
-    public Wave(WaveSize size, LiveRun run, RandomNumbers random) {
+    /** Prepares the rounds. {@code run} must have taken no step yet. */
+    public StressRun(StressSize size, LiveRun run, RandomNumbers random) {
         this.size = size;
         this.bounds = size.preset().bounds();
         this.run = run;
@@ -98,12 +98,12 @@ public final class Wave {
                         placement(bounds.pages(), size.pages(), random),
                         placement(bounds.slots(), size.pages(), random))
                 .forComparison(run.twin().comparison());
-        this.ending = new RunEnding(run, goals);
+        this.cleanup = new Cleanup(run, goals);
         this.start = anyStart(size, random);
     }
 
     /** Either end of the address space, or any aligned address between. */
-    private static int anyStart(WaveSize size, RandomNumbers random) {
+    private static int anyStart(StressSize size, RandomNumbers random) {
         Bounds bounds = size.preset().bounds();
         int last = bounds.vas() - size.pages();
         return random.pick(List.of(0, last, random.nextInt(last + 1) & -(1 << bounds.order())));
@@ -117,16 +117,16 @@ public final class Wave {
                 : new Placement(count, random.nextBoolean() ? 0 : random.nextInt(count), random.nextInt(2));
     }
 
-    /** Takes all steps, with the ending. */
+    /** Takes all steps, with the cleanup. */
     public void run() {
         RandomRaces.enableIn(run, random);
         run.compareEvery(ModelSize.stepsPerComparison(bounds));
         MmId heir = random.pick(bounds.mmIds());
-        if (ending.call(new Fork(parent, heir)) && ending.call(new Exit(parent))) {
+        if (cleanup.call(new Fork(parent, heir)) && cleanup.call(new Exit(parent))) {
             parent = heir;
         }
-        ending.call(mmap(Va.of(start), size.pages()));
-        // The limit on the rounds ends a wave whose steps the user has ruled out.
+        cleanup.call(mmap(Va.of(start), size.pages()));
+        // The limit on the rounds ends a stress run whose steps the user has ruled out.
         for (int round = 0; round < size.steps() / FEWEST_STEPS_PER_ROUND && needs(round) && !run.isOver(); round++) {
             fill(round);
             run.checkState();
@@ -136,7 +136,7 @@ public final class Wave {
             giveTagStorageToData(round);
             run.checkState();
         }
-        ending.append();
+        cleanup.append();
     }
 
     private boolean needs(int round) {
@@ -191,16 +191,16 @@ public final class Wave {
         for (int i = 0; i < bounds.contPtes() && bounds.inRange(first, i + 1); i++) {
             Vma vma = run.machine().mm(parent).vmas().get(first.plus(i));
             if (vma == null) {
-                ending.call(mmap(first.plus(i), 1));
+                cleanup.call(mmap(first.plus(i), 1));
             } else if (!vma.mte() || !vma.prot().writable()) {
-                ending.call(new Mprotect(parent, first.plus(i), 1, Prot.RW, /* mte= */ true));
+                cleanup.call(new Mprotect(parent, first.plus(i), 1, Prot.RW, /* mte= */ true));
             }
         }
     }
 
     private void write(MmId mm, Va va) {
         run.reach(goals.write(mm, va));
-        ending.finishCalls();
+        cleanup.finishCalls();
         Pfn page = run.machine().mm(mm).page(va);
         if (page == null || !size.fillsSwap()) {
             return;
@@ -219,7 +219,7 @@ public final class Wave {
             swapOut(page);
         }
         if (!run.machine().folios().isEmpty()) {
-            ending.discardResidentPages();
+            cleanup.discardResidentPages();
         }
     }
 
@@ -247,14 +247,14 @@ public final class Wave {
                 continue;
             }
             if (random.oneIn(4)) {
-                ending.call(new Exit(child));
+                cleanup.call(new Exit(child));
             } else {
-                ending.call(new Fork(parent, child));
+                cleanup.call(new Fork(parent, child));
             }
         }
         int otherEnd = 2 * start < bounds.vas() - size.pages() ? bounds.vas() - size.pages() : 0;
         if (random.nextBoolean()
-                && ending.call(new Mremap(parent, Va.of(start), size.pages(), size.pages(), Va.of(otherEnd)))) {
+                && cleanup.call(new Mremap(parent, Va.of(start), size.pages(), size.pages(), Va.of(otherEnd)))) {
             start = otherEnd;
         }
         for (int bursts = random.nextInt(size.fillsSwap() ? 2 : 5); bursts > 0 && !run.isOver(); bursts--) {
@@ -262,8 +262,8 @@ public final class Wave {
             new Generator(size.preset(), near::valuesOf)
                     .randomRun(random.nextLong(), run::allows)
                     .take(run, RANDOM_STEPS, /* testsRejections= */ false);
-            ending.finishCalls();
-            ending.endSwapoff();
+            cleanup.finishCalls();
+            cleanup.endSwapoff();
         }
         if (size.fillsSwap()) {
             swapOutAll();
@@ -274,8 +274,8 @@ public final class Wave {
 
     private void drain(Drain drain, boolean isLast) {
         SwapDeviceId device = random.pick(bounds.deviceIds());
-        boolean swapoff = drain == Drain.SWAPOFF && size.fillsSwap() && ending.call(new Swapoff(device));
-        // The ending reads swap back page by page, but would unmap memory in one call.
+        boolean swapoff = drain == Drain.SWAPOFF && size.fillsSwap() && cleanup.call(new Swapoff(device));
+        // The cleanup reads swap back page by page, but would unmap memory in one call.
         boolean emptiesMemory = !size.fillsSwap() && isLast;
         boolean leavesPagesToRead = size.fillsSwap() && drain == Drain.DISCARD;
         int unit = size.fillsSwap() ? 1 : bounds.contPtes();
@@ -293,14 +293,14 @@ public final class Wave {
             }
         }
         if (size.fillsSwap()) {
-            ending.discardResidentPages();
+            cleanup.discardResidentPages();
         }
         run.machine().slots().forEach((id, slot) -> {
             if (slot.state() == SlotState.IN_SLOT_CACHE) {
                 run.takeIfEnabled(new FlushSlot(id));
             }
         });
-        ending.endSwapoff();
+        cleanup.endSwapoff();
     }
 
     /**
@@ -310,25 +310,25 @@ public final class Wave {
     private void giveTagStorageToData(int round) {
         if (run.machine().managed() && round % ROUNDS_PER_CHANGE_OF_USE == 0) {
             freeEverything();
-            ending.reuseTagStorage(block -> true);
-            ending.call(mmap(Va.of(start), size.pages()));
+            cleanup.reuseTagStorage(block -> true);
+            cleanup.call(mmap(Va.of(start), size.pages()));
         } else {
-            ending.reuseTagStorage(block -> random.oneIn(3));
+            cleanup.reuseTagStorage(block -> random.oneIn(3));
         }
     }
 
     private void freeEverything() {
         for (MmId mm : run.machine().mms().keys()) {
             for (Va pinned : run.machine().mm(mm).pins().keys()) {
-                ending.call(new Unpin(mm, pinned));
+                cleanup.call(new Unpin(mm, pinned));
             }
             if (!mm.equals(parent)) {
-                ending.call(new Exit(mm));
+                cleanup.call(new Exit(mm));
             }
         }
-        // Teardown spares only the last process, and the wave needs the parent.
+        // Teardown spares only the last process, and the stress run needs the parent.
         if (run.machine().mms().size() == 1) {
-            ending.tearDown();
+            cleanup.tearDown();
         }
     }
 
@@ -352,24 +352,24 @@ public final class Wave {
         Pfn page = run.machine().mm(mm).page(va);
         if (drain == Drain.REWRITE && page != null && random.oneIn(1 + size.pages() / 32)) {
             run.reach(goals.migrate(page));
-            ending.finishCalls();
+            cleanup.finishCalls();
         } else if (run.machine().mm(mm).firstPopulated(va, va.plus(pages - 1)) != null) {
             if (pages > 1 && !random.oneIn(4)) {
                 run.reach(goals.perhapsClean(mm, va));
                 // One page goes first, which breaks its block or folio up.
-                ending.discard(mm, va.plus(random.nextInt(pages)), 1);
+                cleanup.discard(mm, va.plus(random.nextInt(pages)), 1);
             }
-            ending.discard(mm, va, pages);
+            cleanup.discard(mm, va, pages);
         }
     }
 
     private void drainSwap(Drain drain, MmId mm, Va va) {
         if (run.machine().folios().size() == bounds.pages()) {
-            ending.discardResidentPages();
+            cleanup.discardResidentPages();
         }
         switch (drain) {
-            case DISCARD -> ending.discard(mm, va, 1);
-            case READ -> ending.readBack(mm, va);
+            case DISCARD -> cleanup.discard(mm, va, 1);
+            case READ -> cleanup.readBack(mm, va);
             case REWRITE -> write(mm, va);
             case SWAPOFF -> {
                 SlotId slot = KernelGoals.slotAt(run.machine(), mm, va);

@@ -10,7 +10,7 @@ import java.util.Map;
 import java.util.Set;
 
 /** The limits that one run has met, and the facts that they have made unknown. */
-final class MetLimits {
+final class ReachedLimits {
     private static final Set<String> CONTENT = Set.of("data", "tag");
 
     private final Set<PlanLimit> met = EnumSet.noneOf(PlanLimit.class);

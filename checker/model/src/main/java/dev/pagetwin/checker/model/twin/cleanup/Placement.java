@@ -1,4 +1,4 @@
-package dev.pagetwin.checker.model.twin.ending;
+package dev.pagetwin.checker.model.twin.cleanup;
 
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.id.Rejection;

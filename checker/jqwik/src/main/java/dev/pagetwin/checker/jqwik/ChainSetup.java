@@ -13,8 +13,8 @@ import java.util.function.Predicate;
  * @param allowed the user's restriction of the operations, which shrinking obeys too
  * @param reports the directory for the counterexample
  */
-record Scenario(Design design, Preset preset, Compare compare, Predicate<Op> allowed, Path reports) {
-    Scenario in(Preset other) {
-        return new Scenario(design, other, compare, allowed, reports);
+record ChainSetup(Design design, Preset preset, Compare compare, Predicate<Op> allowed, Path reports) {
+    ChainSetup in(Preset other) {
+        return new ChainSetup(design, other, compare, allowed, reports);
     }
 }

@@ -1,2 +1,0 @@
-/** The ending of every run, and the goals by which it finishes calls and brings pages back. */
-package dev.pagetwin.checker.model.twin.ending;
