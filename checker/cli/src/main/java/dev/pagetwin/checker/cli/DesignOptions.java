@@ -97,7 +97,7 @@ final class DesignOptions {
     private String name() {
         if (names.size() > 1) {
             throw new BadInput(
-                    "--design: found " + names.size() + " designs, expected one; only litmus tests run on several");
+                    "--design: is given " + names.size() + " times, but only litmus tests run on several designs");
         }
         return names.isEmpty() ? Designs.reference().name() : names.get(0);
     }
@@ -181,7 +181,8 @@ final class DesignOptions {
                 throw new BadInput("--classpath without --design: expected the name of a class on it");
             }
             if (names.stream().allMatch(name -> Designs.named(name) != null)) {
-                throw new BadInput("--classpath: found the built-in design " + wanted + ", expected --design CLASS");
+                throw new BadInput(
+                        "--classpath: has no effect with the built-in design " + wanted + "; add --design CLASS");
             }
         }
         if (isCompiled()) {

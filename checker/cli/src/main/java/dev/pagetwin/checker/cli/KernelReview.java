@@ -58,7 +58,8 @@ record KernelReview(Review review, List<Answer> model, List<Litmus> tests) {
         lines.add("");
         lines.addAll(kernel.summary());
         Document json = new Document(review.name(), rows, kernel.json());
-        return new RunResult(kernel.tests(), lines, kernel.conclusion(), json, kernel.html(), kernel.worstFirst());
+        return new RunResult(
+                kernel.tests(), lines, kernel.conclusion(), json, kernel.html(), kernel.hasCompleteReport());
     }
 
     private @Nullable Answer modelled(Litmus test) {

@@ -104,7 +104,7 @@ final class ReplayCommand extends Command {
             return new DebugRequest(trace, null);
         }
         if (inputs != 1) {
-            throw new BadInput("--gdb: found " + inputs + " counterexamples, expected one");
+            throw new BadInput("--gdb: takes one counterexample, not " + inputs);
         }
         if (target.design().tree() == null) {
             reject("unless --linux builds a kernel", "--debug-info");

@@ -104,7 +104,7 @@ final class SetupCommand extends Command {
         }
         Path sources = tree;
         if (sources != null && kernels.size() > 1) {
-            throw new BadInput("--tree: found " + kernels.size() + " versions, expected one --kernel");
+            throw new BadInput("--tree: takes one --kernel, not " + kernels.size());
         }
         if (sources != null && Files.exists(sources, LinkOption.NOFOLLOW_LINKS)) {
             throw new BadInput("--tree " + sources + ": exists, expected the name of a new directory");

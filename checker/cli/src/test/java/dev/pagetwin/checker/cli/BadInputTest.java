@@ -190,7 +190,7 @@ class BadInputTest {
         CliRun.committed(temp, BUG);
         Path file = temp.resolve(BUG + ".cex");
         Files.writeString(file, Files.readString(file).replace("bug      " + BUG, "bug      gone"));
-        String line = file + ": found bug gone, expected a seeded bug; see pagetwin list bugs";
+        String line = file + ": there is no seeded bug gone; see pagetwin list bugs";
         assertBadInput("pagetwin: " + line, "shrink", file);
         CliRun replay = CliRun.of("replay", file);
         assertThat(replay.code()).isEqualTo(ExitCode.BAD_INPUT);

@@ -205,7 +205,7 @@ class CheckLinuxTest {
         Output.write(directory.resolve("series.mbox"), patch("mm: count mappings", "mmap", HARMLESS));
         assertBadInput(checkAgain("--strategy=luck"), "--strategy: found luck, expected one of directed");
         assertBadInput(explore("--state=folio=round"), "--state:", "round", "expected");
-        assertBadInput(explore("--state=folio=small,limit=empty-pool"), "expected values that go together");
+        assertBadInput(explore("--state=folio=small,limit=empty-pool"), "do not go together");
     }
 
     private static void assertBadInput(CliRun result, String... message) {

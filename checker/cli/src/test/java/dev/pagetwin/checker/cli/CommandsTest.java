@@ -149,8 +149,7 @@ class CommandsTest {
         assertThat(onlyFile(temp)).hasContent(text);
         assertThat(CliRun.of("replay", file, "--design", design).code()).isEqualTo(ExitCode.FAIL);
         assertThat(CliRun.of("show", file).out())
-                .contains(
-                        " breaks ProgramReadsItsTags", "Shown as recorded, not replayed: found design forgetful-design")
+                .contains(" breaks ProgramReadsItsTags", "Shown as recorded, not replayed: the design forgetful-design")
                 .doesNotContain("On replay, ");
     }
 

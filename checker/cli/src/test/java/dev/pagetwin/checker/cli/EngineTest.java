@@ -14,7 +14,7 @@ class EngineTest {
             value = {
                 "explore --engine spark | --engine spark: this build has no Spark; run checker/pagetwin of a "
                         + "checkout, which builds it",
-                "explore --engine flink | --engine flink: found an unknown engine, expected local or spark",
+                "explore --engine flink | --engine flink: no such engine; use local or spark",
                 "explore --shards 3 | --shards: needs --engine spark",
                 "check --steps 5 --master local | --master: needs --engine spark",
             })

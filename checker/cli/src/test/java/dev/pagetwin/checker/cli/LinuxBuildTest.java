@@ -85,7 +85,7 @@ class LinuxBuildTest {
         yes | expected 1, a suffix such as -19, or a directory
         -0 | found no working clang-0, ld.lld-0 on PATH
         /nowhere/ | has no clang; give a directory with clang and ld.lld
-        /a b/ | expected a path that kbuild accepts
+        /a b/ | kbuild does not accept a space
         """)
     void aWrongLlvmIsRefusedInOneLine(String value, String message) {
         CliRun argument = linux.run(directory, "check", "LLVM=" + value);

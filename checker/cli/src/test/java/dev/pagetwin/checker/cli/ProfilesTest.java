@@ -34,7 +34,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class ProfilesTest {
     private static final int RUNS = 4;
     private static final int STEPS = 80;
-    private static final String REFUSED = "found scrub=on with regions=, expected only one of them";
+    private static final String REFUSED = "scrub=on does not go with regions=";
 
     @TempDir
     private Path temp;

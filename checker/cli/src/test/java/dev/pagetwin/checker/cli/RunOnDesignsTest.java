@@ -111,7 +111,7 @@ class RunOnDesignsTest {
 
     @Test
     void onlyLitmusTestsTakeSeveralDesigns() {
-        assertThat(CliRun.of("check", "--design=adi", "--design=mte").err()).contains("found 2 designs, expected one");
+        assertThat(CliRun.of("check", "--design=adi", "--design=mte").err()).contains("--design: is given 2 times");
     }
 
     @Test

@@ -32,6 +32,7 @@ class RunStepsTest {
             1 mmap len=3 = ok;fault va=v2;fault    | 0 | va=v0 write=yes page=p1
             mmap;fork;exit mm=C = rejected no-such-mm | 0 | child=B
             mmap;mremap                            | 0 | vas=2
+            mmap mte=yes;stg tag=15                | 0 | tag 15 can hide a stale tag
             shmem.mmap len=2                       | 0 | offsets=2
             bounds cont=2;mmap len=2;large.fault   | 0 | order=1 cont=2
             bounds devices=2;swapoff               | 0 | devices=2
@@ -50,7 +51,7 @@ class RunStepsTest {
             mmap len=2;store va=1 data=1;mremap len=2 to=2;load va=3 = 1 | 0 | size=2
             mmap;fault;fork;pin                    | 0 | cow.copy
             mmap;fault;swapoff                     | 0 | swapon
-            mmap len=2;fault;collapse              | 2 | or collapse.begin
+            mmap len=2;fault;collapse              | 2 | or write collapse.begin
             mmap;madvise.pageout                   | 2 | make that call in a .litmus file
             mmap;split va=0                        | 2 | for va=, make the call in a .litmus file
             mmap;fault;madvise advice=pageout      | 3 | line 3: madvise changes nothing
@@ -116,6 +117,6 @@ class RunStepsTest {
                 ExitCode.BAD_INPUT,
                 "'cex 2'",
                 CliRun.of("replay", Files.writeString(directory.resolve("a.cex"), "1 mmap = ok\n---\n")));
-        expect(ExitCode.BAD_INPUT, "found model steps", CliRun.of("run", EXAMPLE, "--kernel", "6.12"));
+        expect(ExitCode.BAD_INPUT, "model steps do not run", CliRun.of("run", EXAMPLE, "--kernel", "6.12"));
     }
 }

@@ -116,7 +116,7 @@ class RunWatchTest {
 
     @Test
     void exitsOnErrorsThatEditingCannotFix() {
-        assertThat(linux.run(root, "run", "--watch", "-").err()).contains("expected a file that can be read again");
+        assertThat(linux.run(root, "run", "--watch", "-").err()).contains("can be read only once");
         assertThat(linux.run(root, "run", "--watch", "--bisect", "a.litmus").err())
                 .contains("--bisect: has no effect");
         assertThat(linux.run(root, "run", "--watch", "--fail-under=101", "a.litmus")

@@ -84,8 +84,8 @@ final class CaseBuilder {
         if (!Limits.consistent(setup)) {
             throw setupLine
                     .get(0)
-                    .mistake("found " + setup
-                            + ", expected settings that go together; handler, pool and file=text need unchecked=yes");
+                    .mistake("the settings of " + setup
+                            + " do not go together; handler, pool and file=text need unchecked=yes");
         }
         Program program = checkInSequence(setup, calls);
         checkRaces(program);

@@ -110,7 +110,7 @@ final class LitmusParser {
         boolean labelled = first.text().matches("\\d+|\\w+:");
         String label = labelled ? first.text().replace(":", "") : Integer.toString(calls.size() + 1);
         if (labels.contains(label)) {
-            throw first.mistake("found a second call " + label + ", expected another name, as in a: read");
+            throw first.mistake("a second call is named " + label + "; give it another name, as in a: read");
         }
         LitmusWord.at(words, 1).expect(!labelled || words.size() > 1, "a call such as mmap");
         first.expect(calls.size() < MAX_CALLS, "at most " + Phrases.count(MAX_CALLS, "call"));

@@ -52,7 +52,7 @@ class LitmusTest {
             fork                                       | t:1:1: fork needs child=B
             mmap; load; stg tag=3                      | t:3:1: stg tag=3 needs mte=yes in line 1
             fork child=B; fork child=C; fork child=B   | t:3:1: found fork child=B, expected a call that the specification
-            a: mmap; a: load                           | t:2:1: found a second call a
+            a: mmap; a: load                           | t:2:1: a second call is named a
             mmap; load; forbid 3:data=1                | t:3:8: found 3:data=1, expected one of the calls 1,2
             mmap; load; forbid 2:tag=1                 | t:3:8: found 2:tag=1, expected a fact of load: result, signal, data
             mmap; ldg; forbid 2:tag=16                 | t:3:8: found 2:tag=16, expected tag=0..15

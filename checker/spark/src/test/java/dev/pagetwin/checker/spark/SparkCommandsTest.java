@@ -71,7 +71,7 @@ class SparkCommandsTest {
         assertBadInput("--conf x: expected KEY=VALUE", explore("--conf", "x"));
 
         assertBadInput(
-                "--engine flink: found an unknown engine, expected local or spark",
+                "--engine flink: no such engine; use local or spark",
                 "explore",
                 "--preset",
                 "mprotect+adi",

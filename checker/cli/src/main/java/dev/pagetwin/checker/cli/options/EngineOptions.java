@@ -71,7 +71,7 @@ public final class EngineOptions {
             throw new BadInput("--engine " + engine + ": "
                     + (engine.equals(SPARK)
                             ? "this build has no Spark; run checker/pagetwin of a checkout, which builds it"
-                            : "found an unknown engine, expected local or spark"));
+                            : "no such engine; use local or spark"));
         }
         Integer parts = shards;
         try {

@@ -151,7 +151,7 @@ public final class KernelOptions {
         }
         if (modules != null) {
             throw new BadInput(
-                    "--modules: found " + kernel.size() + " kernels, expected one; a build tree has its own modules");
+                    "--modules: takes one --kernel, not " + kernel.size() + "; a build tree has its own modules");
         }
         Map<String, KernelOptions> byName = new LinkedHashMap<>();
         for (String name : kernel) {

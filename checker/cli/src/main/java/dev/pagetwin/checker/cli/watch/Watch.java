@@ -66,7 +66,7 @@ public final class Watch {
     private static void rejectStream(Path path) {
         if (path.toString().equals("-")
                 || Files.exists(path) && !Files.isRegularFile(path) && !Files.isDirectory(path)) {
-            throw new BadInput("--watch: found " + path + ", expected a file that can be read again");
+            throw new BadInput("--watch: " + path + " can be read only once; save it to a file");
         }
     }
 

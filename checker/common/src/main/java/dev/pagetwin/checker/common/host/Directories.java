@@ -132,7 +132,7 @@ public final class Directories {
     public static Path parent(Path path) {
         Path parent = path.toAbsolutePath().getParent();
         if (parent == null) {
-            throw new SetupException(path + ": found the root directory, expected a subdirectory");
+            throw new SetupException(path + ": is the root directory; name a subdirectory");
         }
         return parent;
     }

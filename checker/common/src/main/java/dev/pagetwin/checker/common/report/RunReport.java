@@ -49,14 +49,16 @@ public record RunReport(String command, RunResult result) {
         }
         if (others > FAILURES_SHOWN) {
             paragraphs.add(List.of("and " + (others - FAILURES_SHOWN)
-                    + (result.worstFirst() ? " more in the complete report" : " more; --json lists every failure")));
+                    + (result.hasCompleteReport()
+                            ? " more in the complete report"
+                            : " more; --json lists every failure")));
         }
         result.tests().stream()
                 .filter(test -> result.verdict() == Verdict.INCONCLUSIVE && test.verdict() == Verdict.INCONCLUSIVE)
                 .filter(test -> !test.detail().isEmpty())
                 .limit(FAILURES_SHOWN)
                 .forEach(test -> paragraphs.add(lines(test, colours)));
-        paragraphs.add(result.worstFirst() || result.hasFailed() ? paragraphs.size() : 0, result.summary());
+        paragraphs.add(result.summary());
         return paragraphs.stream()
                 .filter(paragraph -> !paragraph.isEmpty())
                 .flatMap(paragraph -> Stream.concat(paragraph.stream(), Stream.of("")))

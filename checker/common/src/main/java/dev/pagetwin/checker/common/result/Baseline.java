@@ -94,6 +94,7 @@ public record Baseline(Set<String> signatures, boolean recording) {
                 .toList();
         // The conclusion was drawn from the failures as they were.
         String conclusion = tests.equals(result.tests()) ? result.conclusion() : "";
-        return new RunResult(tests, result.summary(), conclusion, result.json(), result.html(), result.worstFirst());
+        return new RunResult(
+                tests, result.summary(), conclusion, result.json(), result.html(), result.hasCompleteReport());
     }
 }

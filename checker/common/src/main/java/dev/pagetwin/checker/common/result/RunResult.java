@@ -12,7 +12,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param conclusion the text after the verdict on the last line; if empty, the tests are counted there
  * @param json further members of the JSON report, or null; wall-clock figures go last, under {@code timing}
  * @param html renders the run's HTML report, given its last line; null for a table of the tests
- * @param worstFirst whether inconclusive tests precede the summary, as failures always do, and the last line is never wrapped
+ * @param hasCompleteReport whether a complete report lists the tests, and the last line is never wrapped
  */
 public record RunResult(
         List<TestResult> tests,
@@ -20,14 +20,14 @@ public record RunResult(
         String conclusion,
         @Nullable Record json,
         @Nullable UnaryOperator<String> html,
-        boolean worstFirst) {
+        boolean hasCompleteReport) {
     public RunResult(
             List<TestResult> tests,
             List<String> summary,
             String conclusion,
             @Nullable Record json,
             @Nullable UnaryOperator<String> html) {
-        this(tests, summary, conclusion, json, html, /* worstFirst= */ false);
+        this(tests, summary, conclusion, json, html, /* hasCompleteReport= */ false);
     }
 
     public RunResult(List<TestResult> tests, List<String> summary) {
@@ -90,6 +90,6 @@ public record RunResult(
         }
         List<TestResult> results = new ArrayList<>(tests);
         results.add(TestResult.of("run", Verdict.INCONCLUSIVE, "interrupted"));
-        return new RunResult(results, summary, "", json, html, worstFirst);
+        return new RunResult(results, summary, "", json, html, hasCompleteReport);
     }
 }

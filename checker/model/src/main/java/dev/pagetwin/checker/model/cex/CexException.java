@@ -2,7 +2,7 @@ package dev.pagetwin.checker.model.cex;
 
 import org.apiguardian.api.API;
 
-/** A parse error in a counterexample file. The message is one line: {@code file:line:column: found X, expected Y}. */
+/** A parse error in a counterexample file. The message is one line: {@code file:line:column: problem}. */
 @API(status = API.Status.EXPERIMENTAL, since = "2.1")
 public final class CexException extends Exception {
     private static final long serialVersionUID = 1;
@@ -11,11 +11,17 @@ public final class CexException extends Exception {
     private final int column;
     private final String problem;
 
+    /** A word or value other than the expected one. */
     public CexException(String file, int line, int column, String found, String expected) {
-        super(Texts.printable(file) + ":" + line + ":" + column + ": found " + found + ", expected " + expected);
+        this(file, line, column, "found " + found + ", expected " + expected);
+    }
+
+    /** Any other problem, with what to do about it. */
+    public CexException(String file, int line, int column, String problem) {
+        super(Texts.printable(file) + ":" + line + ":" + column + ": " + problem);
         this.line = line;
         this.column = column;
-        this.problem = "found " + found + ", expected " + expected;
+        this.problem = problem;
     }
 
     /** The line, from 1. */

@@ -13,8 +13,13 @@ public record Line(String file, String text, List<Piece> pieces) {
     /** Maps offset {@code at} in the joined text to a line number (from 1) and a column offset. */
     public record Piece(int at, int number, int before) {}
 
-    /** A parse error at this offset. */
+    /** An unexpected text at this offset. */
     CexException error(int at, String found, String expected) {
+        return error(at, "found " + found + ", expected " + expected);
+    }
+
+    /** Any problem at this offset. */
+    CexException error(int at, String problem) {
         Piece piece = pieces.get(0);
         for (Piece later : pieces) {
             if (later.at() <= at) {
@@ -22,7 +27,7 @@ public record Line(String file, String text, List<Piece> pieces) {
             }
         }
         int column = piece.before() + text.codePointCount(piece.at(), at) + 1;
-        return new CexException(file, piece.number(), column, found, expected);
+        return new CexException(file, piece.number(), column, problem);
     }
 
     public Words words() {

@@ -43,7 +43,8 @@ public final class MimeDecoder {
         try {
             return new Mails(file).decode(bytes, plain);
         } catch (NoClassDefFoundError withoutParser) {
-            throw new CexException(file, 1, 1, "a mail", "a plain counterexample, or mime4j on the class path");
+            throw new CexException(
+                    file, 1, 1, "this is a mail; cut the counterexample out, or put mime4j on the class path");
         }
     }
 
@@ -64,7 +65,7 @@ public final class MimeDecoder {
                     readMail(mail.getBytes(StandardCharsets.ISO_8859_1));
                 }
             } catch (IOException | MimeException e) {
-                throw new CexException(file, 1, 1, "malformed MIME", "a mail or a counterexample");
+                throw new CexException(file, 1, 1, "this mail has malformed MIME; cut the counterexample out");
             }
             return needsDecoding ? parts : List.of(plain);
         }
@@ -81,7 +82,8 @@ public final class MimeDecoder {
                     default -> {}
                 }
                 if (depth > MAX_DEPTH) {
-                    throw new CexException(file, 1, 1, "deeply nested MIME parts", "at most " + MAX_DEPTH + " levels");
+                    throw new CexException(
+                            file, 1, 1, "this mail nests its MIME parts over " + MAX_DEPTH + " levels deep");
                 }
                 needsDecoding |= depth > 1;
             }

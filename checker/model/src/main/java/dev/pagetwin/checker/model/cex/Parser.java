@@ -177,8 +177,7 @@ public final class Parser {
      */
     public static void requireStorageForScrub(Bounds bounds, Word place) throws CexException {
         if (bounds.profile().scrub() && !bounds.regions().isEmpty()) {
-            throw place.unexpected(
-                    "scrub=on with regions=", "only one of them, since scrub=on needs tag storage for every page");
+            throw place.mistake("scrub=on does not go with regions=, since it needs tag storage for every page");
         }
     }
 

@@ -31,7 +31,7 @@ public final class RaceReader {
             throw word.unexpected("load, store or gup, a PTE and a moment, as in store:A:v1:write2; or lock:1");
         }
         if (bounds.cont() <= 1) {
-            throw word.unexpected("race= without contpte", "cont= in the bounds");
+            throw word.mistake("race= needs contpte; put cont= in the bounds");
         }
         int mm = group(parts, 2).charAt(0) - 'A';
         int va = Integer.parseInt(group(parts, 3));

@@ -30,6 +30,11 @@ public record Word(Line line, int at, String text) {
         return line.error(at, found, expected);
     }
 
+    /** An error in a token that is well-formed. */
+    public CexException mistake(String problem) {
+        return line.error(at, problem);
+    }
+
     /** The token as quoted in errors. */
     String found() {
         if (text.isEmpty()) {

@@ -90,8 +90,8 @@ public record DesignTarget(
             return given != null ? given : DesignField.resolve(cex.design());
         }
         if (given != null) {
-            throw new BadInput(cex.id() + ": found a counterexample of the seeded bug " + id
-                    + ", expected one of your design; pagetwin replay runs its steps against your code");
+            throw new BadInput(cex.id() + ": is a counterexample of the seeded bug " + id
+                    + ", not of your design; pagetwin replay runs its steps against your code");
         }
         SeededBug bug = SeededBugs.named(id);
         return bug == null ? null : bug.design();
@@ -101,7 +101,7 @@ public record DesignTarget(
     public static String unknown(Counterexample cex) {
         String bug = cex.bug();
         return bug == null
-                ? "found design " + cex.design() + ", expected one known here; give yours with --design and --classpath"
-                : "found bug " + bug + ", expected a seeded bug; see pagetwin list bugs";
+                ? "the design " + cex.design() + " is not built in; give yours with --design and --classpath"
+                : "there is no seeded bug " + bug + "; see pagetwin list bugs";
     }
 }

@@ -97,8 +97,8 @@ public final class DesignParameters {
             throw new DesignException("design " + design.getName() + ": found "
                     + (values.isEmpty() ? "no parameters" : "the parameters " + in(name)) + ", expected " + signatures);
         }
-        throw new DesignException("design " + name + ": found " + calls.size()
-                + " constructors that take these parameters, expected only one of " + signatures);
+        throw new DesignException("design " + name + ": " + calls.size()
+                + " constructors take these parameters; keep only one of " + signatures);
     }
 
     private static List<String> split(String name) throws DesignException {

@@ -25,8 +25,7 @@ final class MissingClass {
             try {
                 classes.addAll(classesIn(entry));
             } catch (IOException e) {
-                return "found no readable jar in " + entry + " (" + Output.reason(e)
-                        + "), expected a jar or a directory of classes";
+                return entry + " is no readable jar (" + Output.reason(e) + "); give a jar or a directory of classes";
             }
         }
         String problem = "no such class on the class path " + classpath;
@@ -35,7 +34,7 @@ final class MissingClass {
                 .toList();
         for (Path entry : classpath) {
             if (isInsidePackage(entry, className)) {
-                return "found " + entry + " within its package, expected the directory above that package";
+                return entry + " is within its package; give the directory above that package";
             }
         }
         if (!sameName.isEmpty()) {
@@ -43,7 +42,7 @@ final class MissingClass {
         }
         Path source = sourceOf(className, classpath);
         if (source != null) {
-            return "found only the source " + source + ", expected its class file; compile it, and give that directory";
+            return "there is only the source " + source + "; compile it, and give that directory";
         }
         String near = Suggestion.of(
                 simpleName(className),

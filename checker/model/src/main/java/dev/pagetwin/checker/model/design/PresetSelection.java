@@ -60,7 +60,7 @@ public final class PresetSelection {
         }
         String conflict = Features.conflict(features);
         if (conflict != null) {
-            throw new BadInput(where + ": found '" + list + "', expected compatible features; " + conflict);
+            throw new BadInput(where + ": the features '" + list + "' do not go together; " + conflict);
         }
         return Features.preset(features);
     }

@@ -195,7 +195,7 @@ public final class UserDesign implements Design {
         try {
             return place == null ? List.of() : List.of(Path.of(place.toURI()));
         } catch (URISyntaxException | FileSystemNotFoundException e) {
-            throw new DesignException("design " + type.getName() + ": found it at " + place + ", expected a file");
+            throw new DesignException("design " + type.getName() + ": is at " + place + ", which is not a file");
         }
     }
 
@@ -355,8 +355,8 @@ public final class UserDesign implements Design {
     public RuntimeException notRepeated() {
         Set<String> identityHashes = loader.identityHashes;
         String suspects = identityHashes.isEmpty() ? "" : " at " + Phrases.first(3, List.copyOf(identityHashes));
-        return new Unsupported(className() + ": the design is not deterministic: found a failure that does not repeat, "
-                + "expected the same result from the same steps; look for identity hash codes" + suspects
+        return new Unsupported(className() + ": the design is not deterministic: a failure does not repeat "
+                + "with the same steps; look for identity hash codes" + suspects
                 + ", the order of a hash table, or state that save and load miss");
     }
 
@@ -366,7 +366,7 @@ public final class UserDesign implements Design {
         String field = inspector.endlessField();
         if (field != null) {
             throw new Unsupported(className() + "." + field
-                    + ": found a new value after every swap-out, expected finitely many states; "
+                    + ": has a new value after every swap-out, so the states never end; "
                     + "explore with --depth, or leave the field out in save and load");
         }
     }

@@ -8,6 +8,7 @@ import dev.pagetwin.checker.model.twin.Divergence;
 import dev.pagetwin.checker.model.twin.Thrown;
 import dev.pagetwin.spec.Checks;
 import dev.pagetwin.spec.monitor.HardwareEvent;
+import dev.pagetwin.spec.monitor.MmuRule;
 import dev.pagetwin.spec.monitor.Monitor;
 import dev.pagetwin.spec.monitor.Monitors;
 import java.util.ArrayList;
@@ -19,7 +20,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Predicate;
-import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -31,7 +31,6 @@ final class CauseSearch {
     private static final Set<String> OTHER_WRITES = Set.of(
             "setTagged", "clearTagFlags", "write", "exchange", "compareAndExchange", "takeBlock", "releaseBlock");
 
-    private static final Pattern ID = Pattern.compile("\\b[psv][0-9]+\\b");
     private static final Pattern NUMBER = Pattern.compile("[0-9]+");
     private static final int IDLE_HOOKS_SHOWN = 3;
 
@@ -76,7 +75,7 @@ final class CauseSearch {
         }
         Collections.reverse(hooks);
         wrongObjects = failure.differences().stream()
-                .flatMap(difference -> idsIn(isLeak(difference) ? difference.impl() : difference.path()))
+                .flatMap(difference -> Focus.idsIn(isLeak(difference) ? difference.impl() : difference.path()).stream())
                 .collect(Collectors.toSet());
     }
 
@@ -109,7 +108,7 @@ final class CauseSearch {
 
     /** Hardware has marked a PTE during the failing step. The mark is most likely lost by the design's next write of a PTE. */
     private Optional<SourceToOpen> writeAfterRace() {
-        if (!failure.broken().contains("NoLostDirtyBit")) {
+        if (!failure.broken().contains(MmuRule.NO_LOST_DIRTY_BIT.title())) {
             return Optional.empty();
         }
         for (Hook hook : ofFailingStep()) {
@@ -246,7 +245,7 @@ final class CauseSearch {
     }
 
     private boolean isAboutWrongObject(TracedCall call) {
-        return wrongObjects.isEmpty() || idsIn(call.text()).anyMatch(wrongObjects::contains);
+        return wrongObjects.isEmpty() || !Collections.disjoint(Focus.idsIn(call.text()), wrongObjects);
     }
 
     private boolean hasNumberOfWrongObject(String change) {
@@ -379,10 +378,6 @@ final class CauseSearch {
 
     private List<Hook> ofFailingStep() {
         return hooks.stream().filter(hook -> hook.step >= failure.step()).toList();
-    }
-
-    private static Stream<String> idsIn(String text) {
-        return ID.matcher(text).results().map(MatchResult::group);
     }
 
     private static <T extends Object> @Nullable T lastOf(List<T> list, Predicate<T> wanted) {

@@ -96,9 +96,11 @@ public final class CexText {
     }
 
     private static String describe(Difference difference) {
-        boolean isContext = difference.path().startsWith("earlier lock order");
+
         return difference.path() + ": "
-                + (isContext ? difference.impl() : "found " + difference.impl() + ", expected " + difference.spec());
+                + (difference.isContext()
+                        ? difference.impl()
+                        : "found " + difference.impl() + ", expected " + difference.spec());
     }
 
     private static List<String> hanging(String text) {

@@ -17,7 +17,10 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** Says in one sentence what a failure means for the program, such as "process A reads tag 0 at v0, but stored 1". */
+/**
+ * Says in one sentence what a failure means for the program, such as "process A reads tag 0 at v0, but stored 1". It reads the words of a
+ * {@link Counterexample}, since {@code show} has only the file.
+ */
 public final class FailureSentence {
     private static final Pattern WRONG_READ = Pattern.compile("([A-Z]) reads wrong (tags|data) at (v[0-9]+)");
     private static final Pattern LEAKED_FIELD = Pattern.compile("saved tags leak: ([\\w.]+(?:[\\[{].*)?)");

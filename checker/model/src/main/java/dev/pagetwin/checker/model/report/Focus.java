@@ -92,7 +92,7 @@ public record Focus(List<String> ids, List<Integer> steps) {
         return idsByStep;
     }
 
-    private static Set<String> idsIn(String text) {
+    static Set<String> idsIn(String text) {
         return ID.matcher(text).results().map(MatchResult::group).collect(Collectors.toCollection(LinkedHashSet::new));
     }
 

@@ -24,8 +24,9 @@ public final class Scope {
     public enum Heading {
         TESTED("tested"),
         SELF_TEST("self-test"),
-        NOTE("note"),
+        REVIEW("review"),
         NOT_TESTED("not tested"),
+        NOTE("note"),
         COVERAGE("coverage");
 
         private final String text;

@@ -11,6 +11,7 @@ import org.apiguardian.api.API;
  */
 @API(status = API.Status.EXPERIMENTAL, since = "2.1")
 public record Difference(String path, String spec, String impl) {
+    private static final String EARLIER_LOCK_ORDER = "earlier lock order ";
     /** Reduces two long tag strings to the first differing granule and a count. Other values are unchanged. */
     public Difference brief() {
         return LongTags.brief(this);
@@ -40,5 +41,15 @@ public record Difference(String path, String spec, String impl) {
             case "exception" -> "it should not throw, throws " + impl;
             default -> (owner.isEmpty() ? "" : owner + ", ") + field + " should be " + spec + ", is " + impl;
         };
+    }
+
+    /** One of the orders with which a lock order conflicts. */
+    static Difference earlierLockOrder(int number, String order) {
+        return new Difference(EARLIER_LOCK_ORDER + number, "none", order);
+    }
+
+    /** Whether this only explains another difference, so that it has no expected value. */
+    public boolean isContext() {
+        return path.startsWith(EARLIER_LOCK_ORDER);
     }
 }

@@ -37,8 +37,7 @@ public record Divergence(FailureClass failure, int step, List<Difference> differ
         if (violation != null) {
             violation
                     .earlier()
-                    .forEach(order ->
-                            differences.add(new Difference("earlier lock order " + differences.size(), "none", order)));
+                    .forEach(order -> differences.add(Difference.earlierLockOrder(differences.size(), order)));
         }
         return new Divergence(FailureClass.CRASH, step, List.copyOf(differences), broken);
     }

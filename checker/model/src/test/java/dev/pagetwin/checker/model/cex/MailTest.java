@@ -137,7 +137,7 @@ class MailTest {
         for (String body : List.of(nested(500, "\n"), "Content-Type: message/rfc822\n\n".repeat(2000))) {
             assertThatExceptionOfType(CexException.class)
                     .isThrownBy(() -> Counterexamples.parse("mail", HEAD + body))
-                    .withMessage("mail:1:1: found deeply nested MIME parts, expected at most 32 levels");
+                    .withMessage("mail:1:1: this mail nests its MIME parts over 32 levels deep");
         }
     }
 

@@ -151,7 +151,7 @@ class HardwareTest {
         assertThatThrownBy(() -> run(CLEAN_BLOCK + "zap race=store")).hasMessageContaining("store:A:v1:write2");
         assertThatThrownBy(() -> run(CLEAN_BLOCK + "zap race=store:A:v99:write1"))
                 .hasMessageContaining("a PTE up to");
-        assertThatThrownBy(() -> run("mmap race=store:A:v0:write1")).hasMessageContaining("without contpte");
+        assertThatThrownBy(() -> run("mmap race=store:A:v0:write1")).hasMessageContaining("race= needs contpte");
         assertThatThrownBy(() -> run("profile cpu=bbml0-no-dbm\n" + CLEAN_BLOCK + "zap race=store:A:v1:write1"))
                 .hasMessageContaining("cannot happen");
     }

@@ -187,6 +187,6 @@ class LibrariesTest {
         ClassLoader test = testLoader();
         test.loadClass("net.library.Table").getMethod("freeze").invoke(null);
         assertThatThrownBy(() -> UserDesign.of(test.loadClass("example.Logged"), List.of("text")))
-                .hasMessageStartingWith("net.library.Table.readOnly: found a static field that the test has set");
+                .hasMessageStartingWith("net.library.Table.readOnly: the test has set this static field");
     }
 }

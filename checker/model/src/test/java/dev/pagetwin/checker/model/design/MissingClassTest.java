@@ -54,14 +54,14 @@ class MissingClassTest {
 
     @Test
     void namesADirectoryThatIsTooDeep() {
-        assertRefused("a.Dedup", classes.resolve("a"), "expected the directory above that package");
+        assertRefused("a.Dedup", classes.resolve("a"), "give the directory above that package");
     }
 
     @Test
     void namesASourceThatIsNotCompiled() {
         Path source = temp.resolve("src/a/Dedup.java");
         Output.write(source, "package a; public class Dedup {}");
-        assertRefused("a.Dedup", temp.resolve("src"), "found only the source " + source);
+        assertRefused("a.Dedup", temp.resolve("src"), "there is only the source " + source);
     }
 
     @Test
@@ -72,6 +72,6 @@ class MissingClassTest {
         assertRefused("Dedup", jar, "did you mean a.Dedup?");
         byte[] whole = Files.readAllBytes(jar);
         Files.write(jar, Arrays.copyOf(whole, whole.length / 2));
-        assertRefused("a.Dedup", jar, "found no readable jar in " + jar);
+        assertRefused("a.Dedup", jar, jar + " is no readable jar");
     }
 }

@@ -155,7 +155,7 @@ class RefinementOfDesignsTest {
     void stateThatCannotBeJudgedIsRefusedByName() throws Exception {
         assertThatThrownBy(() -> search(design("StaticMap"), "tiny-sync", Compare.REFINEMENT, 5_000))
                 .isInstanceOf(Unsupported.class)
-                .hasMessageContaining("StaticMap.SHARED: found a static field");
+                .hasMessageContaining("StaticMap.SHARED: this static field changes");
         assertThatThrownBy(() -> design("BadProperty"))
                 .isInstanceOf(BadInput.class)
                 .hasMessageContaining("isEmpty: found @Always");
@@ -166,7 +166,7 @@ class RefinementOfDesignsTest {
         assertThat(search(uncopyable, "tiny-sync", Compare.REFINEMENT, 1_000)).isNull();
         assertThatThrownBy(() -> explore(uncopyable, "tiny-sync", Compare.REFINEMENT))
                 .isInstanceOf(Unsupported.class)
-                .hasMessageContaining("saved: found a java.util.Collections$SynchronizedMap");
+                .hasMessageContaining("saved: cannot copy a java.util.Collections$SynchronizedMap");
     }
 
     @Test

@@ -28,4 +28,12 @@ class ScopeTest {
                 .hasSize(7)
                 .endsWith("            gap 4", "            and 2 more; see --verbose");
     }
+
+    @Test
+    void aNoteGivesWayToAGap() {
+        assertThat(withGaps(6)
+                        .add(Heading.NOTE, List.of("first note", "second note"))
+                        .linesAbove("fine", 1, "--verbose"))
+                .endsWith("            gap 5", "            and 2 more; see --verbose");
+    }
 }

@@ -112,8 +112,8 @@ final class KernelPackages {
                 .<Path>map(Map.Entry::getKey)
                 .toList();
         if (holders.size() > 1) {
-            throw new SetupException(holders.get(1) + ": found the same part of a kernel as in " + holders.get(0)
-                    + ", expected one image and its modules");
+            throw new SetupException(holders.get(1) + ": has the same part of a kernel as " + holders.get(0)
+                    + "; give one image and its modules");
         }
         List<Path> candidates = new ArrayList<>(holders);
         Stream.of(kinds).map(this::sibling).filter(Files::isRegularFile).forEach(candidates::add);

@@ -54,7 +54,7 @@ public record Llvm(String variable, Path clang, Path lld) {
         Path directory = Path.of(value).toAbsolutePath().normalize();
         if (!directory.toString().matches(Toolchain.KBUILD_PATH)) {
             throw new BadInput(
-                    "LLVM=" + directory + "/: found a space or special character, expected a path that kbuild accepts");
+                    "LLVM=" + directory + "/: kbuild does not accept a space or special character in a path");
         }
         Llvm llvm = new Llvm(directory + "/", directory.resolve("clang"), directory.resolve("ld.lld"));
         for (Path tool : List.of(llvm.clang, llvm.lld)) {

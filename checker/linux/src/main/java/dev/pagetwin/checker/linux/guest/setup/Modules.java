@@ -90,7 +90,7 @@ record Modules(Path root, String release, Path xz, Path scratch) {
             return target;
         }
         if (!name.endsWith(".ko.xz")) {
-            throw new SetupException(file + ": found an unsupported module compression, expected .ko or .ko.xz");
+            throw new SetupException(file + ": this module's compression is not supported; use .ko or .ko.xz");
         }
         new Subprocess(xz.toString(), "-d", target.toString())
                 .run(scratch, Duration.ofMinutes(1))

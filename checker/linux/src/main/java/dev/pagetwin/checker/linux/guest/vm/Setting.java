@@ -39,7 +39,8 @@ public record Setting(String path, String value) {
      */
     public static List<Setting> parse(List<String> arguments) {
         if (arguments.size() > Protocol.MAX_SETTINGS) {
-            throw new BadInput("--set: found " + arguments.size() + ", expected at most " + Protocol.MAX_SETTINGS);
+            throw new BadInput(
+                    "--set: is given " + arguments.size() + " times, and the limit is " + Protocol.MAX_SETTINGS);
         }
         return arguments.stream().map(Setting::parse).toList();
     }

@@ -65,7 +65,7 @@ final class Btf {
     static Btf parse(byte[] bytes) {
         ByteBuffer data = ByteBuffer.wrap(bytes).order(ByteOrder.LITTLE_ENDIAN);
         if (bytes.length < HEADER_BYTES || data.getShort(0) != MAGIC) {
-            throw new Unsupported("found a kernel without BTF, expected CONFIG_DEBUG_INFO_BTF");
+            throw new Unsupported("the kernel has no BTF; build it with CONFIG_DEBUG_INFO_BTF");
         }
         int body = data.getInt(HEADER_LENGTH);
         Btf btf = new Btf(data, body + data.getInt(NAMES_START));

@@ -45,7 +45,7 @@ public final class GuestPages {
         AbstractPage page = find(state, procfs, descriptor, PAGE_SIZE);
         if (page == null) {
             throw new Unsupported(
-                    "found no page like " + procfs + " in the kernel's memory, expected the layout of a stock kernel");
+                    "the kernel's memory has no page like " + procfs + ", so its layout is not that of a stock kernel");
         }
         return page;
     }

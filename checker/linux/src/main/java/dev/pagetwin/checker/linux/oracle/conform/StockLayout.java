@@ -46,8 +46,8 @@ public final class StockLayout {
         Layout layout = new Layout(values);
         List<String> missing = layout.missing(Layout.Part.SAVED_TAGS);
         if (!missing.isEmpty()) {
-            throw new Unsupported("found no " + missing.get(0)
-                    + " in the kernel's BTF and symbols, expected a stock kernel from 6.12 on");
+            throw new Unsupported(
+                    "the kernel's BTF and symbols lack " + missing.get(0) + "; this needs a stock kernel from 6.12 on");
         }
         return layout;
     }

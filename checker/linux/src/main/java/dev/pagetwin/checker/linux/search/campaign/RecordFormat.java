@@ -51,7 +51,7 @@ final class RecordFormat {
     }
 
     private static FormatException otherFormat() {
-        return new FormatException("found another format, expected that of this version of pagetwin");
+        return new FormatException("it was not written by this version of pagetwin");
     }
 
     /** The contents of a file for the result of {@link #encode}. */
@@ -75,7 +75,7 @@ final class RecordFormat {
             bytes = in.readNBytes(limit + 1);
         }
         if (bytes.length > limit) {
-            throw new FormatException("found more than " + limit + " bytes, expected a checkpoint");
+            throw new FormatException("it has more than " + limit + " bytes, so it is no checkpoint");
         }
         String text = new String(bytes, StandardCharsets.UTF_8);
         int start = text.indexOf(CONTENT);
@@ -84,7 +84,7 @@ final class RecordFormat {
         }
         String json = text.endsWith(END) ? text.substring(start + CONTENT.length(), text.length() - END.length()) : "";
         if (!text.equals(wrap(json))) {
-            throw new FormatException("found a wrong checksum, expected an undamaged checkpoint");
+            throw new FormatException("the checkpoint is damaged: its checksum is wrong");
         }
         return json;
     }

@@ -57,8 +57,8 @@ record ConfigRequest(String origin, Map<String, String> user, boolean full, Debu
             Map<String, String> user = parse(file.toString(), text);
             boolean full = user.containsKey("CONFIG_CC_VERSION_TEXT");
             if (user.isEmpty() || full && !user.containsKey("CONFIG_ARM64")) {
-                throw new BadInput(file + ": found " + (full ? "another architecture's config" : "no option")
-                        + ", expected a fragment or an arm64 .config");
+                throw new BadInput(file + (full ? ": is another architecture's config" : ": sets no option")
+                        + "; give a fragment or an arm64 .config");
             }
             if (!full) {
                 // Modules are not built.

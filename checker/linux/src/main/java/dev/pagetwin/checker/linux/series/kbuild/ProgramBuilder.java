@@ -247,7 +247,7 @@ public record ProgramBuilder(Setup setup, @Nullable Path linux, Overlay version,
                 setup.toolchain().run(Directories.parent(object), "readelf", "-Wdl", object.toString());
         // readelf exits with 0 on a file that is cut short.
         if (!headers.succeeded() || headers.err().contains("Error:")) {
-            throw new BadInput(object + ": found a damaged file, expected an arm64 binary; " + headers.errorLine());
+            throw new BadInput(object + ": is damaged, or no arm64 binary; " + headers.errorLine());
         }
         Matcher needed = NEEDED.matcher(headers.out());
         while (needed.find()) {

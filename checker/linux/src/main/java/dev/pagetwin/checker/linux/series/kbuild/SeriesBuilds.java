@@ -70,8 +70,8 @@ final class SeriesBuilds {
         String release = release(tree, series.base());
         workspace = new Workspace(cache, cache.use(BuildCache.Kind.WORKSPACES, release));
         if (!cache.root().toString().matches(Toolchain.KBUILD_PATH)) {
-            throw new BadInput(cache.root()
-                    + ": found a space or special character, expected a path that kbuild accepts; use --cache");
+            throw new BadInput(
+                    cache.root() + ": kbuild does not accept a space or special character in a path; use --cache");
         }
         progress.phase("reading the tree");
         Path empty = Files.createDirectories(cache.root().resolve("empty"));
@@ -264,8 +264,8 @@ final class SeriesBuilds {
                 .toList();
         for (Path path : paths) {
             if (files.stream().noneMatch(file -> Path.of(file).startsWith(path))) {
-                throw new BadInput("--debug-info: found " + path
-                        + ", expected C files that this kernel is built from, such as mm/rmap.c or mm");
+                throw new BadInput(
+                        "--debug-info: this kernel is built from no C file in " + path + "; try mm/rmap.c or mm");
             }
         }
         DebugInfo info =

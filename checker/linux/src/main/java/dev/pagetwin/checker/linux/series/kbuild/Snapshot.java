@@ -289,7 +289,7 @@ final class Snapshot {
             Path target = parent.resolve(Files.readSymbolicLink(file)).normalize();
             // Edits behind such a link would go unnoticed.
             if (!target.startsWith(tree) && Files.exists(file)) {
-                throw new BadInput(file + ": found a link to " + target + ", expected one within the tree");
+                throw new BadInput(file + ": links to " + target + ", which is outside the tree");
             }
             return new Overlay.Entry(
                     Overlay.Kind.SYMLINK,

@@ -148,7 +148,7 @@ record SourceCopy(Workspace workspace, BuildProgress progress) {
     private Path resolveInside(String path) throws IOException {
         Path file = workspace.source().resolve(path).normalize();
         if (!Directories.parent(file).toFile().getCanonicalFile().toPath().startsWith(workspace.source())) {
-            throw new BadInput(path + ": found a path that leaves the tree, expected one within it");
+            throw new BadInput(path + ": this path leaves the tree");
         }
         return file;
     }

@@ -85,20 +85,18 @@ public record UserProgram(
         int selftests = path.lastIndexOf("/" + SELFTESTS) + 1;
         if (header.startsWith(ELF)) {
             if (header.indexOf(AARCH64, MACHINE_OFFSET) != MACHINE_OFFSET) {
-                throw new BadInput(file + ": found a binary for another machine, expected one for arm64");
+                throw new BadInput(file + ": is a binary for another machine; build it for arm64");
             }
         } else if (selftests > 0 && !path.endsWith(".litmus")) {
             Path source =
                     Path.of(path.substring(selftests) + (Directories.name(file).contains(".") ? "" : ".c"));
             return Optional.of(new UserProgram(source, arguments, Path.of(path.substring(0, selftests))));
         } else if (header.startsWith("#!/")) {
-            throw new BadInput(file + ": found a script, expected a C file or an arm64 binary; the guest has no shell");
+            throw new BadInput(file + ": is a script, and the guest has no shell; give a C file or an arm64 binary");
         } else if (!path.endsWith(".c")) {
             return Optional.empty();
         } else if (header.contains(ONLY_AS_INIT)) {
-            throw new BadInput(
-                    file
-                            + ": found a reproducer that runs only as init, expected a program; use pagetwin replay on its .cex file");
+            throw new BadInput(file + ": is a reproducer that runs only as init; use pagetwin replay on its .cex file");
         } else {
             return Optional.of(ofSources(words));
         }

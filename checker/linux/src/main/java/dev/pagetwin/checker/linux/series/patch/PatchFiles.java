@@ -125,7 +125,8 @@ record PatchFiles(Git git, Notes notes) {
         try (InputStream in = new GZIPInputStream(new ByteArrayInputStream(bytes))) {
             byte[] text = in.readNBytes(MAX_UNPACKED_MEGABYTES << 20);
             if (in.read() >= 0) {
-                throw new BadInput(name + ": found more than " + MAX_UNPACKED_MEGABYTES + " MB, expected a series");
+                throw new BadInput(
+                        name + ": has more than " + MAX_UNPACKED_MEGABYTES + " MB, which is too large for a series");
             }
             return new String(text, ISO_8859_1);
         } catch (IOException e) {

@@ -97,7 +97,7 @@ final class ScratchTree {
     }
 
     private static BadInput outside(String path) {
-        return new BadInput("found the path " + path + ", expected a source file inside the tree");
+        return new BadInput("the path " + path + " is not a source file inside the tree");
     }
 
     /** Copies a file from the user's tree, unless an earlier patch has named it. */

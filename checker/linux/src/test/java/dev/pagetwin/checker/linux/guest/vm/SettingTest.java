@@ -50,7 +50,7 @@ class SettingTest {
                 .hasSize(Protocol.MAX_SETTINGS);
         assertThatThrownBy(() -> Setting.parse(List.of(longest + "1"))).hasMessageContaining("too long");
         assertThatThrownBy(() -> Setting.parse(Collections.nCopies(Protocol.MAX_SETTINGS + 1, longest)))
-                .hasMessage("--set: found 65, expected at most 64");
+                .hasMessage("--set: is given 65 times, and the limit is 64");
     }
 
     @ParameterizedTest

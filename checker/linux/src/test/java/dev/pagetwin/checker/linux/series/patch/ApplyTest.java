@@ -224,7 +224,7 @@ class ApplyTest extends SeriesFixture {
             assertThat(refusal("-", diff))
                     .singleElement()
                     .asString()
-                    .endsWith("marker, expected a source file inside the tree");
+                    .endsWith("marker is not a source file inside the tree");
         }
         assertThat(scratch.resolve("marker")).doesNotExist();
     }

@@ -23,8 +23,8 @@ public final class LitmusFiles {
         }
         CexFiles.Input input = CexFiles.input(file);
         if (input.bytes().length > Counterexamples.MAX_BYTES) {
-            throw new BadInput(input.name() + ": found more than " + Phrases.count(Counterexamples.MAX_BYTES, "byte")
-                    + ", expected a litmus test");
+            throw new BadInput(input.name() + ": has more than " + Phrases.count(Counterexamples.MAX_BYTES, "byte")
+                    + ", which is too large for a litmus test");
         }
         return Litmus.parse(input.name(), new String(input.bytes(), StandardCharsets.UTF_8));
     }

@@ -102,13 +102,13 @@ public final class GuardWriter extends ClassVisitor {
     /** The message if the method is a constructor that is not deterministic; else null. */
     private static @Nullable String refusal(Handle method) {
         String owner = method.getOwner();
-        String expected = Refusals.CONSTRUCTORS.get(owner);
-        if (expected == null
+        String needed = Refusals.CONSTRUCTORS.get(owner);
+        if (needed == null
                 || !method.getName().equals("<init>")
                 || !method.getDesc().equals("()V")) {
             return null;
         }
-        return Refusals.message("new " + owner.substring(owner.lastIndexOf('/') + 1) + "()", expected);
+        return Refusals.message("new " + owner.substring(owner.lastIndexOf('/') + 1) + "()", needed);
     }
 
     private final class GuardingMethod extends MethodVisitor {

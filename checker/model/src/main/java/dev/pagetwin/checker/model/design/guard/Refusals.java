@@ -34,8 +34,8 @@ import java.util.stream.BaseStream;
 final class Refusals {
     private static final String SEED = "a Random with a fixed seed";
     private static final String COUNTER = "a counter in place of the clock";
-    private static final String ONE_THREAD = "all work in the hook's own thread";
-    private static final String NO_INPUT = "no input from another thread or process";
+    private static final String ONE_THREAD = "to do all work in the hook's own thread";
+    private static final String NO_INPUT = "to do without input from another thread or process";
 
     /** The classes whose constructor without arguments takes a seed or the time from outside, and what to use instead. */
     static final Map<String, String> CONSTRUCTORS = Map.of(
@@ -81,14 +81,14 @@ final class Refusals {
 
     private Refusals() {}
 
-    private static CallGuard guard(Class<?> type, String methods, String expected) {
+    private static CallGuard guard(Class<?> type, String methods, String needed) {
         return new CallGuard(type, methods, call -> {
-            throw refuse(message(call.name() + "()", expected));
+            throw refuse(message(call.name() + "()", needed));
         });
     }
 
-    static String message(String found, String expected) {
-        return "the design is not deterministic: found " + found + ", expected " + expected;
+    static String message(String used, String needed) {
+        return "the design is not deterministic: it uses " + used + ", and needs " + needed;
     }
 
     /** Aborts the hook with {@link Unsupported}, which names the design's current line. */

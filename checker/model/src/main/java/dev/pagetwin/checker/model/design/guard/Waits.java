@@ -163,8 +163,7 @@ final class Waits {
                 idleSamples++;
             }
             if (idleSamples == ABANDONED_SAMPLES) {
-                throw Refusals.refuse(
-                        "found a static lock that another run has left held, expected all state in instance fields");
+                throw Refusals.refuse("another run has left a static lock held; keep all state in instance fields");
             }
         }
     }

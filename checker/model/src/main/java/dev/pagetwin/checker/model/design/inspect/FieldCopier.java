@@ -136,8 +136,7 @@ final class FieldCopier {
     private static Unsupported uncopyable(Field field, Throwable e) {
         Throwable failure = Thrown.caught(e);
         String found = failure instanceof Error ? Thrown.describe(failure) : String.valueOf(failure.getMessage());
-        return new Unsupported(field.getDeclaringClass().getName() + "." + field.getName() + ": found "
-                + found.lines().findFirst().orElse("")
-                + ", expected state that can be copied; implement canSave, save and load, or test at random");
+        return new Unsupported(field.getDeclaringClass().getName() + "." + field.getName() + ": cannot copy "
+                + found.lines().findFirst().orElse("") + "; implement canSave, save and load, or test at random");
     }
 }

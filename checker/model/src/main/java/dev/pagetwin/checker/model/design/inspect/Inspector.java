@@ -235,9 +235,8 @@ public final class Inspector {
         private FieldCopier copier() {
             if (copier == null) {
                 if (!design.canSave() && !ExactKryo.hasOnlyOwnFields(design.getClass())) {
-                    throw new Unsupported(
-                            design.getClass().getName()
-                                    + ": found a superclass from the JDK, expected state that can be copied; implement canSave, save and load");
+                    throw new Unsupported(design.getClass().getName()
+                            + ": cannot copy a superclass from the JDK; implement canSave, save and load");
                 }
                 copier = new FieldCopier(design, copiedFields, kernel.tagAccess(), services, classes);
             }

@@ -72,8 +72,7 @@ final class StaticState {
     }
 
     private static Unsupported changed(Field field) {
-        return new Unsupported(
-                field.getDeclaringClass().getName() + "." + field.getName()
-                        + ": found a static field that changes, expected all state in instance fields, since each run has its own design");
+        return new Unsupported(field.getDeclaringClass().getName() + "." + field.getName()
+                + ": this static field changes; keep all state in instance fields, since each run has its own design");
     }
 }

@@ -82,7 +82,7 @@ public final class TestStatics {
     public void check() {
         isUnsetByField.forEach((field, isUnset) -> {
             if (!isUnset.test(read(field))) {
-                throw refusal(field, "a static field that the test has set, expected its initial value");
+                throw refusal(field, "the test has set this static field");
             }
         });
     }
@@ -202,7 +202,7 @@ public final class TestStatics {
                         .anyMatch(value -> value != null && value.getClass().isHidden())) {
             throw refusal(
                     field,
-                    "a static lambda that the test may have replaced, expected one in a final field or an immutable collection");
+                    "the test may have replaced this static lambda, which is not in a final field or an immutable collection");
         }
     }
 
@@ -227,8 +227,8 @@ public final class TestStatics {
         return field.getDeclaringClass().getName() + "." + field.getName();
     }
 
-    private static BadInput refusal(Field field, String foundAndExpected) {
-        return new BadInput(name(field) + ": found " + foundAndExpected
-                + ", since the class is reloaded; pass parameters to the design's constructor instead");
+    private static BadInput refusal(Field field, String problem) {
+        return new BadInput(name(field) + ": " + problem
+                + ", and pagetwin reloads the class; pass parameters to the design's constructor instead");
     }
 }

@@ -42,7 +42,7 @@ final class CallFacts {
     private final Call call;
     private final List<Integer> granules;
     private final Set<String> asked;
-    private final MetLimits limits;
+    private final ReachedLimits limits;
     private final DataValues data;
     private final Answer.Facts facts = new Answer.Facts();
     private final Map<String, Integer> counters = new HashMap<>();
@@ -52,7 +52,7 @@ final class CallFacts {
     private boolean hasSwappedIn;
 
     /** @param asked the names of the facts that the outcome has. Only those can make a limit show */
-    CallFacts(Call call, Set<String> asked, List<Integer> shownGranules, DataValues data, MetLimits limits) {
+    CallFacts(Call call, Set<String> asked, List<Integer> shownGranules, DataValues data, ReachedLimits limits) {
         this.call = call;
         this.asked = asked;
         this.limits = limits;

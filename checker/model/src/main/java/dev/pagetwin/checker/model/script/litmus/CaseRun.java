@@ -55,7 +55,7 @@ final class CaseRun {
     private final List<CallFacts> facts = new ArrayList<>();
     private final HardwareDirtyBits dirtyBits = new HardwareDirtyBits();
     private final VmaOrigins vmaOrigins = new VmaOrigins();
-    private final MetLimits limits = new MetLimits();
+    private final ReachedLimits limits = new ReachedLimits();
     private boolean hasInjected;
     private boolean hadChoiceOfReadahead;
 
@@ -78,7 +78,7 @@ final class CaseRun {
         return choosing.chosen();
     }
 
-    /** See {@link MetLimits#hidden}. */
+    /** See {@link ReachedLimits#hidden}. */
     Map<ModelLimit, Set<String>> limits() {
         return limits.hidden();
     }

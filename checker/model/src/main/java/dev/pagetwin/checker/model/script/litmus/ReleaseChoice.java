@@ -18,7 +18,7 @@ final class ReleaseChoice implements Choosing {
 
     private final Decisions decisions;
     private final Call setup;
-    private final MetLimits limits;
+    private final ReachedLimits limits;
     private @Nullable LinuxRelease chosen;
     private boolean injectsFailure;
     private boolean hasAllocatedPages;
@@ -28,7 +28,7 @@ final class ReleaseChoice implements Choosing {
 
     private boolean knowsVmas = true;
 
-    ReleaseChoice(Decisions decisions, Call setup, MetLimits limits) {
+    ReleaseChoice(Decisions decisions, Call setup, ReachedLimits limits) {
         this.decisions = decisions;
         this.setup = setup;
         this.limits = limits;

@@ -79,7 +79,8 @@ public final class StepCandidates {
                 values.add(new Choices(arg, bounds).readHandWritten(given));
             }
             if (values.isEmpty()) {
-                throw new CexException(file, step.line(), 1, "no value for " + arg.name() + "=", "larger bounds");
+                throw new CexException(
+                        file, step.line(), 1, "no value is left for " + arg.name() + "=; give larger bounds");
             }
             domains.add(values);
         }

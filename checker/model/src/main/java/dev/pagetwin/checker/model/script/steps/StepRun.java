@@ -80,7 +80,7 @@ final class StepRun {
         }
         CallInProgress whole = WholeCalls.of(named, machine, choosing);
         if (whole == null && possible) {
-            throw new BadInput(place(step) + "found " + step.kind() + " without its further steps, expected those, or "
+            throw new BadInput(place(step) + step.kind() + " lacks its further steps; add those, or write "
                     + step.kind() + WrittenStep.BEGIN + " to leave the call in progress");
         }
         return whole;
@@ -129,7 +129,7 @@ final class StepRun {
         if (op instanceof Raced raced && !raced.race().isPossible(run.machine())) {
             throw new BadInput(
                     place(step)
-                            + "found a race that cannot happen, expected a PTE of a running process, and for a load or store a CPU that manages the dirty bit");
+                            + "this race cannot happen; it needs a PTE of a running process, and for a load or store a CPU that manages the dirty bit");
         }
         run.take(op);
     }

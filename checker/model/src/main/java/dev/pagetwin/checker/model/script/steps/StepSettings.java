@@ -73,7 +73,7 @@ final class StepSettings {
         }
         Word claim = profile.get("claim");
         if (claim != null && bounds.regions().isEmpty()) {
-            throw claim.unexpected("claim= without tag storage", "ratio= and regions= in the bounds");
+            throw claim.mistake("claim= needs tag storage; put ratio= and regions= in the bounds");
         }
         LinuxRelease release = release();
         Word slotCache = profile.get("slotcache");

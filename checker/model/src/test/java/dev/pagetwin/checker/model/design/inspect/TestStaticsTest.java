@@ -105,8 +105,7 @@ class TestStaticsTest {
         act(field);
         assertThatThrownBy(this::load)
                 .isInstanceOf(BadInput.class)
-                .hasMessageContainingAll(
-                        "." + field + ": found a static field that the test has set", "pass parameters");
+                .hasMessageContainingAll("." + field + ": the test has set this static field", "pass parameters");
     }
 
     @Test
@@ -120,7 +119,7 @@ class TestStaticsTest {
     @ValueSource(strings = {"WithLambda", "WithLambdas"})
     void aLambdaThatCannotBeComparedIsRefused(String design) {
         assertThatThrownBy(() -> UserDesign.of(test.loadClass("UsersTest$" + design)))
-                .hasMessageContaining("frees: found a static lambda");
+                .hasMessageContaining("frees: the test may have replaced this static lambda");
     }
 
     @ParameterizedTest
