@@ -10,7 +10,7 @@ import org.apiguardian.api.API;
  * The architecture hooks called by core mm, one method per call site. An implementation is called a <em>design</em>.
  * The defaults match the kernel's generic fallbacks.
  *
- * <p>A custom design needs a public no-argument constructor. {@link dev.pagetwin.impl.arch.mte.Mte} implements arm64's
+ * <p>{@link dev.pagetwin.impl.arch.mte.Mte} implements arm64's
  * handling of resident pages. To change only how tags are saved across swap, extend it and implement
  * {@link #prepareToSwap}, {@link #swapRestore}, {@link #swapInvalidatePage}, {@link #swapInvalidateArea} and
  * {@link #expectedTags}.

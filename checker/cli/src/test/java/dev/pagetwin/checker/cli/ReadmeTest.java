@@ -2,17 +2,12 @@ package dev.pagetwin.checker.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.pagetwin.checker.cli.options.Interrupt;
-import dev.pagetwin.checker.cli.options.Pagetwin;
 import dev.pagetwin.checker.common.host.Subprocess;
 import java.io.IOException;
-import java.io.PrintWriter;
-import java.io.Writer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.regex.Matcher;
@@ -20,7 +15,6 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
-import picocli.CommandLine;
 
 /** Checks the commands and links of every Markdown page. */
 class ReadmeTest {
@@ -107,10 +101,22 @@ class ReadmeTest {
 
     @Test
     void theReadmesCodeIsInTheSource() throws IOException {
-        String sources = Files.readString(ROOT.resolve("spec/src/main/java/dev/pagetwin/spec/core/TaggedSwap.java"))
-                + Files.readString(
-                        ROOT.resolve("checker/jqwik/src/test/java/dev/pagetwin/checker/jqwik/ImplementationTest.java"));
-        List<String> excerpts = BLOCK.matcher(Files.readString(ROOT.resolve("README.md")))
+        assertQuotes(
+                "README.md",
+                Files.readString(ROOT.resolve("spec/src/main/java/dev/pagetwin/spec/core/TaggedSwap.java"))
+                        + Files.readString(ROOT.resolve(
+                                "checker/jqwik/src/test/java/dev/pagetwin/checker/jqwik/ImplementationTest.java")));
+    }
+
+    @Test
+    void theManualsDesignIsTheExample() throws IOException {
+        assertQuotes(
+                "checker/docs/write-a-design.md",
+                Files.readString(ROOT.resolve("checker/example/src/main/java/example/BySlot.java")));
+    }
+
+    private static void assertQuotes(String page, String sources) throws IOException {
+        List<String> excerpts = BLOCK.matcher(Files.readString(ROOT.resolve(page)))
                 .results()
                 .filter(block -> block.group().startsWith("```java"))
                 .flatMap(block -> Stream.of(block.group(1).split("\n\n")))
@@ -150,22 +156,5 @@ class ReadmeTest {
                 .toLowerCase()
                 .replaceAll("[^a-z0-9_ -]", "")
                 .replace(' ', '-');
-    }
-
-    @Test
-    void theManualNamesEveryOption() throws IOException {
-        Set<String> words = new HashSet<>(List.of("--help", "--version"));
-        for (Path page : pages()) {
-            if (!page.endsWith("CHANGELOG.md")) {
-                words.addAll(List.of(Files.readString(page).split("[^a-z-]+")));
-            }
-        }
-        CommandLine root = Commands.parser(new Pagetwin(new Interrupt(new PrintWriter(Writer.nullWriter()))));
-        assertThat(root.getSubcommands().values().stream()
-                        .flatMap(command -> command.getCommandSpec().options().stream())
-                        .map(CommandLine.Model.OptionSpec::longestName))
-                .isNotEmpty()
-                .filteredOn(option -> !words.contains(option))
-                .isEmpty();
     }
 }

@@ -39,7 +39,7 @@ public final class LinuxOptions {
                     "Build --linux with lockdep. By default, check adds a search with it if the series changes locking.")
     private boolean lockdep;
 
-    @Option(names = "--no-lockdep", description = "Leave that search out, and the second build that it needs.")
+    @Option(names = "--no-lockdep", description = "Leave out the search with lockdep, and its second build.")
     private boolean noLockdep;
 
     @Option(

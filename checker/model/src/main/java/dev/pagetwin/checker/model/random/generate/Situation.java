@@ -120,7 +120,7 @@ record Situation(
         for (Tagging tagging : Tagging.values()) {
             for (Place place : Place.values()) {
                 for (Obstacle obstacle : Obstacle.values()) {
-                    // The model pins only anonymous pages.
+                    // These runs pin only anonymous pages.
                     if (memory != Memory.SHMEM || !obstacle.hasPin()) {
                         rows.add(new Situation(memory, device, storage, tagging, place, obstacle));
                     }

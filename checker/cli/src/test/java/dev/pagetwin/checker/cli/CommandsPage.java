@@ -1,0 +1,99 @@
+package dev.pagetwin.checker.cli;
+
+import static dev.pagetwin.checker.cli.MarkdownTable.code;
+
+import dev.pagetwin.checker.cli.options.Interrupt;
+import dev.pagetwin.checker.cli.options.Pagetwin;
+import java.io.PrintWriter;
+import java.io.Writer;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import picocli.CommandLine;
+import picocli.CommandLine.Model.ArgSpec;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Model.OptionSpec;
+
+/** Generates the manual's reference of commands from their help. */
+final class CommandsPage {
+    private static final String INTRODUCTION = """
+            # Commands
+
+            `pagetwin help COMMAND` prints the same for one command, with the most used options first. The release archive also has man pages.
+            Two more commands are for maintainers: see `pagetwin help conform` and `pagetwin help hunt`.
+
+            | exit code | meaning |
+            | --- | --- |
+            """;
+
+    private record Option(String syntax, String meaning) {}
+
+    private CommandsPage() {}
+
+    static String text() {
+        CommandSpec root = Commands.parser(new Pagetwin(new Interrupt(new PrintWriter(Writer.nullWriter()))))
+                .getCommandSpec();
+        List<CommandSpec> commands = root.subcommands().values().stream()
+                .map(CommandLine::getCommandSpec)
+                .filter(command -> !command.usageMessage().hidden())
+                .toList();
+        StringBuilder page = new StringBuilder(INTRODUCTION);
+        root.usageMessage()
+                .exitCodeList()
+                .forEach((exitCode, meaning) -> page.append("| " + exitCode.strip() + " | " + meaning + " |\n"));
+        commands.forEach(command -> page.append(section(command)));
+        return page + "\n## Options\n\n" + options(commands);
+    }
+
+    private static String section(CommandSpec command) {
+        List<String> paragraphs = new ArrayList<>();
+        paragraphs.add("## " + command.name());
+        paragraphs.add(String.join(" ", command.usageMessage().header()));
+        String[] description = command.usageMessage().description();
+        // Several lines are a list in columns.
+        paragraphs.add(description.length > 1 ? block(List.of(description)) : String.join("", description));
+        command.positionalParameters()
+                .forEach(parameter -> paragraphs.add(code(parameter.paramLabel()) + ": " + meaning(parameter)));
+        List<String> examples = new ArrayList<>();
+        for (String line : command.usageMessage().footer()) {
+            if (line.startsWith("  ")) {
+                examples.add(line.strip());
+            }
+        }
+        paragraphs.add(examples.isEmpty() ? "" : block(examples));
+        paragraphs.removeIf(String::isEmpty);
+        return "\n" + String.join("\n\n", paragraphs) + "\n";
+    }
+
+    private static String block(List<String> lines) {
+        return "```\n" + String.join("\n", lines) + "\n```";
+    }
+
+    /** Most options belong to several commands, and get one row for all. */
+    private static MarkdownTable options(List<CommandSpec> commands) {
+        Map<Option, List<String>> owners =
+                new TreeMap<>(Comparator.comparing(Option::syntax).thenComparing(Option::meaning));
+        for (CommandSpec command : commands) {
+            for (OptionSpec option : command.options()) {
+                if (!option.hidden() && !option.usageHelp() && !option.versionHelp()) {
+                    String value = option.arity().max() == 0 ? "" : " " + option.paramLabel();
+                    owners.computeIfAbsent(
+                                    new Option(option.longestName() + value, meaning(option)), key -> new ArrayList<>())
+                            .add(command.name());
+                }
+            }
+        }
+        MarkdownTable table = new MarkdownTable("option", "commands", "meaning");
+        owners.forEach((option, names) -> table.row(
+                code(option.syntax()),
+                names.size() == commands.size() ? "all" : String.join(", ", names),
+                option.meaning()));
+        return table;
+    }
+
+    private static String meaning(ArgSpec argument) {
+        return String.join(" ", argument.description()).replace("%%", "%").replace("*", "\\*");
+    }
+}
