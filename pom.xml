@@ -5,7 +5,7 @@
 
   <groupId>dev.pagetwin</groupId>
   <artifactId>pagetwin</artifactId>
-  <version>2.1.0</version>
+  <version>3.0.0</version>
   <packaging>pom</packaging>
 
   <name>pagetwin</name>

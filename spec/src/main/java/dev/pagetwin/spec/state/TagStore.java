@@ -11,7 +11,7 @@ import org.apiguardian.api.API;
  *
  * @param saved the tags of each slot that has some
  */
-@API(status = API.Status.EXPERIMENTAL, since = "2.2")
+@API(status = API.Status.EXPERIMENTAL, since = "3.0")
 public record TagStore(IdMap<SlotId, Tags> saved) {
     /** A store for these slots, without tags. */
     public static TagStore empty(List<SlotId> slots) {
