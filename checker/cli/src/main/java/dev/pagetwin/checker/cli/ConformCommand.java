@@ -15,9 +15,9 @@ import dev.pagetwin.checker.linux.guest.vm.GuestException;
 import dev.pagetwin.checker.linux.oracle.Runner;
 import dev.pagetwin.checker.linux.oracle.conform.Conformance;
 import dev.pagetwin.checker.linux.oracle.conform.ConformanceReport;
+import dev.pagetwin.checker.linux.oracle.conform.KernelWorkload;
 import dev.pagetwin.checker.linux.oracle.conform.LitmusWorkloads;
 import dev.pagetwin.checker.linux.oracle.conform.ObservedKernel;
-import dev.pagetwin.checker.linux.oracle.conform.Workload;
 import dev.pagetwin.checker.linux.verdict.ComparisonEvidence.ModelComparison;
 import dev.pagetwin.checker.linux.verdict.VerdictTable;
 import dev.pagetwin.checker.litmus.plan.UsualChoices;
@@ -75,7 +75,7 @@ final class ConformCommand extends Command {
         if (recording != null && !names.isEmpty() && !names.contains(RECORDED)) {
             throw new BadInput("--record: needs " + RECORDED + ", not only " + String.join(", ", names));
         }
-        List<Workload> workloads = workloads();
+        List<KernelWorkload> workloads = workloads();
         Setup.Prepared prepared;
         ConformanceReport report;
         try (ProgressReporter progress = progressReporter("conform")) {
@@ -101,8 +101,8 @@ final class ConformCommand extends Command {
         return result.verdict().exitCode();
     }
 
-    private List<Workload> workloads() {
-        List<Workload> workloads = new ArrayList<>(Workload.standard());
+    private List<KernelWorkload> workloads() {
+        List<KernelWorkload> workloads = new ArrayList<>(KernelWorkload.standard());
         workloads.removeIf(workload -> !isChosen(workload.name()) && !(workload.recorded() && isChosen(RECORDED)));
         workloads.addAll(LitmusWorkloads.committed(this::isChosen));
         for (String name : names) {
@@ -119,7 +119,7 @@ final class ConformCommand extends Command {
         return names.isEmpty() || names.contains(name);
     }
 
-    private ConformanceReport compare(List<Workload> workloads, Setup.Prepared prepared, Progress progress) {
+    private ConformanceReport compare(List<KernelWorkload> workloads, Setup.Prepared prepared, Progress progress) {
         LinuxRelease release = LinuxRelease.ofKernel(prepared.image().release());
         if (release == null) {
             throw new BadInput("--kernel: found " + prepared.image().release()
@@ -128,7 +128,7 @@ final class ConformCommand extends Command {
         progress.at("reading the kernel's layout", 0, 0);
         try (ObservedKernel linux = ObservedKernel.boot(prepared.vm())) {
             Conformance conformance = new Conformance(linux, UsualChoices.of(release), progress);
-            for (Workload workload : workloads) {
+            for (KernelWorkload workload : workloads) {
                 conformance.search(workload);
             }
             ConformanceReport report = ConformanceReport.of(conformance, release);

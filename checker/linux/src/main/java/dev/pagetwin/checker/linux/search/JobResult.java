@@ -79,7 +79,7 @@ public record JobResult(
     /**
      * A state whose pages differ from those of the base, and whose read-back has passed.
      *
-     * @param differing see {@code PageFacts.differencesFrom}
+     * @param differing see {@code ComparablePages.differencesFrom}
      * @param ofBase the facts that any page has on the base
      * @param key identifies the VMAs, and the pages of both kernels
      * @param steps what it costs to reach the state

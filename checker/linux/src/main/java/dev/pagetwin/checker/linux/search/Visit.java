@@ -3,9 +3,9 @@ package dev.pagetwin.checker.linux.search;
 import dev.pagetwin.checker.common.host.Digest;
 import dev.pagetwin.checker.linux.guest.calls.CallRow;
 import dev.pagetwin.checker.linux.guest.observe.Behaviour;
+import dev.pagetwin.checker.linux.guest.observe.ComparablePages;
 import dev.pagetwin.checker.linux.guest.observe.Costs;
 import dev.pagetwin.checker.linux.guest.observe.Observable;
-import dev.pagetwin.checker.linux.guest.observe.PageFacts;
 import dev.pagetwin.checker.linux.guest.observe.PageState;
 import dev.pagetwin.checker.linux.guest.vm.Code;
 import dev.pagetwin.checker.linux.guest.vm.Trace;
@@ -296,8 +296,8 @@ public final class Visit {
 
     /** Adds the state after a call to the job's result if its pages differ from those of the base. */
     private void addPageDifference(Transition transition, AddressSpace after, Outcome ours, Outcome theirs) {
-        PageFacts now = pageFacts(ours);
-        PageFacts was = pageFacts(theirs);
+        ComparablePages now = pageFacts(ours);
+        ComparablePages was = pageFacts(theirs);
         List<String> differing = List.copyOf(now.differencesFrom(was));
         if (differing.isEmpty() || !Transition.comparable(List.of(transition.move()))) {
             return;
@@ -314,8 +314,8 @@ public final class Visit {
     }
 
     /** A patch may hide a structure from the plugin, and that is no difference of the pages. */
-    private PageFacts pageFacts(Outcome outcome) {
-        PageFacts facts = PageFacts.of(outcome.program(), outcome.trace(), callNumber());
+    private ComparablePages pageFacts(Outcome outcome) {
+        ComparablePages facts = ComparablePages.of(outcome.program(), outcome.trace(), callNumber());
         return worker.kernels().readAlike() ? facts : facts.visibleOnly();
     }
 

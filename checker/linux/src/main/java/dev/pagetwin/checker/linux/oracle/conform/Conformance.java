@@ -149,7 +149,7 @@ public final class Conformance {
      *
      * @throws Unsupported if the kernel's state cannot be read
      */
-    public void search(Workload workload) {
+    public void search(KernelWorkload workload) {
         int comparedBefore = compared;
         WorkloadModel model = new WorkloadModel(workload, release);
         List<Node> level = List.of(new Node(
@@ -220,7 +220,7 @@ public final class Conformance {
             lacking.addAll(ends.lacking());
             return null;
         }
-        Workload workload = model.workload();
+        KernelWorkload workload = model.workload();
         compared++;
         progress.at(workload.name() + ", " + Phrases.count(compared, "call"), 0, 0);
         Program program = new Program(workload.start().setup(), node.calls()).then(List.of(call));

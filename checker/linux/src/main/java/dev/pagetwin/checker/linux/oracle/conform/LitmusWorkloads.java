@@ -21,9 +21,9 @@ public final class LitmusWorkloads {
     private LitmusWorkloads() {}
 
     /** The tests under {@code counterexamples/litmus}, and the examples of the manual if they are installed. */
-    public static List<Workload> committed(Predicate<String> isChosen) {
+    public static List<KernelWorkload> committed(Predicate<String> isChosen) {
         Path counterexamples = Counterexamples.directory();
-        List<Workload> workloads = new ArrayList<>();
+        List<KernelWorkload> workloads = new ArrayList<>();
         for (Path directory :
                 List.of(counterexamples.resolve("litmus"), counterexamples.resolveSibling("checker/example"))) {
             List<Path> files = Files.isDirectory(directory) ? Directories.files(directory) : List.of();
@@ -42,7 +42,7 @@ public final class LitmusWorkloads {
      * A workload for each case of a test, the last case first. If the test has {@code any} itself, the choice of no call
      * comes first, and then each single call.
      */
-    static List<Workload> of(String name, String text) {
+    static List<KernelWorkload> of(String name, String text) {
         List<Program> starts = Litmus.parse(name, text).cases().stream()
                 .filter(testCase -> testCase.choice().calls().size() <= 1)
                 .sorted(Comparator.comparing(
@@ -50,7 +50,7 @@ public final class LitmusWorkloads {
                 .map(testCase -> undisturbed(testCase.program()))
                 .distinct()
                 .toList();
-        List<Workload> workloads = new ArrayList<>();
+        List<KernelWorkload> workloads = new ArrayList<>();
         for (Program start : starts) {
             workloads.add(0, followedByAny(name, start));
         }
@@ -66,7 +66,7 @@ public final class LitmusWorkloads {
         return new Program(program.setup(), calls);
     }
 
-    private static Workload followedByAny(String name, Program start) {
+    private static KernelWorkload followedByAny(String name, Program start) {
         boolean allHaveExited = count(start, CallType.EXIT) > count(start, CallType.FORK);
         if (allHaveExited) {
             return workload(name, start, List.of());
@@ -84,8 +84,8 @@ public final class LitmusWorkloads {
         return program.calls().stream().filter(call -> call.type() == type).count();
     }
 
-    private static Workload workload(String name, Program start, List<Call> calls) {
-        int scale = Workload.scale(start.setup());
+    private static KernelWorkload workload(String name, Program start, List<Call> calls) {
+        int scale = KernelWorkload.scale(start.setup());
         Call setup = start.setup().with(Arg.PAGES, Math.max(2, (start.setup().get(Arg.PAGES) + scale - 1) / scale));
         // A call without a length would change only one of the real pages that a page of the model stands for.
         List<Call> following = calls.stream()
@@ -96,7 +96,8 @@ public final class LitmusWorkloads {
                 .toList();
         Program scaled =
                 new Program(setup, start.map(call -> scaledDown(call, scale)).calls());
-        return new Workload(name, scaled, following, /* depth= */ 1, /* everyPolicy= */ false, /* recorded= */ false);
+        return new KernelWorkload(
+                name, scaled, following, /* depth= */ 1, /* everyPolicy= */ false, /* recorded= */ false);
     }
 
     private static Call scaledDown(Call call, int scale) {

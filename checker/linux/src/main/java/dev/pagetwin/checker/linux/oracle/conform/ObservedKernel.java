@@ -57,7 +57,7 @@ public final class ObservedKernel implements PageSource, AutoCloseable {
      * @throws Unsupported if the calls are abandoned, or the plugin cannot read the state
      */
     @Override
-    public List<AbstractPage> after(Workload workload, List<Call> calls) {
+    public List<AbstractPage> after(KernelWorkload workload, List<Call> calls) {
         // Many calls follow the same earlier ones, whose result the runner keeps as a snapshot.
         passed(runner.pauseAfter(null, program(workload, calls.subList(0, calls.size() - 1))), calls);
         Program program = program(workload, calls);
@@ -76,7 +76,7 @@ public final class ObservedKernel implements PageSource, AutoCloseable {
 
     /** Returns null if the plugin has read nothing, as it does while a thread such as khugepaged is runnable. */
     private @Nullable List<AbstractPage> read(
-            Workload workload, Program program, List<Call> observations, List<Call> calls) {
+            KernelWorkload workload, Program program, List<Call> observations, List<Call> calls) {
         Program observing = program.then(observations);
         Trace trace = passed(runner.resume(observing, false), calls);
         Map<String, AbstractPage> pages = new HashMap<>();
@@ -112,7 +112,7 @@ public final class ObservedKernel implements PageSource, AutoCloseable {
     }
 
     /** The plugin reads the pages at both ends of a call's range, so one call shows two pages of the model. */
-    private static List<Call> observations(Workload workload, Memory memory) {
+    private static List<Call> observations(KernelWorkload workload, Memory memory) {
         List<Call> observations = new ArrayList<>();
         for (int mm : processes(memory)) {
             List<Integer> mapped = workload.comparedPages().stream()
@@ -131,7 +131,7 @@ public final class ObservedKernel implements PageSource, AutoCloseable {
         return observations;
     }
 
-    private static Program program(Workload workload, List<Call> calls) {
+    private static Program program(KernelWorkload workload, List<Call> calls) {
         List<Call> real = new ArrayList<>();
         Memory memory = Memory.initial(workload.start().setup());
         for (Call call : calls) {
@@ -149,7 +149,7 @@ public final class ObservedKernel implements PageSource, AutoCloseable {
         return new Program(setup.with(Arg.SETTLED, true).with(Arg.READAHEAD, "none"), real);
     }
 
-    private static Call scaled(Call call, Workload workload) {
+    private static Call scaled(Call call, KernelWorkload workload) {
         Call real = call;
         for (Arg arg : List.of(Arg.VA, Arg.LEN, Arg.TO)) {
             real = real.with(arg, call.get(arg) * workload.scale());

@@ -62,7 +62,7 @@ final class WorkloadModel {
     /** A state within a call. */
     private record Point(State state, Plan rest) {}
 
-    private final Workload workload;
+    private final KernelWorkload workload;
     private final List<Integer> comparedPages;
     private final CallPlans plans;
     private final Choosing choices;
@@ -70,7 +70,7 @@ final class WorkloadModel {
     private final Implementation reference;
     private final State boot;
 
-    WorkloadModel(Workload workload, Choosing usual) {
+    WorkloadModel(KernelWorkload workload, Choosing usual) {
         Bounds bounds = workload.bounds();
         this.workload = workload;
         this.comparedPages = workload.comparedPages();
@@ -81,7 +81,7 @@ final class WorkloadModel {
         this.boot = new State(Machine.boot(bounds), bounds.cont() > 0 ? kernel.snapshot() : null);
     }
 
-    Workload workload() {
+    KernelWorkload workload() {
         return workload;
     }
 
@@ -174,7 +174,7 @@ final class WorkloadModel {
         return intersection;
     }
 
-    /** The pages of {@link Workload#addresses}. */
+    /** The pages of {@link KernelWorkload#addresses}. */
     List<AbstractPage> pages(State state) {
         Machine m = state.machine();
         boolean folds = restoreImplementation(state);

@@ -52,7 +52,7 @@ class ConformanceTest {
         PageSource linux = (workload, callsSoFar) ->
                 List.of(states.get(callsSoFar.size() - 1), AbstractPage.EMPTY, AbstractPage.EMPTY, AbstractPage.EMPTY);
         Conformance conformance = new Conformance(linux, UsualChoices.of(release), Progress.NONE);
-        conformance.search(new Workload(
+        conformance.search(new KernelWorkload(
                 "test",
                 Program.parse("setup pages=2; mmap mte=yes; store data=1; " + calls),
                 List.of(),
@@ -115,10 +115,10 @@ class ConformanceTest {
 
     @Test
     void aBlockMustBeFoldedAsInTheReference() {
-        Workload workload = LitmusWorkloads.of("test", "setup order=4\nmmap len=16 mte=yes\nstore data=1")
+        KernelWorkload workload = LitmusWorkloads.of("test", "setup order=4\nmmap len=16 mte=yes\nstore data=1")
                 .get(0);
-        Workload start =
-                new Workload("test", workload.start(), List.of(), 0, /* everyPolicy= */ false, /* recorded= */ false);
+        KernelWorkload start = new KernelWorkload(
+                "test", workload.start(), List.of(), 0, /* everyPolicy= */ false, /* recorded= */ false);
         PageSource neverFolds = (unused, calls) -> {
             AbstractPage page = calls.size() == 1 ? AbstractPage.EMPTY : WRITABLE.with(Flag.LARGE, true);
             return List.of(page, page, AbstractPage.EMPTY, AbstractPage.EMPTY);
@@ -134,7 +134,7 @@ class ConformanceTest {
             throw new PageSource.KernelFailure("lost tags");
         };
         Conformance conformance = new Conformance(failing, UsualChoices.of(LinuxRelease.LINUX_6_12), Progress.NONE);
-        conformance.search(Workload.standard().get(0));
+        conformance.search(KernelWorkload.standard().get(0));
         assertThat(new ConformanceReport(conformance, Map.of()).lines(Colours.PLAIN))
                 .contains("difference: Linux fails: lost tags (1 call)", "cut short: zram at mmap")
                 .noneMatch(line -> line.contains("mte=yes"));
@@ -142,7 +142,7 @@ class ConformanceTest {
 
     @Test
     void anyFollowsALitmusTest() {
-        Workload workload = LitmusWorkloads.of("test", "mmap\nstore data=1 fail-nth=*\nobserve")
+        KernelWorkload workload = LitmusWorkloads.of("test", "mmap\nstore data=1 fail-nth=*\nobserve")
                 .get(0);
         assertThat(workload.start().calls()).hasToString("[mmap mm=A va=0, store mm=A va=0 data=1]");
         assertThat(workload.calls()).extracting(call -> call.type().text()).contains("fork", "mremap", "swapoff");

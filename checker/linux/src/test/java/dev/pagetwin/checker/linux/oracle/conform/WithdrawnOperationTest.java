@@ -45,12 +45,12 @@ class WithdrawnOperationTest {
     }
 
     private static List<String> newDifferences(String name, Predicate<Op> model) {
-        Workload workload = Workload.standard().stream()
+        KernelWorkload workload = KernelWorkload.standard().stream()
                 .filter(standard -> standard.name().equals(name))
                 .findFirst()
                 .orElseThrow();
         Conformance conformance = new Conformance(linux, new UsualChoices(model, /* isRecent= */ true), Progress.NONE);
-        conformance.search(new Workload(
+        conformance.search(new KernelWorkload(
                 name, workload.start(), workload.calls(), 3, workload.everyPolicy(), /* recorded= */ false));
         return ConformanceReport.of(conformance, LinuxRelease.LINUX_7_3).unlisted();
     }

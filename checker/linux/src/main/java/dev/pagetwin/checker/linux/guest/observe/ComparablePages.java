@@ -18,10 +18,10 @@ import java.util.stream.Stream;
  * @param visible what a process can read, by process and page
  * @param internal what only the plugin can read, by call, process and address. A kernel that was not at rest has no entry.
  */
-public record PageFacts(Map<String, Set<String>> visible, Map<String, Set<String>> internal) {
+public record ComparablePages(Map<String, Set<String>> visible, Map<String, Set<String>> internal) {
     /** Reads the {@code observe} calls of a program after call number {@code after}. */
-    public static PageFacts of(Program program, Trace trace, int after) {
-        PageFacts facts = new PageFacts(new TreeMap<>(), new TreeMap<>());
+    public static ComparablePages of(Program program, Trace trace, int after) {
+        ComparablePages facts = new ComparablePages(new TreeMap<>(), new TreeMap<>());
         for (int number = after + 1; number <= program.calls().size(); number++) {
             for (PageState page : PageState.of(program, trace, number)) {
                 facts.visible.put(page.mm() + " " + page.page(), page.lastingFacts());
@@ -65,12 +65,12 @@ public record PageFacts(Map<String, Set<String>> visible, Map<String, Set<String
     }
 
     /** These facts without those that only the plugin can read. */
-    public PageFacts visibleOnly() {
-        return new PageFacts(visible, Map.of());
+    public ComparablePages visibleOnly() {
+        return new ComparablePages(visible, Map.of());
     }
 
     /** The facts that a page has only here, each after a {@code +}, and only on the base, each after a {@code -}. */
-    public SortedSet<String> differencesFrom(PageFacts base) {
+    public SortedSet<String> differencesFrom(ComparablePages base) {
         SortedSet<String> differences = new TreeSet<>();
         addDifferences(visible, base.visible, differences);
         addDifferences(internal, base.internal, differences);

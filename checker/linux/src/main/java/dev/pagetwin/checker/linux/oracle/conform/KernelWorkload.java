@@ -25,7 +25,8 @@ import java.util.stream.Stream;
  * @param everyPolicy whether the model may make any choice of policy. If not, it makes those of a litmus test
  * @param recorded whether CI runs the workload, and its arrows are recorded
  */
-public record Workload(String name, Program start, List<Call> calls, int depth, boolean everyPolicy, boolean recorded) {
+public record KernelWorkload(
+        String name, Program start, List<Call> calls, int depth, boolean everyPolicy, boolean recorded) {
     /** The order of a contpte block. A larger folio has two pages in the model. */
     private static final int CONT_ORDER = 4;
 
@@ -33,19 +34,19 @@ public record Workload(String name, Program start, List<Call> calls, int depth, 
     private static final int FEW_PAGES = 4;
 
     /** The workloads of {@code workloads.txt}, in its order. */
-    public static List<Workload> standard() {
-        return Section.read(Workload.class, "workloads.txt").stream()
-                .map(Workload::parse)
+    public static List<KernelWorkload> standard() {
+        return Section.read(KernelWorkload.class, "workloads.txt").stream()
+                .map(KernelWorkload::parse)
                 .toList();
     }
 
-    private static Workload parse(Section section) {
+    private static KernelWorkload parse(Section section) {
         Program start = Program.parse(String.join(";", section.values("start")));
         String[] calls = String.join(";", section.values("calls")).split(";");
         int depth = Integer.parseInt(section.values("depth").get(0));
         boolean everyPolicy = !section.values("policy").contains("usual");
         boolean recorded = !section.values("runs").contains("nightly");
-        return new Workload(
+        return new KernelWorkload(
                 section.heading(), start, Stream.of(calls).map(Call::parse).toList(), depth, everyPolicy, recorded);
     }
 
