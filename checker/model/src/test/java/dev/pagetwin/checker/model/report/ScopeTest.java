@@ -30,6 +30,12 @@ class ScopeTest {
     }
 
     @Test
+    void whatNeedsReviewIsShownBeforeAnyGap() {
+        assertThat(withGaps(9).add(Heading.REVIEW, List.of("a hook")).linesAbove("fine", 1, "--verbose"))
+                .startsWith("tested      a design", "review      a hook", "not tested  gap 0");
+    }
+
+    @Test
     void aNoteGivesWayToAGap() {
         assertThat(withGaps(6)
                         .add(Heading.NOTE, List.of("first note", "second note"))
