@@ -87,7 +87,7 @@
     <lint>-Xlint:all,-processing,-options</lint>
 
     <!-- The JUnit tags that only a profile runs. CONTRIBUTING.md says what each needs. -->
-    <excludedGroups>slow,nightly,qemu,tree,browser</excludedGroups>
+    <excludedGroups>slow,tools,nightly,qemu,tree,browser</excludedGroups>
     <!-- The default tests end before the optimising compiler pays. Long searches need it, with the options of checker/pagetwin. -->
     <test.jit>-XX:TieredStopAtLevel=1</test.jit>
     <test.jit.long>-XX:MaxInlineSize=20 -XX:FreqInlineSize=60 -XX:InlineSmallCode=500 -XX:MaxInlineLevel=6
@@ -591,7 +591,7 @@
       </properties>
     </profile>
     <profile>
-      <!-- A class that -Dtest names runs its slow tests too. -->
+      <!-- A class that -Dtest names runs its slow tests too, and those that call host tools. -->
       <id>named-tests</id>
       <activation>
         <property>
