@@ -43,7 +43,7 @@ final class CauseSearch {
             return call.name() + "()";
         }
 
-        boolean hasWritten() {
+        boolean hasChangedState() {
             return !call.changes().isEmpty() || call.services().stream().anyMatch(CauseSearch::isWrite);
         }
     }
@@ -88,8 +88,8 @@ final class CauseSearch {
                 .or(this::lastWriteOfSavedTags)
                 .or(this::hookOfFailingStep)
                 .or(this::lastHookThatWrote)
-                .orElseGet(
-                        () -> guess(FailureAdvice.fileOf(design), "none of whose hooks wrote anything", hooks.size()));
+                .orElseGet(() ->
+                        guess(FailureAdvice.fileOf(design), "none of whose hooks changed anything", hooks.size()));
     }
 
     private Optional<SourceToOpen> thrown() {
@@ -255,24 +255,31 @@ final class CauseSearch {
                         wrongObjects.stream().anyMatch(id -> id.substring(1).equals(number.group())));
     }
 
-    /** Wrong saved tags go unnoticed while the page is in memory, so they may have been saved in an earlier step. */
+    /**
+     * Wrong saved tags go unnoticed while the page is in memory, so they may have been saved in an earlier step. If the hook that saved
+     * them ran again for the slot and changed nothing, they are more likely stale than wrongly saved.
+     */
     private Optional<SourceToOpen> lastWriteOfSavedTags() {
         if (failure.differences().stream()
                 .noneMatch(difference -> difference.path().startsWith("slot "))) {
             return Optional.empty();
         }
-        Hook given = null;
+        List<Hook> givenTheSlot = new ArrayList<>();
         for (Hook hook : hooks) {
             boolean hasSlot = isAboutWrongObject(hook.call);
             Optional<SourceToOpen> write = likeliestWrite(hook, change -> hasSlot || hasNumberOfWrongObject(change));
             if (write.isPresent()) {
-                return write;
+                return givenTheSlot.stream()
+                        .filter(later -> later.name().equals(hook.name()))
+                        .findFirst()
+                        .map(this::guessAt)
+                        .or(() -> write);
             }
-            if (given == null && hasSlot && hook.call.byUser()) {
-                given = hook;
+            if (hasSlot && hook.call.byUser()) {
+                givenTheSlot.add(hook);
             }
         }
-        return Optional.ofNullable(given).map(this::guessAt);
+        return givenTheSlot.stream().findFirst().map(this::guessAt);
     }
 
     /** A hook that was given the wrong object, and should perhaps have written it. */
@@ -288,8 +295,8 @@ final class CauseSearch {
     }
 
     private SourceToOpen guessAt(Hook hook) {
-        String evidence =
-                hook.name() + ", which runs in step " + hook.step + (hook.hasWritten() ? "" : " and writes nothing");
+        String evidence = hook.name() + ", which runs in step " + hook.step
+                + (hook.hasChangedState() ? "" : " and changes nothing");
         return guess(
                 hook.call.place(),
                 evidence,
@@ -298,11 +305,11 @@ final class CauseSearch {
 
     private Optional<SourceToOpen> lastHookThatWrote() {
         return hooks.stream()
-                .filter(hook -> hook.call.byUser() && hook.hasWritten())
+                .filter(hook -> hook.call.byUser() && hook.hasChangedState())
                 .findFirst()
                 .map(hook -> guess(
                         hook.call.place(),
-                        hook.name() + ", the last hook that wrote anything, in step " + hook.step,
+                        hook.name() + ", the last hook that changed anything, in step " + hook.step,
                         hooks.indexOf(hook)));
     }
 
@@ -335,7 +342,7 @@ final class CauseSearch {
     }
 
     /**
-     * The hooks among the last so many that wrote nothing, and then those that the design lacks. Most hooks are optional, so a missing
+     * The hooks among the last so many that changed nothing, and then those that the design lacks. Most hooks are optional, so a missing
      * one counts only for a leak, or if the design has no part in the failing step.
      *
      * @param field the field that has leaked or is wrong, or empty. A hook of the failing step that changed only others counts too
@@ -350,10 +357,10 @@ final class CauseSearch {
             if (mayLackHook && hook.call.isMissing() && hook.call.returnsNothing()) {
                 missing.put(hook.name(), hook.name() + ", which is called " + when + " and not implemented");
             } else if (hook.call.byUser()
-                    && !hook.hasWritten()
+                    && !hook.hasChangedState()
                     && !isPteRead(hook)
                     && !hook.call.place().equals(besidesPlace)) {
-                idle.put(hook.name(), hook.call.place() + ", " + hook.name() + ", which wrote nothing " + when);
+                idle.put(hook.name(), hook.call.place() + ", " + hook.name() + ", which changed nothing " + when);
             } else if (hook.call.byUser() && hook.step >= failure.step() && changesOnlyOthers(hook, field)) {
                 idle.put(
                         hook.name(),
@@ -373,7 +380,7 @@ final class CauseSearch {
     }
 
     private static boolean isPteRead(Hook hook) {
-        return hook.call.name().equals("get") && !hook.hasWritten();
+        return hook.call.name().equals("get") && !hook.hasChangedState();
     }
 
     private List<Hook> ofFailingStep() {

@@ -11,7 +11,7 @@ import java.util.List;
  * @param place the file, and its line if one is known, such as {@code BySlot.java:21}
  * @param evidence why that place was chosen, as a clause that follows it
  * @param isGuess whether the trace shows nothing that this place did to the failing object
- * @param idleHooks the hooks that ran after that place and wrote nothing, or that the design lacks. The bug may be in one of these
+ * @param idleHooks the hooks that ran after that place and changed nothing, or that the design lacks. The bug may be in one of these
  */
 public record SourceToOpen(String place, String evidence, boolean isGuess, List<String> idleHooks) {
     /** Follows the evidence in the recording of a failure. */

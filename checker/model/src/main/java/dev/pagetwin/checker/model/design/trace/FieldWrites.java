@@ -68,7 +68,10 @@ public final class FieldWrites {
         }
     }
 
-    /** A line counts if it stores to the field, or if it loads the field and then stores to an array or changes a collection. */
+    /**
+     * A line counts if it stores to the field, or if it loads the field and then stores to an array or changes a collection. A constructor
+     * does not count, since its object is not yet a part of the design.
+     */
     private void scan(Class<?> type, ClassNode code, MethodNode method) {
         String place = "";
         boolean hasLoadedField = false;
@@ -84,7 +87,7 @@ public final class FieldWrites {
                 }
             } else if (hasLoadedField && opcode >= Opcodes.IASTORE && opcode <= Opcodes.SASTORE) {
                 writes.add(new Write(place, /* removes= */ false));
-            } else if (instruction instanceof MethodInsnNode call) {
+            } else if (instruction instanceof MethodInsnNode call && !call.name.equals("<init>")) {
                 Class<?> callee = usersClass(call.owner);
                 boolean removes = REMOVES.matcher(call.name).matches();
                 if (callee != null) {
