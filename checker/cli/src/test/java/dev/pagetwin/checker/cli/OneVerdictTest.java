@@ -212,7 +212,7 @@ class OneVerdictTest {
         CliRun replay = CliRun.of("replay", temp);
         assertThat(replay.code()).isEqualTo(ExitCode.BAD_INPUT);
         assertThat(replay.err()).hasLineCount(1).contains("the design by-address is not built in", "--design");
-        assertThat(replay.out()).doesNotContain("FAIL");
+        assertThat(replay.out()).isEmpty();
     }
 
     /** A class with the name of a built-in design. */

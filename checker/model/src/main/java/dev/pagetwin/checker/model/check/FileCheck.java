@@ -23,7 +23,7 @@ public record FileCheck(@Nullable Design selected, Compare compare, RunContext c
     /**
      * Runs every file, even if some cannot be read.
      *
-     * @throws BadInput if the only file has steps that cannot be run
+     * @throws BadInput if the only file cannot be run
      */
     public RunResult run(List<Path> files) {
         return Watchdog.watch(() -> runEach(files));
@@ -45,6 +45,9 @@ public record FileCheck(@Nullable Design selected, Compare compare, RunContext c
                             : replays.replay(file));
         }
         replays.showDesignOutput();
+        if (files.size() == 1 && !replays.unreadable().isEmpty()) {
+            throw new BadInput(replays.unreadable());
+        }
         replays.unreadable().forEach(context.errors());
         boolean failed = tests.stream().anyMatch(TestResult::isNewFailure);
         if (!failed) {
