@@ -197,7 +197,7 @@ record FaultPlans(MmId mm, Va va, boolean write, FolioSizes sizes, Plan outOfMem
     /** Makes the page exclusive without making it writable, if it is mapped and shared. */
     Plan unshare() {
         Plan copy = Allocation.page(page -> new Unshare.Copy(mm, va, page, /* busy= */ false), outOfMemory);
-        Plan map = first(sequence(take(new Cow.Map(mm)), byRelease(dirty(mm, List.of(va)), DONE)), DONE);
+        Plan map = first(sequence(take(new Cow.Map(mm)), dirty(mm, List.of(va))), DONE);
         Plan notReused = when(this::isSoleOwnerOfLargeFolio, byRelease(DONE, meets(PlanLimit.LARGE_FOLIO_UNSHARE)));
         return first(take(new Unshare.Reuse(mm, va)), sequence(notReused, copy, map), DONE);
     }
