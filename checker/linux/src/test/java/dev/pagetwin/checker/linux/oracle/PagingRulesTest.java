@@ -108,8 +108,11 @@ class PagingRulesTest {
                 }
             }
         }
+        // The list serves a whole stable series, so it keeps a bug that the latest release has fixed.
         assertThat(broken)
-                .containsExactlyInAnyOrderElementsOf(
+                .isNotEmpty()
+                .doesNotHaveDuplicates()
+                .isSubsetOf(
                         known.stream().filter(line -> line.contains("page not")).toList());
     }
 }

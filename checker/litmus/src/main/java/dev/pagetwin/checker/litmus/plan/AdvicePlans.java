@@ -4,6 +4,7 @@ import static dev.pagetwin.checker.litmus.plan.Plans.DONE;
 import static dev.pagetwin.checker.litmus.plan.Plans.NEVER;
 import static dev.pagetwin.checker.litmus.plan.Plans.attempt;
 import static dev.pagetwin.checker.litmus.plan.Plans.byRelease;
+import static dev.pagetwin.checker.litmus.plan.Plans.either;
 import static dev.pagetwin.checker.litmus.plan.Plans.first;
 import static dev.pagetwin.checker.litmus.plan.Plans.forEach;
 import static dev.pagetwin.checker.litmus.plan.Plans.given;
@@ -85,8 +86,9 @@ final class AdvicePlans {
                 return NEVER;
             }
             Plan free = take(new Batch.Free(at.mm(), va));
-            // Linux 7.3 passes over every PMD mapping of a shared folio.
-            return m.mm(at.mm()).pmdMapped(va) && Rmap.of(m, pte.page()).isShared(m) ? byRelease(free, DONE) : free;
+            // Linux 7.3.8 passes over every PMD mapping of a shared folio, and 7.3.11 no longer does.
+            Plan freeShared = byRelease(free, either(free, DONE));
+            return m.mm(at.mm()).pmdMapped(va) && Rmap.of(m, pte.page()).isShared(m) ? freeShared : free;
         });
     }
 

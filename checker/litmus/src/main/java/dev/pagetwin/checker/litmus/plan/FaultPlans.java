@@ -5,6 +5,7 @@ import static dev.pagetwin.checker.litmus.plan.Plans.NEVER;
 import static dev.pagetwin.checker.litmus.plan.Plans.WAIT;
 import static dev.pagetwin.checker.litmus.plan.Plans.attempt;
 import static dev.pagetwin.checker.litmus.plan.Plans.byRelease;
+import static dev.pagetwin.checker.litmus.plan.Plans.either;
 import static dev.pagetwin.checker.litmus.plan.Plans.first;
 import static dev.pagetwin.checker.litmus.plan.Plans.forEach;
 import static dev.pagetwin.checker.litmus.plan.Plans.given;
@@ -197,7 +198,9 @@ record FaultPlans(MmId mm, Va va, boolean write, FolioSizes sizes, Plan outOfMem
     /** Makes the page exclusive without making it writable, if it is mapped and shared. */
     Plan unshare() {
         Plan copy = Allocation.page(page -> new Unshare.Copy(mm, va, page, /* busy= */ false), outOfMemory);
-        Plan map = first(sequence(take(new Cow.Map(mm)), dirty(mm, List.of(va))), DONE);
+        Plan dirtyPte = dirty(mm, List.of(va));
+        // Linux 7.3 maps the copy with a dirty PTE only since 7.3.9.
+        Plan map = first(sequence(take(new Cow.Map(mm)), byRelease(dirtyPte, either(dirtyPte, DONE))), DONE);
         Plan notReused = when(this::isSoleOwnerOfLargeFolio, byRelease(DONE, meets(PlanLimit.LARGE_FOLIO_UNSHARE)));
         return first(take(new Unshare.Reuse(mm, va)), sequence(notReused, copy, map), DONE);
     }

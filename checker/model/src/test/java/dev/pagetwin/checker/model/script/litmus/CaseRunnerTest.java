@@ -62,7 +62,7 @@ class CaseRunnerTest {
             TAGGED; fork child=B; store mm=B; a: observe | dirty | no
             TAGGED; fork child=B; madvise.free; a: observe mm=B | swapbacked | no
             TAGGED; fork child=B; madvise.free; exit; madvise.pageout mm=B; a: load mm=B | data | 1
-            TAGGED; fork child=B; vm.read; a: observe | sw-dirty | yes
+            TAGGED; fork child=B; vm.read; a: observe | sw-dirty | yes no
             setup order=2; mmap len=4; store len=4 data=1; madvise.free len=4; store va=1 data=2; madvise.dontneed va=1; madvise.pageout len=4; a: load | data | 0
             setup order=2; mmap len=4; store len=4; madvise.free len=4; store va=1; fork child=B; a: observe mm=B len=4 | sw-dirty | no,yes,no,no
             BLOCK; madvise.pageout len=16; store; a: observe len=16 | sw-dirty | yes
