@@ -21,6 +21,9 @@ import org.junit.jupiter.params.provider.ValueSource;
 class PagingRulesTest {
     private static final String SWAPPED = "mmap len=2; store len=2 data=1; RECLAIM; ";
 
+    /** The list of known bugs serves a whole stable series, so it keeps this one. The test boots the latest release. */
+    private static final String FIXED_IN_7_3_11 = "unmapped page not reclaimed with reclaim, zswap";
+
     private static Program program(String text) {
         String withSetup = text.startsWith("setup") ? text : "setup; " + text;
         return Program.parse(withSetup
@@ -108,11 +111,10 @@ class PagingRulesTest {
                 }
             }
         }
-        // The list serves a whole stable series, so it keeps a bug that the latest release has fixed.
-        assertThat(broken)
-                .isNotEmpty()
-                .doesNotHaveDuplicates()
-                .isSubsetOf(
-                        known.stream().filter(line -> line.contains("page not")).toList());
+        List<String> expected = known.stream()
+                .filter(line -> line.contains("page not"))
+                .filter(line -> !line.equals(FIXED_IN_7_3_11))
+                .toList();
+        assertThat(broken).containsExactlyInAnyOrderElementsOf(expected);
     }
 }
