@@ -9,9 +9,12 @@ import dev.pagetwin.checker.model.design.Designs;
 import dev.pagetwin.checker.model.explore.engine.Options;
 import dev.pagetwin.checker.model.explore.engine.SearchResult;
 import dev.pagetwin.checker.model.twin.Design;
+import dev.pagetwin.spec.preset.Features;
 import dev.pagetwin.spec.preset.Preset;
 import dev.pagetwin.spec.preset.Presets;
 import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -87,6 +90,21 @@ class CountsTest {
                         .map(preset -> preset.name() + " " + Printer.bounds(preset.bounds()))
                         .toList());
         assertThat(rows).map(TableRow::result).containsOnly("exhausted");
+    }
+
+    @Test
+    void theManualCountsThePresets() throws IOException {
+        Path root = Path.of(System.getProperty("pagetwin.root"));
+        int all = Presets.exhaustible().size();
+        assertThat(Files.readString(root.resolve("README.md"))).contains("The " + all + " searches");
+        String page = Files.readString(root.resolve("checker/docs/model-checking.md"));
+        assertThat(page)
+                .contains(all + " small machines")
+                .contains("each of the other " + Features.incompatiblePairs().size() + " |");
+        for (String family : List.of("pairs", "triples", "tiny")) {
+            assertThat(page)
+                    .contains("| `" + family + "` | " + Presets.members(family).size() + " |");
+        }
     }
 
     @ParameterizedTest
