@@ -95,11 +95,11 @@ class CountsTest {
     @Test
     void theManualCountsThePresets() throws IOException {
         Path root = Path.of(System.getProperty("pagetwin.root"));
-        int all = Presets.exhaustible().size();
-        assertThat(Files.readString(root.resolve("README.md"))).contains("The " + all + " searches");
+        int searches = Presets.exhaustible().size();
+        assertThat(Files.readString(root.resolve("README.md"))).contains("The " + searches + " searches");
         String page = Files.readString(root.resolve("checker/docs/model-checking.md"));
         assertThat(page)
-                .contains(all + " small machines")
+                .contains(searches + " small machines")
                 .contains("each of the other " + Features.incompatiblePairs().size() + " |");
         for (String family : List.of("pairs", "triples", "tiny")) {
             assertThat(page)
