@@ -134,7 +134,7 @@ public record TaggedSwap(
      * page's own tags may be newer: swap in, STG, unmap, then fault again before any writeback.
      */
     public void swapIn(Address address, Pfn page) {
-        require(required(ptes.get(address)).equals(new SwapEntry(slotOf(page))));
+        require(ptes.get(address) instanceof SwapEntry entry && entry.slot().equals(slotOf(page)));
         if (tagOf(page) == UNTAGGED && tagStore.containsKey(slotOf(page))) {
             pages.put(page, required(tagStore.get(slotOf(page)))); // restore: arch_swap_restore
         }
