@@ -18,6 +18,7 @@ import dev.pagetwin.spec.state.Call.Forking;
 import dev.pagetwin.spec.state.Call.Moving;
 import dev.pagetwin.spec.state.Mm;
 import dev.pagetwin.spec.state.MmId;
+import dev.pagetwin.spec.state.Offset;
 import dev.pagetwin.spec.state.PinnedPage;
 import dev.pagetwin.spec.state.Va;
 import java.util.ArrayList;
@@ -121,10 +122,19 @@ final class Linearization {
                 .with(Arg.GRANULES, op.granules().end(granules) - first);
     }
 
-    /** The write must show at the pinned address or, after mremap or munmap, wherever the owner maps the page. */
+    /**
+     * A write to a shmem page is a write to the file: every mapping shows it, also one without a PTE. A write to a private
+     * page must show at the pinned address or, after mremap or munmap, wherever the owner maps the page.
+     */
     private static List<Call> dma(Dma op, Machine m) {
         Mm mm = m.mm(op.mm());
         PinnedPage pin = mm.pins().at(op.va());
+        Offset offset = m.file().offsetOf(pin.page());
+        if (offset != null) {
+            return List.of(call(CallType.FILE_WRITE, op.mm(), op.va())
+                    .with(Arg.OFF, offset.index())
+                    .with(Arg.DATA, op.data()));
+        }
         return m.bounds().vaIds().stream()
                 .filter(va -> pin.placed() ? va.equals(op.va()) : pin.page().equals(mm.page(va)))
                 .flatMap(va -> write(m, call(CallType.DMA, op.mm(), va).with(Arg.DATA, op.data())).stream())

@@ -83,6 +83,7 @@ class RefinementTest {
         "mremap+thp, MREMAP",
         "fork+shmem, FORK",
         "adi+pin, STORE",
+        "shmem+pin, FILE_WRITE",
         "tag-storage+mprotect+ptrace, PTRACE_PEEK"
     })
     @Tag("slow")
@@ -93,7 +94,11 @@ class RefinementTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"tiny-swap, stg, read tag 0", "mprotect+adi, mprotect, expected Vma", "swap+fork, fork, one level only"
+    @CsvSource({
+        "tiny-swap, stg, read tag 0",
+        "mprotect+adi, mprotect, expected Vma",
+        "swap+fork, fork, one level only",
+        "shmem+pin, dma, read data 0"
     })
     void aStepWithoutEffectIsFound(String preset, String kind, String message) {
         assertFound(preset, kind, (op, m) -> Outcome.ok(m), message);
