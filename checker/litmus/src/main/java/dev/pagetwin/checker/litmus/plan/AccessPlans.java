@@ -216,11 +216,12 @@ record AccessPlans(Call call, Span at, FolioSizes sizes) {
     }
 
     Plan softOffline() {
+        Plan onSmallZeroPage = byRelease(returns("EIO"), returns("ENOTRECOVERABLE"));
+        // The huge zero page gives EIO on both releases, and the model does not tell it from the small one.
+        Plan onZeroPage = sizes.pmd() ? either(onSmallZeroPage, returns("EIO")) : onSmallZeroPage;
         Plan offline = given(m -> {
             Pfn page = m.mm(at.mm()).page(at.va());
-            return page == null
-                    ? byRelease(returns("EIO"), returns("ENOTRECOVERABLE"))
-                    : MigrationPlans.softOffline(page);
+            return page == null ? onZeroPage : MigrationPlans.softOffline(page);
         });
         // The fault marks a cached page accessed. If it was referenced before, it then waits in a batch to be
         // activated, and cannot move.

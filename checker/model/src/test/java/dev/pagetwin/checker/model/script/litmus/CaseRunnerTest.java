@@ -186,6 +186,17 @@ class CaseRunnerTest {
         assertThat(run(lines).skipReason()).contains(name);
     }
 
+    @ParameterizedTest
+    @CsvSource({"order=0, 6.12", "order=9, ''"})
+    void softOfflineReturnsEioOnBothReleasesOnlyForTheHugeZeroPage(String order, String onlyRelease) {
+        CaseResult result = run("setup " + order + "; mmap len=512; soft-offline");
+
+        assertThat(result.outcomes().entrySet())
+                .filteredOn(outcome -> outcome.getKey().toString().contains("EIO"))
+                .map(outcome -> outcome.getValue().release())
+                .containsExactly(onlyRelease);
+    }
+
     @Test
     void mremapFailsAtEachPteAndRollsBack() {
         CaseResult result = run("mmap len=3; store len=3 data=1; mremap len=3 to=4 fail-nth=*; read va=4 len=3");
