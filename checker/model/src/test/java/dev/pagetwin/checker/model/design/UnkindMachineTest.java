@@ -31,9 +31,6 @@ class UnkindMachineTest {
     /** The runs after which a default check has done each stress run and each exhaustive run. */
     private static final int FIRST_LAP = 1_000;
 
-    /** A failure of more steps than this takes many rounds of a stress run. */
-    private static final int LONG_FAILURE = 600;
-
     private static Design design(String name) throws Exception {
         return UserDesign.load(
                 "outside.UnkindDesigns$" + name,
@@ -125,29 +122,23 @@ class UnkindMachineTest {
         }
     }
 
-    /** Shrinking ends at a local minimum, which depends on the run. So only the median has to be short. */
-    @Test
+    /** Shrinking ends at a local minimum, which depends on the run. So each seed is held to its own length. */
+    @ParameterizedTest
+    @CsvSource({"1, 58", "2, 31", "3, 34"})
     @Tag("nightly")
-    void aFailureOfManyRoundsShrinksToAFewSteps() throws Exception {
+    void aFailureOfManyRoundsShrinksToAFewSteps(long seed, int mostSteps) throws Exception {
         Design design = design("TrustsEvictedBlocks");
-        List<Integer> lengths = IntStream.rangeClosed(1, 3)
-                .mapToObj(seed -> longFailure(design, seed))
-                .map(found -> new Hunt(0, Stop.NEVER).design(design, Compare.REFINEMENT, found))
-                .map(shrunk -> shrunk.steps().size())
-                .sorted()
-                .toList();
-
-        assertThat(lengths).allMatch(length -> length < LONG_FAILURE / 10);
-        assertThat(lengths.get(1)).as("median of %s", lengths).isLessThan(50);
-    }
-
-    private static RandomSearch.Found longFailure(Design design, long seed) {
-        return runs(design, List.of(), seed)
+        RandomSearch.Found found = runs(design, List.of(), seed)
                 .filter(run -> run.origin() == PlannedRun.Origin.STRESS)
                 .map(PlannedRun::execute)
-                .filter(failure -> failure != null && failure.ops().size() > LONG_FAILURE)
+                .filter(failure -> failure != null && failure.ops().size() > 600)
                 .findFirst()
                 .orElseThrow();
+
+        assertThat(new Hunt(0, Stop.NEVER)
+                        .design(design, Compare.REFINEMENT, found)
+                        .steps())
+                .hasSizeLessThanOrEqualTo(mostSteps);
     }
 
     @Test

@@ -188,7 +188,7 @@ class CaseRunnerTest {
 
     @ParameterizedTest
     @CsvSource({"order=0, 6.12", "order=9, ''"})
-    void softOfflineReturnsEioOnBothReleasesOnlyForTheHugeZeroPage(String order, String onlyRelease) {
+    void softOfflineOfAZeroPageMayReturnEioOnBothReleasesOnlyWithPmds(String order, String onlyRelease) {
         CaseResult result = run("setup " + order + "; mmap len=512; soft-offline");
 
         assertThat(result.outcomes().entrySet())
