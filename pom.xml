@@ -5,7 +5,7 @@
 
   <groupId>dev.pagetwin</groupId>
   <artifactId>pagetwin</artifactId>
-  <version>3.0.0</version>
+  <version>4.0.0</version>
   <packaging>pom</packaging>
 
   <name>pagetwin</name>
@@ -121,27 +121,12 @@
       </dependency>
       <dependency>
         <groupId>dev.pagetwin</groupId>
-        <artifactId>pagetwin-litmus</artifactId>
-        <version>${project.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>dev.pagetwin</groupId>
         <artifactId>pagetwin-model</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
         <groupId>dev.pagetwin</groupId>
         <artifactId>pagetwin-jqwik</artifactId>
-        <version>${project.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>dev.pagetwin</groupId>
-        <artifactId>pagetwin-csource</artifactId>
-        <version>${project.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>dev.pagetwin</groupId>
-        <artifactId>pagetwin-linux</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
@@ -169,12 +154,6 @@
       <dependency>
         <groupId>dev.pagetwin</groupId>
         <artifactId>pagetwin-jqwik</artifactId>
-        <version>${project.version}</version>
-        <type>test-jar</type>
-      </dependency>
-      <dependency>
-        <groupId>dev.pagetwin</groupId>
-        <artifactId>pagetwin-linux</artifactId>
         <version>${project.version}</version>
         <type>test-jar</type>
       </dependency>

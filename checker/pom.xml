@@ -6,7 +6,7 @@
   <parent>
     <groupId>dev.pagetwin</groupId>
     <artifactId>pagetwin</artifactId>
-    <version>3.0.0</version>
+    <version>4.0.0</version>
   </parent>
 
   <artifactId>pagetwin-checker</artifactId>
@@ -16,11 +16,8 @@
 
   <modules>
     <module>common</module>
-    <module>litmus</module>
     <module>model</module>
     <module>jqwik</module>
-    <module>csource</module>
-    <module>linux</module>
     <module>reviews</module>
     <module>cli</module>
     <module>bench</module>
@@ -144,6 +141,18 @@
   </build>
 
   <profiles>
+    <profile>
+      <!-- The second program. The first builds and passes without its directory. -->
+      <id>linux</id>
+      <activation>
+        <file>
+          <exists>${basedir}/linux/pom.xml</exists>
+        </file>
+      </activation>
+      <modules>
+        <module>linux</module>
+      </modules>
+    </profile>
     <profile>
       <!-- Adds the cluster engine, which needs a large download: mvn -B verify -Pspark -->
       <id>spark</id>

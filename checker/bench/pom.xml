@@ -6,7 +6,7 @@
   <parent>
     <groupId>dev.pagetwin</groupId>
     <artifactId>pagetwin-checker</artifactId>
-    <version>3.0.0</version>
+    <version>4.0.0</version>
   </parent>
 
   <artifactId>pagetwin-bench</artifactId>
@@ -37,10 +37,6 @@
     <dependency>
       <groupId>dev.pagetwin</groupId>
       <artifactId>pagetwin-jqwik</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>dev.pagetwin</groupId>
-      <artifactId>pagetwin-linux</artifactId>
     </dependency>
     <dependency>
       <groupId>net.jqwik</groupId>

@@ -6,7 +6,7 @@
   <parent>
     <groupId>dev.pagetwin</groupId>
     <artifactId>pagetwin-checker</artifactId>
-    <version>3.0.0</version>
+    <version>4.0.0</version>
   </parent>
 
   <artifactId>pagetwin-cli</artifactId>
@@ -28,23 +28,11 @@
     </dependency>
     <dependency>
       <groupId>dev.pagetwin</groupId>
-      <artifactId>pagetwin-litmus</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>dev.pagetwin</groupId>
       <artifactId>pagetwin-model</artifactId>
     </dependency>
     <dependency>
       <groupId>dev.pagetwin</groupId>
-      <artifactId>pagetwin-csource</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>dev.pagetwin</groupId>
       <artifactId>pagetwin-reviews</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>dev.pagetwin</groupId>
-      <artifactId>pagetwin-linux</artifactId>
     </dependency>
     <dependency>
       <groupId>info.picocli</groupId>
@@ -112,12 +100,6 @@
     <dependency>
       <groupId>dev.pagetwin</groupId>
       <artifactId>pagetwin-jqwik</artifactId>
-      <type>test-jar</type>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>dev.pagetwin</groupId>
-      <artifactId>pagetwin-linux</artifactId>
       <type>test-jar</type>
       <scope>test</scope>
     </dependency>

@@ -6,7 +6,7 @@
   <parent>
     <groupId>dev.pagetwin</groupId>
     <artifactId>pagetwin-checker</artifactId>
-    <version>3.0.0</version>
+    <version>4.0.0</version>
   </parent>
 
   <artifactId>pagetwin-jqwik</artifactId>
@@ -31,10 +31,6 @@
     <dependency>
       <groupId>dev.pagetwin</groupId>
       <artifactId>pagetwin-common</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>dev.pagetwin</groupId>
-      <artifactId>pagetwin-litmus</artifactId>
     </dependency>
     <dependency>
       <groupId>dev.pagetwin</groupId>
@@ -83,7 +79,6 @@
               <rules>
                 <bannedDependencies>
                   <excludes>
-                    <exclude>dev.pagetwin:pagetwin-linux</exclude>
                     <exclude>run.endive</exclude>
                     <exclude>info.picocli</exclude>
                     <exclude>org.apache.james</exclude>
@@ -124,7 +119,6 @@
                 <publish id="pagetwin-impl" from="../../impl"/>
                 <publish id="pagetwin-checker" from=".."/>
                 <publish id="pagetwin-common" from="../common"/>
-                <publish id="pagetwin-litmus" from="../litmus"/>
                 <publish id="pagetwin-model" from="../model"/>
                 <publish id="pagetwin-jqwik" from="."/>
                 <checksum algorithm="SHA-1" fileext=".sha1">

@@ -6,7 +6,7 @@
   <parent>
     <groupId>dev.pagetwin</groupId>
     <artifactId>pagetwin-checker</artifactId>
-    <version>3.0.0</version>
+    <version>4.0.0</version>
   </parent>
 
   <artifactId>pagetwin-model</artifactId>
@@ -31,10 +31,6 @@
     <dependency>
       <groupId>dev.pagetwin</groupId>
       <artifactId>pagetwin-common</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>dev.pagetwin</groupId>
-      <artifactId>pagetwin-litmus</artifactId>
     </dependency>
     <dependency>
       <groupId>com.google.code.gson</groupId>
@@ -98,8 +94,6 @@
         <directory>${project.basedir}/../../counterexamples</directory>
         <includes>
           <include>**/*.cex</include>
-          <include>**/*.litmus</include>
-          <include>known/*.txt</include>
         </includes>
         <targetPath>counterexamples</targetPath>
       </resource>

@@ -6,7 +6,7 @@
   <parent>
     <groupId>dev.pagetwin</groupId>
     <artifactId>pagetwin-checker</artifactId>
-    <version>3.0.0</version>
+    <version>4.0.0</version>
   </parent>
 
   <!--
@@ -48,12 +48,6 @@
     <dependency>
       <groupId>dev.pagetwin</groupId>
       <artifactId>pagetwin-model</artifactId>
-      <type>test-jar</type>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>dev.pagetwin</groupId>
-      <artifactId>pagetwin-linux</artifactId>
       <type>test-jar</type>
       <scope>test</scope>
     </dependency>

@@ -5,8 +5,8 @@
 
   <parent>
     <groupId>dev.pagetwin</groupId>
-    <artifactId>pagetwin-checker</artifactId>
-    <version>3.0.0</version>
+    <artifactId>pagetwin-linux</artifactId>
+    <version>4.0.0</version>
   </parent>
 
   <artifactId>pagetwin-csource</artifactId>
@@ -33,6 +33,10 @@
     <dependency>
       <groupId>dev.pagetwin</groupId>
       <artifactId>pagetwin-model</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>dev.pagetwin</groupId>
+      <artifactId>pagetwin-linux-common</artifactId>
     </dependency>
     <dependency>
       <groupId>run.endive</groupId>

@@ -5,13 +5,13 @@
 
   <parent>
     <groupId>dev.pagetwin</groupId>
-    <artifactId>pagetwin-checker</artifactId>
-    <version>3.0.0</version>
+    <artifactId>pagetwin-linux</artifactId>
+    <version>4.0.0</version>
   </parent>
 
   <artifactId>pagetwin-litmus</artifactId>
   <name>pagetwin litmus</name>
-  <description>System calls, the operations that each may take, and the litmus language.</description>
+  <description>System calls, the operations that each may take, the litmus language, and its runs on the model.</description>
 
   <properties>
     <module.name>dev.pagetwin.checker.litmus</module.name>
@@ -24,11 +24,25 @@
     </dependency>
     <dependency>
       <groupId>dev.pagetwin</groupId>
+      <artifactId>pagetwin-impl</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>dev.pagetwin</groupId>
       <artifactId>pagetwin-common</artifactId>
     </dependency>
     <dependency>
       <groupId>dev.pagetwin</groupId>
+      <artifactId>pagetwin-model</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>dev.pagetwin</groupId>
       <artifactId>pagetwin-spec</artifactId>
+      <type>test-jar</type>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>dev.pagetwin</groupId>
+      <artifactId>pagetwin-model</artifactId>
       <type>test-jar</type>
       <scope>test</scope>
     </dependency>

@@ -5,12 +5,12 @@
 
   <parent>
     <groupId>dev.pagetwin</groupId>
-    <artifactId>pagetwin-checker</artifactId>
-    <version>3.0.0</version>
+    <artifactId>pagetwin-linux</artifactId>
+    <version>4.0.0</version>
   </parent>
 
-  <artifactId>pagetwin-linux</artifactId>
-  <name>pagetwin linux</name>
+  <artifactId>pagetwin-qemu</artifactId>
+  <name>pagetwin qemu</name>
   <description>Builds whole kernels and patch series, and tests them under QEMU.</description>
 
   <properties>
@@ -40,6 +40,10 @@
       <artifactId>pagetwin-model</artifactId>
     </dependency>
     <dependency>
+      <groupId>dev.pagetwin</groupId>
+      <artifactId>pagetwin-linux-common</artifactId>
+    </dependency>
+    <dependency>
       <groupId>com.google.code.gson</groupId>
       <artifactId>gson</artifactId>
     </dependency>
@@ -56,6 +60,29 @@
   </dependencies>
 
   <build>
+    <resources>
+      <resource>
+        <directory>${project.basedir}/src/main/resources</directory>
+      </resource>
+      <resource>
+        <directory>${project.basedir}/src/main/c</directory>
+      </resource>
+      <resource>
+        <directory>${maven.multiModuleProjectDirectory}</directory>
+        <includes>
+          <include>LICENSE</include>
+        </includes>
+        <targetPath>META-INF</targetPath>
+      </resource>
+      <resource>
+        <!-- LinuxCounterexamples reads them from its own jar when there is no checkout. -->
+        <directory>${project.basedir}/../counterexamples</directory>
+        <excludes>
+          <exclude>*.md</exclude>
+        </excludes>
+        <targetPath>checker/linux/counterexamples</targetPath>
+      </resource>
+    </resources>
     <plugins>
       <plugin>
         <!-- The tests of other modules use the fixtures of this one. -->

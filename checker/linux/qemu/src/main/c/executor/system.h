@@ -703,7 +703,7 @@ static void warm_up(void)
 	}
 }
 
-/* Keep checker/docs/limits.md in step with these settings. */
+/* Keep checker/linux/docs/limits.md in step with these settings. */
 static void prepare_system(void)
 {
 	static const char *const settings[][2] = {

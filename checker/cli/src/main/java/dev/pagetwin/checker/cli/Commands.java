@@ -1,6 +1,10 @@
 package dev.pagetwin.checker.cli;
 
 import dev.pagetwin.checker.cli.options.Pagetwin;
+import dev.pagetwin.checker.linux.cli.ConformCommand;
+import dev.pagetwin.checker.linux.cli.OptionGroups;
+import dev.pagetwin.checker.linux.cli.RunCommand;
+import dev.pagetwin.checker.linux.cli.SetupCommand;
 import java.util.List;
 import picocli.CommandLine;
 

@@ -2,12 +2,15 @@ package dev.pagetwin.checker.cli;
 
 import dev.pagetwin.checker.cli.options.Command;
 import dev.pagetwin.checker.cli.options.Converters;
+import dev.pagetwin.checker.cli.options.DesignOptions;
 import dev.pagetwin.checker.cli.options.EngineOptions;
 import dev.pagetwin.checker.cli.options.Names;
+import dev.pagetwin.checker.cli.options.PresetOptions;
 import dev.pagetwin.checker.cli.options.Reports;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.result.Budget;
 import dev.pagetwin.checker.common.result.Output;
+import dev.pagetwin.checker.linux.cli.TargetOptions;
 import dev.pagetwin.checker.linux.run.ExploreRequest;
 import dev.pagetwin.checker.model.bug.SeededBug;
 import dev.pagetwin.checker.model.check.ExhaustiveCheck;

@@ -1,13 +1,14 @@
 package dev.pagetwin.checker.cli;
 
 import dev.pagetwin.checker.cli.options.Command;
-import dev.pagetwin.checker.cli.options.KernelCacheOptions;
-import dev.pagetwin.checker.cli.options.KernelOptions;
 import dev.pagetwin.checker.cli.options.Names;
 import dev.pagetwin.checker.cli.options.ProgressReporter;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.result.ExitCode;
 import dev.pagetwin.checker.common.stop.Unsupported;
+import dev.pagetwin.checker.linux.cli.KernelCacheOptions;
+import dev.pagetwin.checker.linux.cli.KernelOptions;
+import dev.pagetwin.checker.linux.cli.StateList;
 import dev.pagetwin.checker.linux.guest.vm.GuestException;
 import dev.pagetwin.checker.linux.oracle.Runner;
 import dev.pagetwin.checker.model.design.PresetSelection;

@@ -4,6 +4,7 @@ import dev.pagetwin.checker.cli.options.Command;
 import dev.pagetwin.checker.cli.options.Reports;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.result.Budget;
+import dev.pagetwin.checker.linux.cli.TargetOptions;
 import dev.pagetwin.checker.linux.run.DebugRequest;
 import dev.pagetwin.checker.model.bug.input.CexFiles;
 import dev.pagetwin.checker.model.check.RandomCheck;

@@ -10,6 +10,7 @@ import dev.pagetwin.checker.common.result.Output;
 import dev.pagetwin.checker.common.result.Progress;
 import dev.pagetwin.checker.common.result.RunResult;
 import dev.pagetwin.checker.common.result.Verdict;
+import dev.pagetwin.checker.linux.cli.TargetOptions;
 import dev.pagetwin.checker.linux.run.OpenKernel;
 import dev.pagetwin.checker.linux.run.UserTests;
 import dev.pagetwin.checker.model.cex.Counterexample;

@@ -1,6 +1,7 @@
 package dev.pagetwin.checker.cli;
 
 import dev.pagetwin.checker.cli.options.Command;
+import dev.pagetwin.checker.cli.options.DesignOptions;
 import dev.pagetwin.checker.cli.serve.Opening;
 import dev.pagetwin.checker.cli.serve.StepServer;
 import dev.pagetwin.checker.common.report.Json;

@@ -7,6 +7,7 @@ import dev.pagetwin.checker.common.result.ExitCode;
 import dev.pagetwin.checker.common.result.RunResult;
 import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.common.result.Verdict;
+import dev.pagetwin.checker.linux.cli.TargetOptions;
 import dev.pagetwin.checker.litmus.Litmus;
 import dev.pagetwin.checker.reviews.Answers.Answer;
 import dev.pagetwin.checker.reviews.Concern;

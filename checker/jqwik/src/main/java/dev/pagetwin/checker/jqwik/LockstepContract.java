@@ -2,12 +2,12 @@ package dev.pagetwin.checker.jqwik;
 
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.litmus.Litmus;
-import dev.pagetwin.checker.model.bug.input.LitmusFiles;
+import dev.pagetwin.checker.litmus.LitmusFiles;
 import dev.pagetwin.checker.model.cex.CexException;
 import dev.pagetwin.checker.model.cex.Counterexamples;
 import dev.pagetwin.checker.model.check.ExhaustiveCheck;
 import dev.pagetwin.checker.model.check.FileCheck;
-import dev.pagetwin.checker.model.check.LitmusDesigns;
+import dev.pagetwin.checker.litmus.check.LitmusDesigns;
 import dev.pagetwin.checker.model.check.Rehearsal;
 import dev.pagetwin.checker.model.design.UserDesign;
 import dev.pagetwin.checker.model.random.PlannedRun;

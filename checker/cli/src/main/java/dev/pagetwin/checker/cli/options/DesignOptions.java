@@ -1,6 +1,5 @@
-package dev.pagetwin.checker.cli;
+package dev.pagetwin.checker.cli.options;
 
-import dev.pagetwin.checker.cli.options.Names;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.result.Output;
 import dev.pagetwin.checker.common.stop.Unsupported;
@@ -9,7 +8,7 @@ import dev.pagetwin.checker.csource.wasm.SourceException;
 import dev.pagetwin.checker.linux.series.patch.Series;
 import dev.pagetwin.checker.linux.series.patch.SeriesReader;
 import dev.pagetwin.checker.model.bug.input.DesignName;
-import dev.pagetwin.checker.model.check.LitmusDesigns;
+import dev.pagetwin.checker.litmus.check.LitmusDesigns;
 import dev.pagetwin.checker.model.check.Rehearsal;
 import dev.pagetwin.checker.model.check.Remote;
 import dev.pagetwin.checker.model.design.ClassPath;

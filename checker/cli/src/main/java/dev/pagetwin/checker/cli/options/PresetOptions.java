@@ -1,6 +1,5 @@
-package dev.pagetwin.checker.cli;
+package dev.pagetwin.checker.cli.options;
 
-import dev.pagetwin.checker.cli.options.Names;
 import dev.pagetwin.checker.model.design.PresetSelection;
 import java.util.ArrayList;
 import java.util.List;

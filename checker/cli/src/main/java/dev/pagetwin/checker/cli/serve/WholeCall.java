@@ -11,7 +11,7 @@ import dev.pagetwin.checker.litmus.plan.UsualChoices;
 import dev.pagetwin.checker.litmus.syscall.Arg;
 import dev.pagetwin.checker.litmus.syscall.Call;
 import dev.pagetwin.checker.litmus.syscall.CallType;
-import dev.pagetwin.checker.model.script.CallInProgress;
+import dev.pagetwin.checker.litmus.run.CallInProgress;
 import dev.pagetwin.checker.model.twin.LiveRun;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Machine;

@@ -1,8 +1,8 @@
 package dev.pagetwin.checker.csource;
 
-import dev.pagetwin.checker.common.csyntax.SourceFunction;
-import dev.pagetwin.checker.common.csyntax.Unit;
-import dev.pagetwin.checker.common.csyntax.Unit.Kind;
+import dev.pagetwin.checker.linux.common.csyntax.SourceFunction;
+import dev.pagetwin.checker.linux.common.csyntax.Unit;
+import dev.pagetwin.checker.linux.common.csyntax.Unit.Kind;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;

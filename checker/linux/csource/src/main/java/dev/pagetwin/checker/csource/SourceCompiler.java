@@ -117,7 +117,7 @@ final class SourceCompiler {
                     .filter(Files::isReadable)
                     .findFirst()
                     .orElseThrow(() -> new SourceException(sourceFiles.get(0) + ": needs " + header
-                            + " from its kernel tree; name the tree with --linux"));
+                            + " from its kernel tree; name the tree with --tree"));
             take(from, header, directory, coverage);
         }
     }

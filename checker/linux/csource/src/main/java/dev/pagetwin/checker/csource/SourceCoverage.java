@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.csource;
 
-import dev.pagetwin.checker.common.csyntax.SourceFile;
-import dev.pagetwin.checker.common.csyntax.SourceFunction;
+import dev.pagetwin.checker.linux.common.csyntax.SourceFile;
+import dev.pagetwin.checker.linux.common.csyntax.SourceFunction;
 import dev.pagetwin.checker.common.text.Phrases;
 import java.io.IOException;
 import java.nio.file.Files;

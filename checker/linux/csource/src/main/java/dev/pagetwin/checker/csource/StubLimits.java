@@ -1,6 +1,6 @@
 package dev.pagetwin.checker.csource;
 
-import dev.pagetwin.checker.common.csyntax.Token;
+import dev.pagetwin.checker.linux.common.csyntax.Token;
 import dev.pagetwin.checker.csource.wasm.SourceException;
 import java.util.ArrayList;
 import java.util.List;

@@ -239,7 +239,7 @@ final class CaseBuilder {
     private Call parseCall(List<LitmusWord> words) {
         String name = substituted(words.get(0));
         if (!CALL_NAMES.contains(name)) {
-            throw BadInput.unknown(words.get(0).place(), name, "a call", CALL_NAMES, "list calls");
+            throw BadInput.unknown(words.get(0).place(), name, "a call", CALL_NAMES, "linux list calls");
         }
         StringBuilder text = new StringBuilder(name);
         for (LitmusWord word : words.subList(1, words.size())) {

@@ -1,8 +1,8 @@
-package dev.pagetwin.checker.model.bug.input;
+package dev.pagetwin.checker.litmus;
 
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.text.Phrases;
-import dev.pagetwin.checker.litmus.Litmus;
+import dev.pagetwin.checker.model.bug.input.CexFiles;
 import dev.pagetwin.checker.model.cex.Counterexamples;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;

@@ -2,8 +2,8 @@ package dev.pagetwin.checker.model.verdict;
 
 import dev.pagetwin.checker.common.result.TestResult;
 
-/** An observation about a design or a litmus test. Evidence describes itself, and leaves its verdict to {@link ModelVerdicts}. */
-public sealed interface ModelEvidence permits RunEvidence, SearchEvidence, LitmusEvidence {
+/** An observation about a design. Evidence describes itself, and leaves its verdict to {@link ModelVerdicts}. */
+public sealed interface ModelEvidence permits RunEvidence, SearchEvidence {
     /** The name of the result in reports. */
     String test();
 

@@ -11,10 +11,6 @@ import static dev.pagetwin.checker.common.result.VerdictRow.when;
 
 import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.common.result.VerdictRow;
-import dev.pagetwin.checker.litmus.UnmetClaim.Cause;
-import dev.pagetwin.checker.model.verdict.LitmusEvidence.JointOutcomes;
-import dev.pagetwin.checker.model.verdict.LitmusEvidence.OpenClaim;
-import dev.pagetwin.checker.model.verdict.LitmusEvidence.Outcomes;
 import dev.pagetwin.checker.model.verdict.RunEvidence.Agreed;
 import dev.pagetwin.checker.model.verdict.RunEvidence.Diverged;
 import dev.pagetwin.checker.model.verdict.RunEvidence.Inapplicable;
@@ -29,7 +25,6 @@ import dev.pagetwin.checker.model.verdict.SearchEvidence.Hunted;
 import dev.pagetwin.checker.model.verdict.SearchEvidence.RandomRuns;
 import dev.pagetwin.checker.model.verdict.SearchEvidence.Reviewed;
 import java.util.List;
-import java.util.function.Predicate;
 
 /**
  * Turns {@link ModelEvidence} into verdicts, for the command line and for JUnit. The first row that matches decides, and the last row of
@@ -75,71 +70,12 @@ public final class ModelVerdicts {
             when(Reviewed.class, "a bug was found", Reviewed::foundBug).then(FAIL, "The reviewer's concern is real."),
             when(Reviewed.class, "every search is complete", Reviewed::complete)
                     .then(PASS, "The model has no such bug."),
-            otherwise(Reviewed.class).then(INCONCLUSIVE, "A search met a limit."),
-            when(
-                            OpenClaim.class,
-                            "its cases were skipped, or the model lacks its fact",
-                            causedBy(Cause.CASES_SKIPPED, Cause.FACT_LACKING))
-                    .then(SKIP, "A kernel may answer it."),
-            when(OpenClaim.class, "a fact or a run is unknown", causedBy(Cause.FACT_UNKNOWN, Cause.RUNS_MISSING))
-                    .thenBeyondModel("What was not read is unknown."),
-            when(OpenClaim.class, "it is an assumption", claim -> claim.unmet().isAssumption())
-                    .then(INCONCLUSIVE, "The test has not reached its state."),
-            when(OpenClaim.class, "the base breaks it too", causedBy(Cause.BROKEN_ON_BASE_TOO))
-                    .then(INCONCLUSIVE, "Nothing shows that the patch is the cause."),
-            when(
-                            OpenClaim.class,
-                            "a left-out call or a gap of the model may explain it",
-                            causedBy(Cause.WITNESS_LEFT_OUT, Cause.BROKEN_IN_GAP))
-                    .thenBeyondModel("It may hold on Linux."),
-            otherwise(OpenClaim.class).then(FAIL, "The outcomes break it."),
-            when(Outcomes.class, "a claim fails", test -> test.failedClaim().isPresent())
-                    .then(FAIL, "The test and its claim count as one failure."),
-            when(
-                            Outcomes.class,
-                            "a case has no outcome, or a claim is inconclusive",
-                            test -> test.obstacle().isPresent())
-                    .then(INCONCLUSIVE, "The question is still open."),
-            when(
-                            Outcomes.class,
-                            "runs were left out, or a claim is beyond the model",
-                            test -> test.unknown().isPresent())
-                    .thenBeyondModel("The table may be incomplete."),
-            when(
-                            Outcomes.class,
-                            "the model lacks a fact that a claim needs, or that a test without claims shows",
-                            Outcomes::asksOnlyForLackedFacts)
-                    .then(SKIP, "A kernel may answer it."),
-            otherwise(Outcomes.class).then(PASS, "No run has failed, and the claims hold."),
-            when(JointOutcomes.class, "a column fails", joint -> joint.failure().isPresent())
-                    .then(FAIL, "The table and its column count as one failure."),
-            when(
-                            JointOutcomes.class,
-                            "a column is beyond the model",
-                            joint -> joint.open()
-                                    .filter(TestResult::isBeyondModel)
-                                    .isPresent())
-                    .thenBeyondModel("The table may be incomplete."),
-            when(
-                            JointOutcomes.class,
-                            "a column is inconclusive",
-                            joint -> joint.open().isPresent())
-                    .then(INCONCLUSIVE, "The question is still open there."),
-            when(
-                            JointOutcomes.class,
-                            "every column was skipped",
-                            joint -> joint.ofColumns().stream().allMatch(TestResult::isSkipped))
-                    .then(SKIP, "Nothing was compared."),
-            otherwise(JointOutcomes.class).then(PASS, "Columns may differ. Each has a verdict of its own."));
+            otherwise(Reviewed.class).then(INCONCLUSIVE, "A search met a limit."));
 
     private ModelVerdicts() {}
 
     /** Returns the result of one observation. */
     public static TestResult judge(ModelEvidence evidence) {
         return evidence.addDetails(VerdictRow.matching(ROWS, evidence).result(evidence.test(), evidence.message()));
-    }
-
-    private static Predicate<OpenClaim> causedBy(Cause... causes) {
-        return claim -> List.of(causes).contains(claim.unmet().cause());
     }
 }

@@ -1,2 +1,2 @@
-/** What the checks of designs and the litmus tests observe, and the one table that gives their verdicts. */
+/** What the checks of designs observe, and the one table that gives their verdicts. */
 package dev.pagetwin.checker.model.verdict;

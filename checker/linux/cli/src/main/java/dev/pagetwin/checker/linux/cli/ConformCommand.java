@@ -1,8 +1,6 @@
-package dev.pagetwin.checker.cli;
+package dev.pagetwin.checker.linux.cli;
 
 import dev.pagetwin.checker.cli.options.Command;
-import dev.pagetwin.checker.cli.options.KernelCacheOptions;
-import dev.pagetwin.checker.cli.options.KernelOptions;
 import dev.pagetwin.checker.cli.options.ProgressReporter;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.result.Output;

@@ -1,5 +1,6 @@
-package dev.pagetwin.checker.cli.options;
+package dev.pagetwin.checker.linux.cli;
 
+import dev.pagetwin.checker.cli.options.Command;
 import dev.pagetwin.checker.common.host.SetupException;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.result.Output;

@@ -1,9 +1,10 @@
-package dev.pagetwin.checker.cli;
+package dev.pagetwin.checker.linux.cli;
 
+import dev.pagetwin.checker.cli.options.DesignOptions;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.linux.run.UserTests;
+import dev.pagetwin.checker.litmus.check.LitmusDesigns;
 import dev.pagetwin.checker.model.check.FileCheck;
-import dev.pagetwin.checker.model.check.LitmusDesigns;
 import dev.pagetwin.checker.model.script.steps.StepFile;
 import java.nio.file.Path;
 import java.util.List;

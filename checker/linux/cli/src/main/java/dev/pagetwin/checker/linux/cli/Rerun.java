@@ -1,5 +1,7 @@
-package dev.pagetwin.checker.cli.options;
+package dev.pagetwin.checker.linux.cli;
 
+import dev.pagetwin.checker.cli.options.Command;
+import dev.pagetwin.checker.cli.options.Pagetwin;
 import java.util.List;
 import java.util.stream.Collectors;
 import org.checkerframework.checker.nullness.qual.Nullable;

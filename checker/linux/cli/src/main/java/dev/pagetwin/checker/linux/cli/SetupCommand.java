@@ -1,9 +1,7 @@
-package dev.pagetwin.checker.cli;
+package dev.pagetwin.checker.linux.cli;
 
 import dev.pagetwin.checker.cli.options.Command;
-import dev.pagetwin.checker.cli.options.KernelCacheOptions;
 import dev.pagetwin.checker.cli.options.ProgressReporter;
-import dev.pagetwin.checker.cli.options.SetupOptions;
 import dev.pagetwin.checker.common.host.Directories;
 import dev.pagetwin.checker.common.host.SetupException;
 import dev.pagetwin.checker.common.result.BadInput;

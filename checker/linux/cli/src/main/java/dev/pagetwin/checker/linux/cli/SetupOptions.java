@@ -1,4 +1,4 @@
-package dev.pagetwin.checker.cli.options;
+package dev.pagetwin.checker.linux.cli;
 
 import dev.pagetwin.checker.common.result.Progress;
 import dev.pagetwin.checker.common.stop.Stop;

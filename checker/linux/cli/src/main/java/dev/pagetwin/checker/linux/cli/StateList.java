@@ -1,6 +1,7 @@
-package dev.pagetwin.checker.cli;
+package dev.pagetwin.checker.linux.cli;
 
 import com.google.gson.annotations.SerializedName;
+import dev.pagetwin.checker.cli.Catalog;
 import dev.pagetwin.checker.common.report.Colours;
 import dev.pagetwin.checker.common.report.Table;
 import dev.pagetwin.checker.common.result.Progress;

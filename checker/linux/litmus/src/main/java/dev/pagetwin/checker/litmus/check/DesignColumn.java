@@ -1,4 +1,4 @@
-package dev.pagetwin.checker.model.check.litmus;
+package dev.pagetwin.checker.litmus.check;
 
 import dev.pagetwin.checker.common.result.Progress;
 import dev.pagetwin.checker.common.result.TestResult;
@@ -16,14 +16,15 @@ import dev.pagetwin.checker.litmus.OutcomeTable;
 import dev.pagetwin.checker.litmus.RunnableCases;
 import dev.pagetwin.checker.litmus.UnmetClaim;
 import dev.pagetwin.checker.litmus.Variant;
-import dev.pagetwin.checker.model.script.litmus.CaseResult;
-import dev.pagetwin.checker.model.script.litmus.CaseRunner;
-import dev.pagetwin.checker.model.script.litmus.ModelLimit;
+import dev.pagetwin.checker.litmus.run.CaseResult;
+import dev.pagetwin.checker.litmus.run.CaseRunner;
+import dev.pagetwin.checker.litmus.run.ModelLimit;
+import dev.pagetwin.checker.litmus.verdict.LitmusEvidence;
+import dev.pagetwin.checker.litmus.verdict.LitmusEvidence.OpenClaim;
+import dev.pagetwin.checker.litmus.verdict.LitmusEvidence.Outcomes;
+import dev.pagetwin.checker.litmus.verdict.LitmusVerdicts;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
-import dev.pagetwin.checker.model.verdict.LitmusEvidence;
-import dev.pagetwin.checker.model.verdict.LitmusEvidence.OpenClaim;
-import dev.pagetwin.checker.model.verdict.LitmusEvidence.Outcomes;
 import dev.pagetwin.checker.model.verdict.ModelVerdicts;
 import dev.pagetwin.checker.model.verdict.RunEvidence.Diverged;
 import dev.pagetwin.checker.model.verdict.RunEvidence.Inapplicable;
@@ -269,7 +270,7 @@ public final class DesignColumn implements Column {
             claims.replaceAll(
                     unmet -> isRefuted(unmet) && !brokenElsewhere.contains(unmet.claim()) ? unmet.inGap() : unmet);
         }
-        return claims.stream().map(OpenClaim::new).map(ModelVerdicts::judge).toList();
+        return claims.stream().map(OpenClaim::new).map(LitmusVerdicts::judge).toList();
     }
 
     private static boolean isRefuted(UnmetClaim unmet) {
@@ -290,7 +291,7 @@ public final class DesignColumn implements Column {
                     "the design fails in " + failed + " of "
                             + Phrases.count(test.cases().size(), "case")));
         }
-        return ModelVerdicts.judge(new Outcomes(table(), brokenClaims, keptRuns, stop.requested(), limits()));
+        return LitmusVerdicts.judge(new Outcomes(table(), brokenClaims, keptRuns, stop.requested(), limits()));
     }
 
     private boolean meetsAssumptions(List<Litmus.Case> family) {

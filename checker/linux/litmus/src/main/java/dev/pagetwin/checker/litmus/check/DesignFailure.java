@@ -1,4 +1,4 @@
-package dev.pagetwin.checker.model.check.litmus;
+package dev.pagetwin.checker.litmus.check;
 
 import dev.pagetwin.checker.common.result.Output;
 import dev.pagetwin.checker.common.stop.Stop;
@@ -7,7 +7,7 @@ import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.design.ReferenceBug;
 import dev.pagetwin.checker.model.explain.Hunt;
 import dev.pagetwin.checker.model.random.RandomSearch;
-import dev.pagetwin.checker.model.script.litmus.CaseResult;
+import dev.pagetwin.checker.litmus.run.CaseResult;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.Divergence;

@@ -1,4 +1,4 @@
-package dev.pagetwin.checker.model.check.litmus;
+package dev.pagetwin.checker.litmus.check;
 
 import dev.pagetwin.checker.common.report.Colours;
 import dev.pagetwin.checker.common.report.Table;
@@ -13,8 +13,8 @@ import dev.pagetwin.checker.litmus.syscall.CallType;
 import dev.pagetwin.checker.litmus.syscall.Memory;
 import dev.pagetwin.checker.litmus.syscall.Program;
 import dev.pagetwin.checker.litmus.syscall.Step;
-import dev.pagetwin.checker.model.script.litmus.CaseResult;
-import dev.pagetwin.checker.model.script.litmus.CaseRunner;
+import dev.pagetwin.checker.litmus.run.CaseResult;
+import dev.pagetwin.checker.litmus.run.CaseRunner;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

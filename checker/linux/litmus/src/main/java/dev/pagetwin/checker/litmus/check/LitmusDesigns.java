@@ -1,4 +1,4 @@
-package dev.pagetwin.checker.model.check;
+package dev.pagetwin.checker.litmus.check;
 
 import dev.pagetwin.checker.common.result.RunContext;
 import dev.pagetwin.checker.common.result.RunResult;
@@ -7,17 +7,20 @@ import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.common.text.Wrap;
 import dev.pagetwin.checker.litmus.JointTable;
 import dev.pagetwin.checker.litmus.Litmus;
+import dev.pagetwin.checker.litmus.verdict.LitmusEvidence.JointOutcomes;
+import dev.pagetwin.checker.litmus.verdict.LitmusVerdicts;
 import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.cex.Texts;
-import dev.pagetwin.checker.model.check.litmus.DesignColumn;
-import dev.pagetwin.checker.model.check.litmus.DesignFailure;
+import dev.pagetwin.checker.model.check.DesignCoverage;
+import dev.pagetwin.checker.model.check.FailureWriter;
+import dev.pagetwin.checker.model.check.Failures;
+import dev.pagetwin.checker.model.check.FileResults;
 import dev.pagetwin.checker.model.design.Designs;
 import dev.pagetwin.checker.model.report.Scope;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.Divergence;
 import dev.pagetwin.checker.model.twin.Watchdog;
-import dev.pagetwin.checker.model.verdict.LitmusEvidence.JointOutcomes;
 import dev.pagetwin.checker.model.verdict.ModelVerdicts;
 import dev.pagetwin.checker.model.verdict.RunEvidence.Diverged;
 import java.util.ArrayList;
@@ -77,7 +80,7 @@ public final class LitmusDesigns {
             JointTable table = new JointTable();
             List<TestResult> ofColumns = addColumns(test, table);
             if (!table.isEmpty()) {
-                results.add(ModelVerdicts.judge(new JointOutcomes(table, ofColumns)));
+                results.add(LitmusVerdicts.judge(new JointOutcomes(table, ofColumns)));
             }
             results.addAll(ofColumns);
         }

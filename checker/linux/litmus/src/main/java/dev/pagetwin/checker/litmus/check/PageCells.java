@@ -1,4 +1,4 @@
-package dev.pagetwin.checker.model.check.litmus;
+package dev.pagetwin.checker.litmus.check;
 
 import dev.pagetwin.checker.litmus.Answer;
 import java.util.ArrayList;

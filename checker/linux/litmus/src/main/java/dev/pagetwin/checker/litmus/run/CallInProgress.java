@@ -1,4 +1,4 @@
-package dev.pagetwin.checker.model.script;
+package dev.pagetwin.checker.litmus.run;
 
 import dev.pagetwin.checker.litmus.plan.CallPlans;
 import dev.pagetwin.checker.litmus.plan.Choosing;

@@ -1,4 +1,4 @@
-package dev.pagetwin.checker.model.script.litmus;
+package dev.pagetwin.checker.litmus.run;
 
 import dev.pagetwin.checker.litmus.Answer;
 import dev.pagetwin.checker.litmus.Litmus;
@@ -8,7 +8,6 @@ import dev.pagetwin.checker.litmus.plan.Remark;
 import dev.pagetwin.checker.litmus.syscall.Arg;
 import dev.pagetwin.checker.litmus.syscall.Call;
 import dev.pagetwin.checker.litmus.syscall.CallType;
-import dev.pagetwin.checker.model.script.CallInProgress;
 import dev.pagetwin.checker.model.twin.LiveRun;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.Result;

@@ -1,4 +1,4 @@
-package dev.pagetwin.checker.model.script.litmus;
+package dev.pagetwin.checker.litmus.run;
 
 import dev.pagetwin.checker.common.stop.Unsupported;
 import dev.pagetwin.checker.litmus.Answer;

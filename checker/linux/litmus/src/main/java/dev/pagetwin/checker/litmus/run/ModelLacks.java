@@ -1,4 +1,4 @@
-package dev.pagetwin.checker.model.script.litmus;
+package dev.pagetwin.checker.litmus.run;
 
 /** Ends a case that the model or the design cannot run. The message is the reason for the SKIP. */
 final class ModelLacks extends Exception {

@@ -1,6 +1,6 @@
-package dev.pagetwin.checker.model.script.litmus;
+package dev.pagetwin.checker.litmus.run;
 
-import dev.pagetwin.checker.common.host.Section;
+import dev.pagetwin.checker.linux.common.host.Section;
 import dev.pagetwin.checker.litmus.Answer;
 import dev.pagetwin.checker.litmus.plan.PlanLimit;
 import dev.pagetwin.checker.litmus.syscall.Arg;

@@ -6,7 +6,7 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * Every call that a program can make: its syntax, its rule, and how it behaves in races. {@code pagetwin list calls} says
+ * Every call that a program can make: its syntax, its rule, and how it behaves in races. {@code pagetwin linux list calls} says
  * what each means.
  */
 public enum CallType {

@@ -1,4 +1,4 @@
-package dev.pagetwin.checker.model.verdict;
+package dev.pagetwin.checker.litmus.verdict;
 
 import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.common.text.Phrases;
@@ -14,8 +14,17 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** What the runs of a litmus test have shown, on a design or a kernel. */
-public sealed interface LitmusEvidence extends ModelEvidence {
+/** What the runs of a litmus test have shown, on a design or a kernel. {@link LitmusVerdicts} judges it. */
+public sealed interface LitmusEvidence {
+    /** The name of the result in reports. */
+    String test();
+
+    /** The observation, in one line. */
+    String message();
+
+    /** Adds the signature and the further lines of this evidence to its result. */
+    TestResult addDetails(TestResult result);
+
     /** A claim that does not hold, or cannot be judged. */
     record OpenClaim(UnmetClaim unmet) implements LitmusEvidence {
         @Override

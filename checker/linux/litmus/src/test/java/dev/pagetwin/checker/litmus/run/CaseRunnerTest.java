@@ -1,4 +1,4 @@
-package dev.pagetwin.checker.model.script.litmus;
+package dev.pagetwin.checker.litmus.run;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -6,7 +6,7 @@ import dev.pagetwin.checker.common.result.Progress;
 import dev.pagetwin.checker.common.stop.Stop;
 import dev.pagetwin.checker.litmus.JointTable;
 import dev.pagetwin.checker.litmus.Litmus;
-import dev.pagetwin.checker.model.check.litmus.DesignColumn;
+import dev.pagetwin.checker.litmus.check.DesignColumn;
 import dev.pagetwin.checker.model.design.Designs;
 import dev.pagetwin.checker.model.design.TagStorageDesign;
 import dev.pagetwin.checker.model.twin.Compare;

@@ -386,7 +386,7 @@ public final class KernelSummary {
         if (!vm.monitored()) {
             line(Topic.SKIPPED, "the TLB rules and the invariants, because of " + VmConfig.NO_MONITORS);
         } else if (vm.layout().equals(Layout.NONE)) {
-            detail(Topic.SKIPPED, "the invariants of pages and swap slots: they need --linux");
+            detail(Topic.SKIPPED, "the invariants of pages and swap slots: they need --tree");
         } else {
             List<Layout.Part> unread = Stream.of(Layout.Part.values())
                     .filter(part -> !vm.layout().missing(part).isEmpty())

@@ -36,7 +36,7 @@ public record ExploreRequest(int depth, List<String> states) {
             }
             if (start == null) {
                 throw new BadInput(
-                        "--state: the values " + text + " do not go together" + where + " (see list states)");
+                        "--state: the values " + text + " do not go together" + where + " (see pagetwin linux list states)");
             }
             starts.add(start);
         }

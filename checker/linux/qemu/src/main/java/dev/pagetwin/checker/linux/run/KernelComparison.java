@@ -7,8 +7,8 @@ import dev.pagetwin.checker.linux.report.KernelSummary;
 import dev.pagetwin.checker.linux.report.Topic;
 import dev.pagetwin.checker.litmus.JointTable;
 import dev.pagetwin.checker.litmus.Litmus;
-import dev.pagetwin.checker.model.verdict.LitmusEvidence.JointOutcomes;
-import dev.pagetwin.checker.model.verdict.ModelVerdicts;
+import dev.pagetwin.checker.litmus.verdict.LitmusEvidence.JointOutcomes;
+import dev.pagetwin.checker.litmus.verdict.LitmusVerdicts;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -58,7 +58,7 @@ public final class KernelComparison implements OpenKernel {
                 List<TestResult> ofTest = ofColumns.stream()
                         .filter(column -> column.name().startsWith(test + " on "))
                         .toList();
-                summary.show(ModelVerdicts.judge(new JointOutcomes(table, ofTest)));
+                summary.show(LitmusVerdicts.judge(new JointOutcomes(table, ofTest)));
             }
         });
         ofKernels.forEach(summary::addKernel);

@@ -44,7 +44,7 @@ record KernelFailures(KernelTarget target, Capabilities kernel, RunContext conte
         return new KernelCex(
                 kernel.release(),
                 kernel.pageSize(),
-                "pagetwin replay " + target.options() + " " + file.getFileName(),
+                "pagetwin linux replay " + target.options() + " " + file.getFileName(),
                 finding);
     }
 

@@ -22,7 +22,7 @@ public final class KernelInputs {
             return calls;
         }
         throw new BadInput(
-                input.name() + ": found a step-level counterexample, expected one from check --kernel or --linux");
+                input.name() + ": found a step-level counterexample, expected one from linux check --kernel or --tree");
     }
 
     /**

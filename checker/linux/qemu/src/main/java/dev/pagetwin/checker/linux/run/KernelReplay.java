@@ -168,7 +168,7 @@ final class KernelReplay {
             throw new BadInput(input.name() + ": records a behaviour change, and this needs a failure");
         }
         if (recorded.kind() == Failure.Kind.REGRESSION && base == null) {
-            throw new BadInput(input.name() + ": a regression needs --linux and --patch, to compare with the base");
+            throw new BadInput(input.name() + ": a regression needs --tree and --patch, to compare with the base");
         }
         Replayer.Result before = replayer.replay(input, Code.NONE);
         if (before.failures().isEmpty()) {

@@ -10,6 +10,7 @@ import dev.pagetwin.checker.linux.guest.vm.GuestException;
 import dev.pagetwin.checker.linux.guest.vm.MemoryOptions;
 import dev.pagetwin.checker.linux.guest.vm.VmConfig;
 import dev.pagetwin.checker.linux.oracle.FeatureProbe;
+import dev.pagetwin.checker.linux.oracle.LinuxCounterexamples;
 import dev.pagetwin.checker.linux.oracle.Runner;
 import dev.pagetwin.checker.linux.oracle.finding.Finding;
 import dev.pagetwin.checker.linux.oracle.finding.Signature;
@@ -174,7 +175,7 @@ record KernelRun(
             if (target.base() == null) {
                 summary.line(
                         Topic.BASELINE,
-                        "counterexamples/known/"
+                        LinuxCounterexamples.DIRECTORY + "/known/"
                                 + (target.known().size() == 1
                                         ? target.known().get(0).getFileName()
                                         : "*") + "; --baseline replaces it");

@@ -3,10 +3,10 @@ package dev.pagetwin.checker.linux.run;
 import dev.pagetwin.checker.common.result.RunContext;
 import dev.pagetwin.checker.common.result.RunResult;
 import dev.pagetwin.checker.linux.guest.vm.VmConfig;
+import dev.pagetwin.checker.linux.oracle.LinuxCounterexamples;
 import dev.pagetwin.checker.linux.report.KernelReport;
 import dev.pagetwin.checker.linux.report.KernelSummary;
 import dev.pagetwin.checker.linux.search.replay.KernelInput;
-import dev.pagetwin.checker.model.cex.Counterexamples;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -34,7 +34,7 @@ public record KernelTarget(
         implements WholeKernel {
     /** The committed baseline of a release's series, if there is one. */
     public static List<Path> knownIn(String release) {
-        Path file = Counterexamples.directory().resolve(release.replaceFirst("^(\\d+\\.\\d+).*", "known/$1.txt"));
+        Path file = LinuxCounterexamples.directory().resolve(release.replaceFirst("^(\\d+\\.\\d+).*", "known/$1.txt"));
         return Files.isRegularFile(file) ? List.of(file) : List.of();
     }
 

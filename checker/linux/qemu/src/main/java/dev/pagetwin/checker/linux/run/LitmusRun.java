@@ -56,7 +56,7 @@ final class LitmusRun {
         if (missing == null) {
             return kernel.fitsDisk(program.setup()) ? null : "the file is too large for the guest's disk";
         }
-        String advice = isImage && missing.equals(Feature.FAIL_NTH) ? "; --linux can inject them" : "";
+        String advice = isImage && missing.equals(Feature.FAIL_NTH) ? "; --tree can inject them" : "";
         return "needs " + missing + " (pagetwin's probe: " + kernel.missing().get(missing) + ")" + advice;
     }
 

@@ -1,6 +1,6 @@
 package dev.pagetwin.checker.linux.run;
 
-import dev.pagetwin.checker.common.csyntax.Lexer;
+import dev.pagetwin.checker.linux.common.csyntax.Lexer;
 import dev.pagetwin.checker.linux.series.patch.Series;
 import java.util.ArrayList;
 import java.util.List;

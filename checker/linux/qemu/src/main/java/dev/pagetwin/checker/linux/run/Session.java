@@ -4,11 +4,11 @@ import dev.pagetwin.checker.common.host.Directories;
 import dev.pagetwin.checker.common.result.Budget;
 import dev.pagetwin.checker.common.result.RunContext;
 import dev.pagetwin.checker.linux.guest.vm.VmConfig;
+import dev.pagetwin.checker.linux.oracle.LinuxCounterexamples;
 import dev.pagetwin.checker.linux.oracle.Runner;
 import dev.pagetwin.checker.linux.report.KernelSummary;
 import dev.pagetwin.checker.linux.series.kbuild.Build;
 import dev.pagetwin.checker.linux.series.patch.Series;
-import dev.pagetwin.checker.model.cex.Counterexamples;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.function.Consumer;
@@ -91,6 +91,6 @@ record Session(
     private List<Path> knownBugs() {
         return series().patches().isEmpty()
                 ? KernelTarget.knownIn(kernels.patched().release())
-                : Directories.files(Counterexamples.directory().resolve("known"));
+                : Directories.files(LinuxCounterexamples.directory().resolve("known"));
     }
 }

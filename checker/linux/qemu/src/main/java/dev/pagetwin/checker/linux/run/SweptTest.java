@@ -23,10 +23,10 @@ import dev.pagetwin.checker.litmus.OutcomeTable;
 import dev.pagetwin.checker.litmus.UnmetClaim;
 import dev.pagetwin.checker.litmus.syscall.Arg;
 import dev.pagetwin.checker.litmus.syscall.Program;
-import dev.pagetwin.checker.model.verdict.LitmusEvidence;
-import dev.pagetwin.checker.model.verdict.LitmusEvidence.OpenClaim;
-import dev.pagetwin.checker.model.verdict.LitmusEvidence.Outcomes;
-import dev.pagetwin.checker.model.verdict.ModelVerdicts;
+import dev.pagetwin.checker.litmus.verdict.LitmusEvidence;
+import dev.pagetwin.checker.litmus.verdict.LitmusEvidence.OpenClaim;
+import dev.pagetwin.checker.litmus.verdict.LitmusEvidence.Outcomes;
+import dev.pagetwin.checker.litmus.verdict.LitmusVerdicts;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -53,7 +53,7 @@ record SweptTest(
         Bug bug = triage.newBug();
         List<TestResult> claims = openClaims();
         TestResult verdict = bug == null
-                ? ModelVerdicts.judge(new Outcomes(
+                ? LitmusVerdicts.judge(new Outcomes(
                         table,
                         claims,
                         table.tested().results().runs(),
@@ -79,7 +79,7 @@ record SweptTest(
         FailurePages pages = new FailurePages(run);
         List<TestResult> results = new ArrayList<>();
         for (UnmetClaim unmet : ClaimCheck.unmetIn(table, showsCases)) {
-            TestResult result = ModelVerdicts.judge(new OpenClaim(unmet));
+            TestResult result = LitmusVerdicts.judge(new OpenClaim(unmet));
             BreakingRun breaking = unmet.run();
             results.add(showsCases && breaking != null ? pages.explainClaim(result, breaking) : result);
         }

@@ -10,7 +10,7 @@ import dev.pagetwin.checker.linux.series.kbuild.UserProgram;
 import dev.pagetwin.checker.linux.series.patch.Series;
 import dev.pagetwin.checker.litmus.Litmus;
 import dev.pagetwin.checker.model.bug.input.CexFiles;
-import dev.pagetwin.checker.model.bug.input.LitmusFiles;
+import dev.pagetwin.checker.litmus.LitmusFiles;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -43,7 +43,7 @@ public record UserTests(
     private static final double SHARE_BEFORE_SEARCH = 0.2;
 
     /**
-     * The build of a kernel from {@code --linux}.
+     * The build of a kernel from {@code --tree}.
      *
      * @param coverage null without a series
      * @param ranOnBase receives the instructions that programs run on the base
@@ -53,7 +53,7 @@ public record UserTests(
     /**
      * Reads files, directories of litmus tests, or standard input for {@code -}.
      *
-     * @param linux the tree of {@code --linux}, or null
+     * @param linux the tree of {@code --tree}, or null
      * @throws BadInput at the first mistake
      */
     public static UserTests read(List<Path> arguments, boolean exhaustive, @Nullable Path linux) {

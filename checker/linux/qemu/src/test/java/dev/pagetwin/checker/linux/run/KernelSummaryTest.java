@@ -282,7 +282,7 @@ class KernelSummaryTest {
     @Test
     void eachReportOfABreachHasItsHarmAndSource() {
         Bug bug = searched("no-flush on mmap", "").bugs().get(0);
-        KernelCex cex = new KernelCex("6.12", 4096, "pagetwin replay a.cex", bug.finding());
+        KernelCex cex = new KernelCex("6.12", 4096, "pagetwin linux replay a.cex", bug.finding());
         String terminal =
                 Redaction.result("a", bug, true, Redaction.Exposure.NONE).detail();
         String mail = String.join("\n", KernelCexText.lines(cex));

@@ -56,7 +56,7 @@ class KnobSurveyTest {
 
     @Test
     void theReplayCommandHasOneAppend() {
-        assertThat(new KnobValues(List.of(), List.of("c=1")).options("--linux t --append 'a b' --debug", "a b"))
-                .isEqualTo("--linux t --debug --append 'a b c=1'");
+        assertThat(new KnobValues(List.of(), List.of("c=1")).options("--tree t --append 'a b' --debug", "a b"))
+                .isEqualTo("--tree t --debug --append 'a b c=1'");
     }
 }

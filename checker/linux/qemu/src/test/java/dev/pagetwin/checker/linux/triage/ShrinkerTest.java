@@ -78,7 +78,7 @@ class ShrinkerTest {
         assertThat(shrunk.programs())
                 .containsExactly(Program.parse("setup pages=2; mmap len=2; mlock"), Program.parse("setup; mmap; read"));
 
-        KernelCex cex = new KernelCex("fake", FakeVm.PAGE_SIZE, "pagetwin replay a.cex", shrunk);
+        KernelCex cex = new KernelCex("fake", FakeVm.PAGE_SIZE, "pagetwin linux replay a.cex", shrunk);
         Finding read = KernelCex.parse("a.cex", cex.print()).finding();
         assertThat(read).isEqualTo(shrunk);
         assertThat(read.repeatedOn(runner(kernel))).isEqualTo(shrunk);

@@ -19,6 +19,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
+import java.util.stream.StreamSupport;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** Reads and writes counterexample files. */
@@ -150,12 +151,13 @@ public final class CexFiles {
             Path workingDirectory = Path.of("").toAbsolutePath();
             return bug.file().startsWith(workingDirectory) ? workingDirectory.relativize(bug.file()) : bug.file();
         }
-        Path committed = Counterexamples.directory();
-        boolean below = argument.getNameCount() > 1 && argument.startsWith("counterexamples");
-        Path inCorpus = below
-                ? committed.resolve(argument.subpath(1, argument.getNameCount()).toString())
-                : committed;
-        return (below || argument.equals(Path.of("counterexamples"))) && Files.exists(inCorpus) ? inCorpus : argument;
+        // The manual names committed files by their paths from the top of a checkout, which work in any directory.
+        boolean isCommitted = StreamSupport.stream(argument.spliterator(), false).anyMatch(name -> name.toString().equals("counterexamples"));
+        if (!isCommitted) {
+            return argument;
+        }
+        Path committed = Counterexamples.directory().resolveSibling(argument.toString());
+        return Files.exists(committed) ? committed : argument;
     }
 
     /**

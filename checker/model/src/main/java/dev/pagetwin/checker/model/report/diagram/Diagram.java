@@ -61,7 +61,7 @@ public enum Diagram {
                 .toList();
     }
 
-    /** Why {@code pagetwin conform} cannot see these states on Linux; empty if it can. */
+    /** Why {@code pagetwin linux conform} cannot see these states on Linux; empty if it can. */
     public String whyNotCompared() {
         return this == TAG_STORAGE ? "No released kernel has dynamic tag storage." : "";
     }

@@ -8,7 +8,7 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * The arrows that one kernel took in a run of {@code pagetwin conform}. An arrow counts if a call changed a page, and
+ * The arrows that one kernel took in a run of {@code pagetwin linux conform}. An arrow counts if a call changed a page, and
  * every way in which the model explains that call takes the arrow.
  *
  * @param kernel the kernel's {@code uname -r}
@@ -16,7 +16,7 @@ import java.util.TreeSet;
  */
 public record SeenOnLinux(String kernel, Map<Sighting, String> programs) {
     private static final List<String> FILES = List.of("linux-6.12.tsv", "linux-7.3.tsv");
-    private static final String HEADER = "arrow\toperation\tcalls, recorded by pagetwin conform --record on ";
+    private static final String HEADER = "arrow\toperation\tcalls, recorded by pagetwin linux conform --record on ";
 
     /** The committed recordings. */
     public static List<SeenOnLinux> recorded() {

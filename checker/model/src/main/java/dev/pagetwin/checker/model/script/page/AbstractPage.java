@@ -1,4 +1,4 @@
-package dev.pagetwin.checker.litmus.page;
+package dev.pagetwin.checker.model.script.page;
 
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.id.Prot;

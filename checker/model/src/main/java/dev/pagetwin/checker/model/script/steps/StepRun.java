@@ -5,7 +5,7 @@ import dev.pagetwin.checker.litmus.plan.Choosing;
 import dev.pagetwin.checker.litmus.plan.PlanMove;
 import dev.pagetwin.checker.litmus.plan.UsualChoices;
 import dev.pagetwin.checker.model.cex.OpText;
-import dev.pagetwin.checker.model.script.CallInProgress;
+import dev.pagetwin.checker.litmus.run.CallInProgress;
 import dev.pagetwin.checker.model.twin.LiveRun;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.Result;

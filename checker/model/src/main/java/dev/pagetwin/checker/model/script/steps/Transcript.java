@@ -1,6 +1,6 @@
 package dev.pagetwin.checker.model.script.steps;
 
-import dev.pagetwin.checker.litmus.page.AbstractPage;
+import dev.pagetwin.checker.model.script.page.AbstractPage;
 import dev.pagetwin.checker.model.cex.OpText;
 import dev.pagetwin.checker.model.cex.Printer;
 import dev.pagetwin.checker.model.twin.LiveRun;

@@ -5,7 +5,7 @@ import dev.pagetwin.checker.litmus.plan.PlanMove;
 import dev.pagetwin.checker.litmus.syscall.Arg;
 import dev.pagetwin.checker.litmus.syscall.Call;
 import dev.pagetwin.checker.litmus.syscall.CallType;
-import dev.pagetwin.checker.model.script.CallInProgress;
+import dev.pagetwin.checker.litmus.run.CallInProgress;
 import dev.pagetwin.checker.model.twin.ValueText;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.op.Op;

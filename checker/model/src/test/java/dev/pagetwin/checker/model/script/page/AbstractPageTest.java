@@ -1,4 +1,4 @@
-package dev.pagetwin.checker.litmus.page;
+package dev.pagetwin.checker.model.script.page;
 
 import static dev.pagetwin.spec.Scenario.A;
 import static dev.pagetwin.spec.Scenario.B;

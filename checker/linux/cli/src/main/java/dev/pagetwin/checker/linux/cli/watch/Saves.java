@@ -1,4 +1,4 @@
-package dev.pagetwin.checker.cli.watch;
+package dev.pagetwin.checker.linux.cli.watch;
 
 import dev.pagetwin.checker.common.host.Directories;
 import dev.pagetwin.checker.common.stop.Stop;

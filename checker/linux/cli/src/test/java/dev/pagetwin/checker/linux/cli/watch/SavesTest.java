@@ -1,4 +1,4 @@
-package dev.pagetwin.checker.cli.watch;
+package dev.pagetwin.checker.linux.cli.watch;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

@@ -1,4 +1,4 @@
-package dev.pagetwin.checker.common.csyntax;
+package dev.pagetwin.checker.linux.common.csyntax;
 
 import java.util.List;
 import java.util.Set;

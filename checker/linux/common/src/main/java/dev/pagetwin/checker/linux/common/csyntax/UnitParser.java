@@ -1,6 +1,6 @@
-package dev.pagetwin.checker.common.csyntax;
+package dev.pagetwin.checker.linux.common.csyntax;
 
-import dev.pagetwin.checker.common.csyntax.Unit.Kind;
+import dev.pagetwin.checker.linux.common.csyntax.Unit.Kind;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;

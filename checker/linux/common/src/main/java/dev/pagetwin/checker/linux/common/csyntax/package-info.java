@@ -1,2 +1,2 @@
 /** Parses C and assembly in the kernel's style, without preprocessing it. */
-package dev.pagetwin.checker.common.csyntax;
+package dev.pagetwin.checker.linux.common.csyntax;

@@ -1,5 +1,6 @@
-package dev.pagetwin.checker.common.host;
+package dev.pagetwin.checker.linux.common.host;
 
+import dev.pagetwin.checker.common.host.SetupException;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.function.Function;

@@ -1,5 +1,6 @@
-package dev.pagetwin.checker.common.host;
+package dev.pagetwin.checker.linux.common.host;
 
+import dev.pagetwin.checker.common.host.Directories;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;

@@ -1,5 +1,7 @@
-package dev.pagetwin.checker.common.host;
+package dev.pagetwin.checker.linux.common.host;
 
+import dev.pagetwin.checker.common.host.Directories;
+import dev.pagetwin.checker.common.host.Subprocess;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,5 +1,6 @@
-package dev.pagetwin.checker.common.host;
+package dev.pagetwin.checker.linux.common.host;
 
+import dev.pagetwin.checker.common.host.Resource;
 import java.util.ArrayList;
 import java.util.List;
 

@@ -58,7 +58,7 @@ final class Apt {
     static void check() {
         if (!available()) {
             throw new SetupException("found no apt to fetch Debian's packages with; "
-                    + "test your own kernel with check --linux TREE or check --kernel IMAGE");
+                    + "test your own kernel with linux check --tree TREE or linux check --kernel IMAGE");
         }
     }
 

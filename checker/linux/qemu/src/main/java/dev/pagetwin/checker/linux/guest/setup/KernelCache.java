@@ -1,6 +1,6 @@
 package dev.pagetwin.checker.linux.guest.setup;
 
-import dev.pagetwin.checker.common.host.CacheRoot;
+import dev.pagetwin.checker.linux.common.host.CacheRoot;
 import dev.pagetwin.checker.common.host.Directories;
 import dev.pagetwin.checker.common.host.SetupException;
 import dev.pagetwin.checker.common.host.Subprocess;
@@ -12,7 +12,7 @@ import java.util.Comparator;
 import java.util.List;
 
 /**
- * The cache directory for kernels, QEMU, a cross compiler and derived files. {@code pagetwin setup} can recreate it.
+ * The cache directory for kernels, QEMU, a cross compiler and derived files. {@code pagetwin linux setup} can recreate it.
  * Nothing outside it is written.
  */
 public record KernelCache(Path root) {

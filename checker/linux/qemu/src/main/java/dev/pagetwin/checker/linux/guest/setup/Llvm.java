@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.linux.guest.setup;
 
 import dev.pagetwin.checker.common.host.Directories;
-import dev.pagetwin.checker.common.host.Sandbox;
+import dev.pagetwin.checker.linux.common.host.Sandbox;
 import dev.pagetwin.checker.common.host.SetupException;
 import dev.pagetwin.checker.common.host.Subprocess;
 import dev.pagetwin.checker.common.result.BadInput;

@@ -1,6 +1,6 @@
 package dev.pagetwin.checker.linux.guest.setup;
 
-import dev.pagetwin.checker.common.host.Sandbox;
+import dev.pagetwin.checker.linux.common.host.Sandbox;
 import dev.pagetwin.checker.common.host.SetupException;
 import dev.pagetwin.checker.common.host.Subprocess;
 import java.nio.file.Path;

@@ -50,7 +50,7 @@ public final class BootParameters {
     /** Only the boot console prints at once. On Linux 7 a thread serves the regular one, after a program has ended. */
     public static final String CONSOLE = "console=null keep_bootcon";
 
-    /** The parameters of every guest. Keep checker/docs/limits.md in step with them. */
+    /** The parameters of every guest. Keep checker/linux/docs/limits.md in step with them. */
     private static final List<String> ALWAYS = List.of(
             CONSOLE,
             "earlycon loglevel=5 printk.time=0",

@@ -1,6 +1,6 @@
 package dev.pagetwin.checker.linux.guest.vm;
 
-import dev.pagetwin.checker.common.host.Sandbox;
+import dev.pagetwin.checker.linux.common.host.Sandbox;
 import java.nio.file.Path;
 import java.util.List;
 

@@ -1,6 +1,6 @@
 package dev.pagetwin.checker.linux.oracle.conform;
 
-import dev.pagetwin.checker.common.host.Section;
+import dev.pagetwin.checker.linux.common.host.Section;
 import dev.pagetwin.checker.litmus.plan.CallPlans;
 import dev.pagetwin.checker.litmus.plan.FolioSizes;
 import dev.pagetwin.checker.litmus.syscall.Arg;

@@ -1,13 +1,13 @@
 package dev.pagetwin.checker.linux.oracle.conform;
 
 import dev.pagetwin.checker.common.host.Directories;
+import dev.pagetwin.checker.linux.oracle.LinuxCounterexamples;
 import dev.pagetwin.checker.litmus.Litmus;
 import dev.pagetwin.checker.litmus.Variant;
 import dev.pagetwin.checker.litmus.syscall.Arg;
 import dev.pagetwin.checker.litmus.syscall.Call;
 import dev.pagetwin.checker.litmus.syscall.CallType;
 import dev.pagetwin.checker.litmus.syscall.Program;
-import dev.pagetwin.checker.model.cex.Counterexamples;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -22,10 +22,10 @@ public final class LitmusWorkloads {
 
     /** The tests under {@code counterexamples/litmus}, and the examples of the manual if they are installed. */
     public static List<KernelWorkload> committed(Predicate<String> isChosen) {
-        Path counterexamples = Counterexamples.directory();
+        Path counterexamples = LinuxCounterexamples.directory();
         List<KernelWorkload> workloads = new ArrayList<>();
         for (Path directory :
-                List.of(counterexamples.resolve("litmus"), counterexamples.resolveSibling("checker/example"))) {
+                List.of(counterexamples.resolve("litmus"), counterexamples.resolveSibling("example"))) {
             List<Path> files = Files.isDirectory(directory) ? Directories.files(directory) : List.of();
             for (Path file : new TreeSet<>(files)) {
                 String name = Directories.name(Directories.parent(file)) + "/"

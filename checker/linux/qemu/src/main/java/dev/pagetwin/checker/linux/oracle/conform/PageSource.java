@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.linux.oracle.conform;
 
 import dev.pagetwin.checker.common.stop.Unsupported;
-import dev.pagetwin.checker.litmus.page.AbstractPage;
+import dev.pagetwin.checker.model.script.page.AbstractPage;
 import dev.pagetwin.checker.litmus.syscall.Call;
 import java.util.List;
 

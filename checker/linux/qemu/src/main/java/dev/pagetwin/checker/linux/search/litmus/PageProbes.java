@@ -13,7 +13,7 @@ import dev.pagetwin.checker.linux.oracle.conform.GuestPages;
 import dev.pagetwin.checker.linux.oracle.conform.StockLayout;
 import dev.pagetwin.checker.linux.search.Worker;
 import dev.pagetwin.checker.litmus.Answer;
-import dev.pagetwin.checker.litmus.page.AbstractPage;
+import dev.pagetwin.checker.model.script.page.AbstractPage;
 import dev.pagetwin.checker.litmus.syscall.Arg;
 import dev.pagetwin.checker.litmus.syscall.Call;
 import dev.pagetwin.checker.litmus.syscall.CallType;

@@ -137,7 +137,7 @@ public final class Sweep implements Column {
             return "swept every shared access";
         }
         return runner.image().recording() == null
-                ? "swept the unlocks; shared accesses need --linux"
+                ? "swept the unlocks; shared accesses need --tree"
                 : "swept only some shared accesses, since a call sleeps or makes too many";
     }
 

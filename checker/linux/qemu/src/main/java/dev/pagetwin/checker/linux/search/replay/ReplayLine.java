@@ -6,6 +6,7 @@ import java.util.Deque;
 import java.util.List;
 import java.util.Map;
 import java.util.regex.MatchResult;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 
@@ -14,13 +15,16 @@ import java.util.stream.IntStream;
  * anyone. So only the options that select a kernel are kept, and a value that is not plain becomes a placeholder.
  */
 final class ReplayLine {
-    private static final String COMMAND = "pagetwin replay";
+    private static final String COMMAND = "pagetwin linux replay";
+
+    /** The start of a recorded command. Versions before 4.0 had no word "linux". */
+    private static final Pattern RECORDED_START = Pattern.compile("pagetwin (linux )?replay ");
     private static final Map<String, String> PLACEHOLDERS = Map.of(
             "--kernel", "IMAGE",
             "--modules", "DIR",
             "--append", "WORDS",
             "--set", "PATH=VALUE",
-            "--linux", "TREE",
+            "--tree", "TREE",
             "--patch", "SERIES",
             "--config", "FILE");
     private static final Pattern WORD = Pattern.compile("(?:'[^']*+'|\\\\.|\\S)++");
@@ -33,13 +37,15 @@ final class ReplayLine {
     /** Returns a recorded replay command in a form that is safe to paste. */
     static String rebuild(String recorded) {
         Deque<String> words = new ArrayDeque<>();
-        if (recorded.startsWith(COMMAND + " ")) {
-            WORD.matcher(recorded).results().skip(2).map(MatchResult::group).forEach(words::add);
+        Matcher start = RECORDED_START.matcher(recorded);
+        if (start.lookingAt()) {
+            WORD.matcher(recorded.substring(start.end())).results().map(MatchResult::group).forEach(words::add);
         }
         String file = words.isEmpty() ? "" : words.removeLast();
         List<String> command = new ArrayList<>(List.of(COMMAND));
         while (!words.isEmpty()) {
-            String option = words.removeFirst();
+            // Before version 4.0, the tree's option was --linux.
+            String option = words.removeFirst().replaceFirst("^--linux$", "--tree");
             String placeholder = PLACEHOLDERS.get(option);
             if (placeholder != null) {
                 command.addAll(List.of(option, quoted(words.isEmpty() ? "" : words.removeFirst(), placeholder)));
@@ -47,7 +53,7 @@ final class ReplayLine {
                 command.add(option);
             }
         }
-        if (!command.contains("--kernel") && !command.contains("--linux")) {
+        if (!command.contains("--kernel") && !command.contains("--tree")) {
             command.add("--kernel IMAGE");
         }
         command.add(quoted(file.matches(".*\\.cex'?") ? file : "", "FILE.cex"));

@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.linux.series.coverage;
 
-import dev.pagetwin.checker.common.csyntax.SourceFile;
-import dev.pagetwin.checker.common.csyntax.Unit;
+import dev.pagetwin.checker.linux.common.csyntax.SourceFile;
+import dev.pagetwin.checker.linux.common.csyntax.Unit;
 import java.util.BitSet;
 import java.util.Collections;
 import java.util.HashSet;

@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.linux.series.coverage;
 
-import dev.pagetwin.checker.common.csyntax.IfSection;
-import dev.pagetwin.checker.common.csyntax.SourceFile;
+import dev.pagetwin.checker.linux.common.csyntax.IfSection;
+import dev.pagetwin.checker.linux.common.csyntax.SourceFile;
 import dev.pagetwin.checker.linux.series.kbuild.Formula;
 import dev.pagetwin.checker.linux.series.kbuild.Guards;
 import dev.pagetwin.checker.linux.series.kbuild.Truth;

@@ -1,6 +1,6 @@
 package dev.pagetwin.checker.linux.series.coverage;
 
-import dev.pagetwin.checker.common.csyntax.SourceFunction;
+import dev.pagetwin.checker.linux.common.csyntax.SourceFunction;
 import dev.pagetwin.checker.linux.series.coverage.ChangedLine.Status;
 import java.util.ArrayList;
 import java.util.BitSet;

@@ -1,11 +1,11 @@
 package dev.pagetwin.checker.linux.series.coverage;
 
-import dev.pagetwin.checker.common.csyntax.Lexer;
-import dev.pagetwin.checker.common.csyntax.SourceFile;
-import dev.pagetwin.checker.common.csyntax.SourceFunction;
-import dev.pagetwin.checker.common.csyntax.Token;
-import dev.pagetwin.checker.common.csyntax.Unit;
-import dev.pagetwin.checker.common.csyntax.Unit.Kind;
+import dev.pagetwin.checker.linux.common.csyntax.Lexer;
+import dev.pagetwin.checker.linux.common.csyntax.SourceFile;
+import dev.pagetwin.checker.linux.common.csyntax.SourceFunction;
+import dev.pagetwin.checker.linux.common.csyntax.Token;
+import dev.pagetwin.checker.linux.common.csyntax.Unit;
+import dev.pagetwin.checker.linux.common.csyntax.Unit.Kind;
 import java.util.BitSet;
 import java.util.Collections;
 import java.util.Comparator;

@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.linux.series.coverage;
 
-import dev.pagetwin.checker.common.csyntax.SourceFile;
-import dev.pagetwin.checker.common.csyntax.SourceFunction;
+import dev.pagetwin.checker.linux.common.csyntax.SourceFile;
+import dev.pagetwin.checker.linux.common.csyntax.SourceFunction;
 import dev.pagetwin.checker.common.host.Directories;
 import dev.pagetwin.checker.linux.guest.setup.Toolchain;
 import dev.pagetwin.checker.linux.series.kbuild.Build;

@@ -1,8 +1,8 @@
 package dev.pagetwin.checker.linux.series.coverage;
 
-import dev.pagetwin.checker.common.csyntax.SourceFile;
-import dev.pagetwin.checker.common.csyntax.SourceFunction;
-import dev.pagetwin.checker.common.csyntax.Unit;
+import dev.pagetwin.checker.linux.common.csyntax.SourceFile;
+import dev.pagetwin.checker.linux.common.csyntax.SourceFunction;
+import dev.pagetwin.checker.linux.common.csyntax.Unit;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.HashMap;

@@ -1,6 +1,6 @@
 package dev.pagetwin.checker.linux.series.kbuild;
 
-import dev.pagetwin.checker.common.csyntax.Token;
+import dev.pagetwin.checker.linux.common.csyntax.Token;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;

@@ -1,8 +1,8 @@
 package dev.pagetwin.checker.linux.series.kbuild;
 
-import dev.pagetwin.checker.common.csyntax.IfSection;
-import dev.pagetwin.checker.common.csyntax.SourceFile;
-import dev.pagetwin.checker.common.csyntax.Unit;
+import dev.pagetwin.checker.linux.common.csyntax.IfSection;
+import dev.pagetwin.checker.linux.common.csyntax.SourceFile;
+import dev.pagetwin.checker.linux.common.csyntax.Unit;
 import dev.pagetwin.checker.linux.series.patch.Series;
 import java.util.ArrayDeque;
 import java.util.ArrayList;

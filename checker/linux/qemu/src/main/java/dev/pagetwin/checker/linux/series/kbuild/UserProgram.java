@@ -55,7 +55,7 @@ public record UserProgram(
      * Reads a file name, which further C files and then arguments may follow after spaces. As in a shell, words such as
      * {@code NAME=VALUE} may come first. Empty if it names no program.
      *
-     * @param linux the tree of {@code --linux}, or null. Its selftests need not exist before the series is applied.
+     * @param linux the tree of {@code --tree}, or null. Its selftests need not exist before the series is applied.
      * @throws BadInput for a missing C file, a binary for another machine, or too many arguments
      */
     public static Optional<UserProgram> parse(String text, @Nullable Path linux) {
@@ -96,7 +96,7 @@ public record UserProgram(
         } else if (!path.endsWith(".c")) {
             return Optional.empty();
         } else if (header.contains(ONLY_AS_INIT)) {
-            throw new BadInput(file + ": is a reproducer that runs only as init; use pagetwin replay on its .cex file");
+            throw new BadInput(file + ": is a reproducer that runs only as init; use pagetwin linux replay on its .cex file");
         } else {
             return Optional.of(ofSources(words));
         }

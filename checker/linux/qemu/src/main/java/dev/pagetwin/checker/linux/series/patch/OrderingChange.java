@@ -1,9 +1,9 @@
 package dev.pagetwin.checker.linux.series.patch;
 
-import dev.pagetwin.checker.common.csyntax.SourceFile;
-import dev.pagetwin.checker.common.csyntax.SourceFunction;
-import dev.pagetwin.checker.common.csyntax.Token;
-import dev.pagetwin.checker.common.csyntax.Unit;
+import dev.pagetwin.checker.linux.common.csyntax.SourceFile;
+import dev.pagetwin.checker.linux.common.csyntax.SourceFunction;
+import dev.pagetwin.checker.linux.common.csyntax.Token;
+import dev.pagetwin.checker.linux.common.csyntax.Unit;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;

@@ -1,8 +1,8 @@
 package dev.pagetwin.checker.linux.series.reuse;
 
-import dev.pagetwin.checker.common.csyntax.IfSection;
-import dev.pagetwin.checker.common.csyntax.SourceFile;
-import dev.pagetwin.checker.common.csyntax.Token;
+import dev.pagetwin.checker.linux.common.csyntax.IfSection;
+import dev.pagetwin.checker.linux.common.csyntax.SourceFile;
+import dev.pagetwin.checker.linux.common.csyntax.Token;
 import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
 import java.util.HashSet;

@@ -1,6 +1,6 @@
 package dev.pagetwin.checker.linux.series.reuse;
 
-import dev.pagetwin.checker.common.csyntax.Lexer;
+import dev.pagetwin.checker.linux.common.csyntax.Lexer;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;

@@ -48,7 +48,7 @@ public final class CReproducer {
     /** The start of the only console report, besides warnings and oopses, that is sure to taint the kernel. */
     private static final String BAD_PAGE = "BUG: Bad page";
 
-    private static final String PAGE_TABLES = "user space cannot see page tables: use pagetwin replay";
+    private static final String PAGE_TABLES = "user space cannot see page tables: use pagetwin linux replay";
     private static final int NODE_MEGABYTES = 192;
     private static final int NAME_LENGTH = 60;
     private static final Set<String> READ_PROPERTIES = Invariants.namesWith(Attribute.SHOWS_AS_WRONG_READ);
@@ -88,7 +88,7 @@ public final class CReproducer {
         if (value != null && (program.uses(Arg.RACE) || program.uses(Arg.FAIL_NTH))) {
             notes.add(
                     "The check holds for what earlier calls observed in the recorded run. If a race or a failed allocation"
-                            + " changes that, the value may be legal: pagetwin replay judges the whole run.");
+                            + " changes that, the value may be legal: pagetwin linux replay judges the whole run.");
         }
 
         if (failure.sensitive()) {
@@ -113,13 +113,13 @@ public final class CReproducer {
         Failure failure = finding.failure();
         boolean hasValue = failure.mismatch() != null;
         if (!finding.earlier().isEmpty()) {
-            return "the failure needs earlier programs, which only pagetwin replay runs";
+            return "the failure needs earlier programs, which only pagetwin linux replay runs";
         }
         if (failure.counterFile() != null) {
-            return "the failure needs a read of a counter's file: use pagetwin replay";
+            return "the failure needs a read of a counter's file: use pagetwin linux replay";
         }
         if (hasValue && finding.program().calls().stream().anyMatch(call -> call.type() == CallType.HIBERNATE)) {
-            return "a resume keeps all tags unless the plugin clears them: use pagetwin replay";
+            return "a resume keeps all tags unless the plugin clears them: use pagetwin linux replay";
         }
         boolean dies = failure.kind() == Failure.Kind.PROCESS_DIED;
         return switch (failure.source()) {
@@ -128,8 +128,8 @@ public final class CReproducer {
                         ? ""
                         : "the counterexample records no value to check";
             case PAGE_TABLES -> PAGE_TABLES;
-            case INVARIANTS -> "a process cannot see the kernel's counts, flags and PTEs: use pagetwin replay";
-            case MONITOR -> "a process cannot see what a TLB may hold: use pagetwin replay";
+            case INVARIANTS -> "a process cannot see the kernel's counts, flags and PTEs: use pagetwin linux replay";
+            case MONITOR -> "a process cannot see what a TLB may hold: use pagetwin linux replay";
             case LEAK -> blindSpotOfLeak(failure, pageSize);
             case CRASH ->
                 failure.kind() != Failure.Kind.REPORT && failure.kind() != Failure.Kind.STACK_DUMP
@@ -174,7 +174,7 @@ public final class CReproducer {
         List<String> notes = new ArrayList<>(List.of(
                 cex.id() + " " + cex.divergence().summary(),
                 "The calls ask the kernel for the model's steps, and then read all data and tags. The kernel may decline"
-                        + " one, such as a swap-out. pagetwin replay notices that; this program does not."));
+                        + " one, such as a swap-out. pagetwin linux replay notices that; this program does not."));
         Translator.caveats(cex, kernel).forEach(caveat -> notes.add("Differs from the model: " + caveat + "."));
         return source(
                 new Test(
@@ -387,8 +387,8 @@ public final class CReproducer {
     private static String blindSpotOfLeak(Failure leak, int pageSize) {
         LeakCounter counter = LeakCounter.named(leak.subject(), pageSize).orElse(null);
         if (counter == null) {
-            return "no counter is known for this leak: use pagetwin replay";
+            return "no counter is known for this leak: use pagetwin linux replay";
         }
-        return counter.mayBeClamped() ? "the kernel shows a negative counter as 0: use pagetwin replay" : "";
+        return counter.mayBeClamped() ? "the kernel shows a negative counter as 0: use pagetwin linux replay" : "";
     }
 }

@@ -1,6 +1,6 @@
 package dev.pagetwin.checker.linux.triage.timeline;
 
-import dev.pagetwin.checker.litmus.page.AbstractPage;
+import dev.pagetwin.checker.model.script.page.AbstractPage;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;

@@ -1,6 +1,6 @@
 package dev.pagetwin.checker.linux.guest.setup;
 
-import dev.pagetwin.checker.common.host.Checksums;
+import dev.pagetwin.checker.linux.common.host.Checksums;
 import dev.pagetwin.checker.common.result.Output;
 import dev.pagetwin.checker.linux.guest.vm.FakeQemu;
 import java.io.IOException;

@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.abort;
 
-import dev.pagetwin.checker.common.host.CacheRoot;
+import dev.pagetwin.checker.linux.common.host.CacheRoot;
 import dev.pagetwin.checker.common.host.Directories;
-import dev.pagetwin.checker.common.host.Sandbox;
+import dev.pagetwin.checker.linux.common.host.Sandbox;
 import dev.pagetwin.checker.common.host.SetupException;
 import dev.pagetwin.checker.common.host.Subprocess;
 import dev.pagetwin.checker.common.result.Output;

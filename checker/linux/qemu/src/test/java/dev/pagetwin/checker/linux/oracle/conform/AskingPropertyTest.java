@@ -11,7 +11,7 @@ import dev.pagetwin.checker.litmus.syscall.CallType;
 import dev.pagetwin.checker.litmus.syscall.Memory;
 import dev.pagetwin.checker.litmus.syscall.Program;
 import dev.pagetwin.checker.litmus.syscall.Step;
-import dev.pagetwin.checker.model.check.litmus.DesignColumn;
+import dev.pagetwin.checker.litmus.check.DesignColumn;
 import java.util.List;
 import java.util.StringJoiner;
 import java.util.stream.Stream;

@@ -9,7 +9,7 @@ import dev.pagetwin.checker.litmus.Fact;
 import dev.pagetwin.checker.litmus.Litmus;
 import dev.pagetwin.checker.litmus.syscall.Call;
 import dev.pagetwin.checker.litmus.syscall.Program;
-import dev.pagetwin.checker.model.check.litmus.DesignColumn;
+import dev.pagetwin.checker.litmus.check.DesignColumn;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

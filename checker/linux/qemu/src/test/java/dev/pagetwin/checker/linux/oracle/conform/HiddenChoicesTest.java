@@ -9,7 +9,7 @@ import dev.pagetwin.checker.linux.oracle.Runner;
 import dev.pagetwin.checker.litmus.Answer;
 import dev.pagetwin.checker.litmus.Litmus;
 import dev.pagetwin.checker.litmus.syscall.Program;
-import dev.pagetwin.checker.model.check.litmus.DesignColumn;
+import dev.pagetwin.checker.litmus.check.DesignColumn;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;

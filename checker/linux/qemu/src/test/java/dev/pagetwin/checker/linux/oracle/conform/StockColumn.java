@@ -18,7 +18,7 @@ import dev.pagetwin.checker.litmus.OutcomeTable;
 import java.util.ArrayList;
 import java.util.List;
 
-/** A stock kernel that answers litmus tests as {@code pagetwin run} does, but without the leak check. */
+/** A stock kernel that answers litmus tests as {@code pagetwin linux run} does, but without the leak check. */
 final class StockColumn implements Sweep.Listener, AutoCloseable {
     private final VmPool guests;
     private final Capabilities features;

@@ -23,13 +23,13 @@ import dev.pagetwin.checker.litmus.ClaimCheck;
 import dev.pagetwin.checker.litmus.JointTable;
 import dev.pagetwin.checker.litmus.Litmus;
 import dev.pagetwin.checker.litmus.OutcomeTable;
+import dev.pagetwin.checker.litmus.check.DesignColumn;
 import dev.pagetwin.checker.litmus.syscall.Call;
 import dev.pagetwin.checker.litmus.syscall.Program;
-import dev.pagetwin.checker.model.check.litmus.DesignColumn;
+import dev.pagetwin.checker.litmus.verdict.LitmusEvidence.OpenClaim;
+import dev.pagetwin.checker.litmus.verdict.LitmusVerdicts;
 import dev.pagetwin.checker.model.design.Designs;
 import dev.pagetwin.checker.model.twin.Compare;
-import dev.pagetwin.checker.model.verdict.LitmusEvidence.OpenClaim;
-import dev.pagetwin.checker.model.verdict.ModelVerdicts;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
 import java.util.ArrayList;
@@ -444,7 +444,7 @@ class SweepTest {
     private static List<TestResult> openClaims(OutcomeTable<Sweep> table) {
         return ClaimCheck.unmetIn(table, /* namesCases= */ true).stream()
                 .map(OpenClaim::new)
-                .map(ModelVerdicts::judge)
+                .map(LitmusVerdicts::judge)
                 .toList();
     }
 }

@@ -11,9 +11,9 @@ class ReplayLineTest {
     @ParameterizedTest
     @ValueSource(
             strings = {
-                "pagetwin replay --kernel 6.12 --modules lib --append 'a=1 b=2,3' a.cex",
-                "pagetwin replay --linux '/my tree' --patch 'HEAD~3..HEAD' --config c --debug a.cex",
-                "pagetwin replay --linux . --patch - --set /sys/a=1 --set '/sys/b=x y' 'a b.cex'"
+                "pagetwin linux replay --kernel 6.12 --modules lib --append 'a=1 b=2,3' a.cex",
+                "pagetwin linux replay --tree '/my tree' --patch 'HEAD~3..HEAD' --config c --debug a.cex",
+                "pagetwin linux replay --tree . --patch - --set /sys/a=1 --set '/sys/b=x y' 'a b.cex'"
             })
     void keepsOptionsThatSelectAKernel(String line) {
         assertThat(ReplayLine.rebuild(line)).isEqualTo(line);
@@ -22,21 +22,21 @@ class ReplayLineTest {
     @ParameterizedTest
     @CsvSource(delimiterString = "=>", quoteCharacter = '"', textBlock = """
             echo MARKER                                                  => --kernel IMAGE FILE.cex
-            pagetwin replay --kernel 6.12 a.cex; echo MARKER             => --kernel 6.12 FILE.cex
-            pagetwin replay --kernel $(MARKER) `MARKER`.cex              => --kernel IMAGE FILE.cex
-            pagetwin replay --kernel 6.12 --append 'a'\\'';MARKER' a.cex => --kernel 6.12 --append WORDS a.cex
-            pagetwin replay --kernel 6.12 --set 'a' && MARKER ' a.cex    => --kernel 6.12 --set a a.cex
-            pagetwin replay --linux . --no-sandbox --out MARKER a.cex    => --linux . a.cex
-            pagetwin replay --linux --no-sandbox --patch @MARKER -x.cex  => --linux TREE --patch SERIES FILE.cex
-            pagetwin replay --kernel a.cex                               => --kernel IMAGE a.cex
+            pagetwin linux replay --kernel 6.12 a.cex; echo MARKER             => --kernel 6.12 FILE.cex
+            pagetwin linux replay --kernel $(MARKER) `MARKER`.cex              => --kernel IMAGE FILE.cex
+            pagetwin linux replay --kernel 6.12 --append 'a'\\'';MARKER' a.cex => --kernel 6.12 --append WORDS a.cex
+            pagetwin linux replay --kernel 6.12 --set 'a' && MARKER ' a.cex    => --kernel 6.12 --set a a.cex
+            pagetwin linux replay --tree . --no-sandbox --out MARKER a.cex    => --tree . a.cex
+            pagetwin linux replay --tree --no-sandbox --patch @MARKER -x.cex  => --tree TREE --patch SERIES FILE.cex
+            pagetwin linux replay --kernel a.cex                               => --kernel IMAGE a.cex
             """)
     void dropsAllOtherOptions(String line, String options) {
-        assertThat(ReplayLine.rebuild(line)).isEqualTo("pagetwin replay " + options);
+        assertThat(ReplayLine.rebuild(line)).isEqualTo("pagetwin linux replay " + options);
     }
 
     @Test
     void aPortableCommandHasNoAbsolutePathOfTheHost() {
-        assertThat(ReplayLine.portable("pagetwin replay --linux '/my tree' --patch a.patch --set /sys/a=1 a.cex"))
-                .isEqualTo("pagetwin replay --linux TREE --patch a.patch --set /sys/a=1 a.cex");
+        assertThat(ReplayLine.portable("pagetwin linux replay --tree '/my tree' --patch a.patch --set /sys/a=1 a.cex"))
+                .isEqualTo("pagetwin linux replay --tree TREE --patch a.patch --set /sys/a=1 a.cex");
     }
 }

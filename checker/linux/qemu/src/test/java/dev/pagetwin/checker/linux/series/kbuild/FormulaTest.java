@@ -2,8 +2,8 @@ package dev.pagetwin.checker.linux.series.kbuild;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.pagetwin.checker.common.csyntax.IfSection;
-import dev.pagetwin.checker.common.csyntax.SourceFile;
+import dev.pagetwin.checker.linux.common.csyntax.IfSection;
+import dev.pagetwin.checker.linux.common.csyntax.SourceFile;
 import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.Test;

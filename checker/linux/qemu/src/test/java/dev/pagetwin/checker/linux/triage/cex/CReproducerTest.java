@@ -40,7 +40,7 @@ class CReproducerTest {
     @Test
     void makesTheSettingsOfTheReplayCommand() {
         String replay =
-                "pagetwin replay --kernel 6.12 --append 'a --set b' --set '/sys/a=b c' --set /proc/sys/d=1 a.cex";
+                "pagetwin linux replay --kernel 6.12 --append 'a --set b' --set '/sys/a=b c' --set /proc/sys/d=1 a.cex";
         assertThat(CReproducer.of(new KernelCex("6.12", 4096, replay, KernelCexTest.CEX.finding())))
                 .contains("user_settings[] = {\n\t{ \"/sys/a\", \"b c\\n\" },\n\t{ \"/proc/sys/d\", \"1\\n\" },\n\t{}");
     }
@@ -56,7 +56,7 @@ class CReproducerTest {
     void aCallThatMustFailDoesNotAbandonTheRun() {
         Program program = Program.parse("setup; mprotect error=ENOMEM; mte.refusal; mmap");
         Finding finding = new Finding(program, Failure.titled(Failure.Source.CRASH, "WARNING in f"));
-        assertThat(CReproducer.of(new KernelCex("6.12", 4096, "pagetwin replay a.cex", finding)))
+        assertThat(CReproducer.of(new KernelCex("6.12", 4096, "pagetwin linux replay a.cex", finding)))
                 .contains("[CALL_SETUP] = 1,\n\t[CALL_MMAP] = 1,\n}");
     }
 

@@ -29,7 +29,7 @@ class KernelCexTest {
             cex(new Failure(Failure.Kind.LOST_TAGS, "", 4, "read tag 0, expected 3", "Call trace:\n\n f+0x4", LOST, 0));
 
     static KernelCex cex(Failure failure) {
-        return new KernelCex("6.12", 4096, "pagetwin replay a.cex", new Finding(RACE, failure));
+        return new KernelCex("6.12", 4096, "pagetwin linux replay a.cex", new Finding(RACE, failure));
     }
 
     private static KernelCex find(String text) {
