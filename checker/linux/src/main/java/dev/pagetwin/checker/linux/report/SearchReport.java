@@ -23,7 +23,6 @@ import dev.pagetwin.checker.linux.triage.compare.Change;
 import dev.pagetwin.checker.linux.triage.compare.Comparison;
 import dev.pagetwin.checker.linux.triage.compare.CostChange;
 import dev.pagetwin.checker.litmus.syscall.Arg;
-import dev.pagetwin.checker.litmus.syscall.Call;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -272,11 +271,9 @@ public record SearchReport(
                         Counter.OVERLAPPED,
                         Counter.PREEMPTED_TWICE,
                         Counter.ON_TWO_CPUS,
-                        Counter.IN_FLUSH,
-                        Counter.RACES_COMPARED)
+                        Counter.IN_FLUSH)
                 .forEach(counter ->
                         summary.detail(Topic.SEARCHED, counter.label() + ": " + number(counts.get(counter))));
-        leftOut(summary, counts.get(Counter.RACES_UNDECIDED), Counter.RACES_UNDECIDED.label());
         if (depth == 0
                 && comparison != null
                 && ran(Strategy.RACES)
@@ -322,12 +319,6 @@ public record SearchReport(
 
     /** A behaviour change in one line. */
     public static String headline(Change change) {
-        List<Call> calls = change.program().calls();
-        if (change.inRace()) {
-            return "when " + calls.get(calls.size() - 1).type().text() + " interrupts "
-                    + calls.get(calls.size() - 2).type().text() + " " + after(change.state()) + ", "
-                    + change.difference() + "; no preemption of the base has that result";
-        }
         return after(change.state()) + ", " + change.difference() + "; "
                 + Phrases.count(change.transitions().size(), "transition");
     }
@@ -431,7 +422,7 @@ public record SearchReport(
                     difference.was(),
                     change.others(),
                     change.transitions().size(),
-                    change.inRace() || change.transitions().stream().anyMatch(Transition::ranPatch),
+                    change.transitions().stream().anyMatch(Transition::ranPatch),
                     reported.culprit().get(),
                     String.valueOf(reported.file().getFileName()),
                     change.program().toString().lines().toList());

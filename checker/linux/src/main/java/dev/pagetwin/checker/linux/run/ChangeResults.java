@@ -38,7 +38,7 @@ record ChangeResults(KernelRun run, Policy policy) {
             Finding cex = change.counterexample();
             String name = KernelFailures.name(cex);
             if (run.summary().isNewChange(name, change.signature())) {
-                Supplier<String> culprit = change.inRace() ? () -> "" : policy.culprit.apply(change);
+                Supplier<String> culprit = policy.culprit.apply(change);
                 BehaviourChange evidence =
                         new BehaviourChange(name, SearchReport.headline(change), change.signature(), policy.strict);
                 TestResult test = VerdictTable.judge(evidence)

@@ -106,7 +106,6 @@ public final class Corpus {
         total.coverage().or(result.coverage());
         total.branches().addAll(result.branches());
         total.statistics().add(result.statistics());
-        total.changedRaces().addAll(result.changedRaces());
         total.replayed().addAll(result.replayed());
         result.schedules().forEach(schedule -> racedStates.add(schedule.from()));
         differingStates.count(result);

@@ -23,8 +23,6 @@ public enum Counter {
     PREEMPTED_TWICE("schedules with two preemptions"),
     ON_TWO_CPUS("schedules on two CPUs"),
     IN_FLUSH("schedules that stop a CPU in a TLB flush"),
-    RACES_COMPARED("outcomes of races compared with the base"),
-    RACES_UNDECIDED("outcomes of races that the base may not have"),
     /** The calls after which the plugin has read the kernel's state. */
     STATES("states read"),
     /** The calls after which the state was not read, since a kernel thread was at work. */

@@ -1,6 +1,5 @@
 package dev.pagetwin.checker.linux.search;
 
-import dev.pagetwin.checker.linux.guest.observe.Behaviour;
 import dev.pagetwin.checker.linux.guest.vm.Code;
 import dev.pagetwin.checker.linux.guest.vm.Trace;
 import dev.pagetwin.checker.linux.oracle.Failure;
@@ -22,7 +21,6 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * @param transitions each with the kernel code that its call ran
  * @param randomCalls the calls of whole programs, each with the code that it was the first of its program to run
- * @param changedRaces the races whose outcome the base cannot have
  * @param errors a failure of QEMU that has cut the job short after it had found something
  * @param coverage the instructions that ran on the kernel under test
  * @param branches the outcomes of the branches that the patch has changed; those of the base have negative numbers
@@ -32,7 +30,6 @@ public record JobResult(
         List<PageDifference> pageDifferences,
         List<RandomCall> randomCalls,
         List<Schedule> schedules,
-        List<ChangedRace> changedRaces,
         List<Replayed> replayed,
         List<Answered> answers,
         List<PreemptionPoints> points,
@@ -44,7 +41,6 @@ public record JobResult(
 
     public static JobResult empty() {
         return new JobResult(
-                new ArrayList<>(),
                 new ArrayList<>(),
                 new ArrayList<>(),
                 new ArrayList<>(),
@@ -94,13 +90,9 @@ public record JobResult(
     /**
      * A race that has passed.
      *
-     * @param outcome a hash of what the race left behind
      * @param points at how many instructions the first call can be interrupted
      */
-    public record Schedule(State from, Race race, Reach reach, Code code, int outcome, int points) {}
-
-    /** A race whose outcome the base cannot have, with its differences from the same schedule on the base. */
-    public record ChangedRace(State from, Race race, List<Behaviour.Difference> differences) {}
+    public record Schedule(State from, Race race, Reach reach, Code code, int points) {}
 
     /** Runs of a litmus test that have one outcome, with the first of them and the code that its calls ran. */
     public record Answered(Program program, Answer answer, int count, Code code) {

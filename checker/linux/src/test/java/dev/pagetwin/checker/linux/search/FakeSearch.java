@@ -212,7 +212,6 @@ public final class FakeSearch implements Scheduler.Listener {
                 total.statistics().byLabel(),
                 total.coverage(),
                 total.branches(),
-                total.changedRaces(),
                 bugs(),
                 corpus.entries(),
                 corpus.transitions());

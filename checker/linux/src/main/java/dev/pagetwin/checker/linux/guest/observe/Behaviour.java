@@ -40,7 +40,6 @@ public final class Behaviour {
     /** A counter that is missing is 0, so a new one is no change until it counts. */
     private static final String ZERO = "0";
 
-    private static final Set<String> HOLES = Set.of("SEEK_HOLE", "st_blocks");
     private static final Pattern MACHINE_WIDE_FILES = Pattern.compile("vmstat|meminfo|hugepages-\\d+kB");
     private static final String RESULT = "result of ";
     private static final Observable END = new Observable(Category.RESULT, "end of the program", "");
@@ -151,15 +150,6 @@ public final class Behaviour {
         }
         int direction = Long.compare(amounts.getOrDefault(observable, 0L), base.amounts.getOrDefault(observable, 0L));
         return new Difference(observable, now, was, direction);
-    }
-
-    /** The page states and the holes of the file. Unlike counters, they have few values that a race may leave. */
-    public Map<Observable, String> afterRace() {
-        Map<Observable, String> kept = new LinkedHashMap<>(values);
-        kept.keySet()
-                .removeIf(observable ->
-                        observable.category() != Category.PAGE_STATE && !HOLES.contains(observable.name()));
-        return kept;
     }
 
     /** Returns the value of an observable, which is 0 if it was not seen. */

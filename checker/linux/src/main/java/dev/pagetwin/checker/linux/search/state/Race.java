@@ -64,25 +64,6 @@ public record Race(Program path, List<Call> calls, List<Call> observation, List<
         return new Race(path, timed, observation, readBack, unchecked);
     }
 
-    /** Returns this race after a sleep of {@code wait} microseconds, so that ticks come at other moments. */
-    public Race later(int wait) {
-        return new Race(
-                path.then(List.of(Call.of(CallType.SLEEP).with(Arg.WAIT, wait))),
-                calls,
-                observation,
-                readBack,
-                unchecked);
-    }
-
-    /** The first two calls in each other's roles; null if the executor cannot run that. */
-    public @Nullable Race swapped() {
-        List<Call> others = List.of(
-                calls.get(1).with(Arg.RACE, 1).with(Arg.RESUME_FLUSH, 0),
-                calls.get(0).with(Arg.RACE, 0).with(Arg.DELAY, 0));
-        Race race = new Race(path, others, observation, readBack, /* unchecked= */ true);
-        return race.observed().defined().equals(race.observed()) ? race : null;
-    }
-
     public int cpus() {
         return path.setup().get(Arg.CPUS);
     }

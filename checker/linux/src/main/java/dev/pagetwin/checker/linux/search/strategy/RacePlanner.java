@@ -34,7 +34,7 @@ import java.util.Set;
 
 /**
  * Chooses racing calls for the sources of races, and follows up on their results. Code that only a race reaches retries or backs
- * out, which is where references get lost. So a new path gets a leak check and a comparison with the base.
+ * out, which is where references get lost. So a new path gets a leak check.
  */
 final class RacePlanner {
     /** A leak shows only if its schedule hits the window in each repetition, so several schedules are checked. */
@@ -64,14 +64,11 @@ final class RacePlanner {
     private final Corpus corpus;
     private final Dice dice;
     private final QueuedJobs leakChecks = new QueuedJobs("leak checks of races");
-    private final QueuedJobs comparisons = new QueuedJobs("comparisons of races");
     private final Map<Choice, TryCounts<CallType>> triedPartners = new HashMap<>();
     private final Set<ContextOnGuest> knownContexts = new HashSet<>();
     private final Set<Integer> knownSites = new HashSet<>();
     private final BitSet knownCode = new BitSet();
-    private final Set<Integer> comparedOutcomes = new HashSet<>();
     private final Map<Integer, Integer> leakChecksLeftByContext = new HashMap<>();
-    private final Set<Integer> uncomparedContexts = new HashSet<>();
     private int entriesRead;
     private int finishedJobs;
 
@@ -91,11 +88,6 @@ final class RacePlanner {
     /** The source that checks schedules with a new path for leaks. */
     Source leakChecks() {
         return leakChecks;
-    }
-
-    /** The source that looks for new outcomes of races on the base. */
-    Source comparisons() {
-        return comparisons;
     }
 
     /** Whether the search has gone on long enough to boot the guest with two CPUs, and QEMU allows that. */
@@ -154,19 +146,16 @@ final class RacePlanner {
         };
     }
 
-    /** Queues the leak checks and comparisons that the schedules of a job call for. */
+    /** Queues the leak checks that the schedules of a job call for. */
     void learn(JobResult result) {
         finishedJobs++;
         readNewEntries();
         knownCode.or(corpus.ranByCalls());
         for (List<Schedule> schedules : byRace(result)) {
-            boolean timingMatters =
-                    schedules.stream().map(Schedule::outcome).distinct().count() > 1;
             for (Schedule schedule : schedules) {
                 boolean newSite = knownSites.addAll(schedule.reach().sites());
                 boolean newCode = schedule.code().addTo(knownCode) || newSite;
                 queueLeakCheck(schedule, newCode);
-                queueComparison(schedule, newCode, timingMatters);
             }
         }
     }
@@ -212,25 +201,6 @@ final class RacePlanner {
             leakChecks.addFirst(check);
         } else if (newContext) {
             leakChecks.addLast(check);
-        }
-    }
-
-    /** Only some races can be compared, so code is new until one of them has run it. */
-    private void queueComparison(Schedule schedule, boolean newCode, boolean timingMatters) {
-        int context = schedule.reach().context();
-        if (newCode) {
-            uncomparedContexts.add(context);
-        }
-        if (schedule.reach().path() == 0
-                || !corpus.kernels().compared()
-                || !RaceComparison.applies(schedule.from(), schedule.race())) {
-            return;
-        }
-        Job comparison = new RaceComparison(schedule.from(), schedule.race());
-        if (uncomparedContexts.remove(context)) {
-            comparisons.addFirst(comparison);
-        } else if (timingMatters && comparedOutcomes.add(schedule.outcome())) {
-            comparisons.addLast(comparison);
         }
     }
 }

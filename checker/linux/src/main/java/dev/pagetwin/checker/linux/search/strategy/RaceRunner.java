@@ -97,8 +97,6 @@ record RaceRunner(Worker worker, State state, Dice dice) {
         Code code = outcome.trace().code(race.first(), last);
         Reach reach = Reach.of(patch, code, outcome.trace().branches(race.first(), last));
         Code relevant = worker.kernels().directed() ? code.within(patch.functions()) : code;
-        int outcomeHash =
-                List.copyOf(RaceComparison.outcome(race, outcome).values()).hashCode();
-        worker.result().schedules().add(new Schedule(state, race, reach, relevant, outcomeHash, interrupted.length()));
+        worker.result().schedules().add(new Schedule(state, race, reach, relevant, interrupted.length()));
     }
 }

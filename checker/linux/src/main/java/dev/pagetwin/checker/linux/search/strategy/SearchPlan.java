@@ -59,7 +59,6 @@ public record SearchPlan(
         Source manySchedules = new RoundRobin()
                 .addFallback(1, new ManySchedules(races))
                 .add(2, races.leakChecks())
-                .add(3, races.comparisons())
                 .add(1, flushRaces);
         Source manyStates = new RoundRobin()
                 .addFallback(4, new ManyStates(races))

@@ -7,16 +7,11 @@ import dev.pagetwin.checker.linux.oracle.Failure;
 import dev.pagetwin.checker.linux.oracle.Runner;
 import dev.pagetwin.checker.linux.oracle.finding.Finding;
 import dev.pagetwin.checker.linux.oracle.finding.ProgramSlice;
-import dev.pagetwin.checker.linux.search.JobResult;
 import dev.pagetwin.checker.linux.search.Subject;
 import dev.pagetwin.checker.linux.search.Transition;
 import dev.pagetwin.checker.linux.search.Visit;
-import dev.pagetwin.checker.linux.search.state.Race;
 import dev.pagetwin.checker.linux.search.state.State;
-import dev.pagetwin.checker.litmus.syscall.Arg;
 import dev.pagetwin.checker.litmus.syscall.Program;
-import java.util.Collections;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.SortedSet;
@@ -26,7 +21,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 /**
  * A behaviour change: the transitions in which one observable differs from the base.
  *
- * @param state the state after the example, which is the shortest confirmed transition; of a race, the state before it
+ * @param state the state after the example, which is the shortest confirmed transition
  * @param program the calls of that example, without those that observe it
  * @param others the names of the further observables that differ in the example
  */
@@ -37,26 +32,6 @@ public record Change(
         Finding counterexample,
         List<Transition> transitions,
         SortedSet<String> others) {
-
-    /** Whether only a race shows it. Its example then ends with the second call of that race. */
-    public boolean inRace() {
-        return program.uses(Arg.RACE);
-    }
-
-    static Change of(JobResult.ChangedRace changed) {
-        Race race = changed.race();
-        List<Difference> differences = changed.differences();
-        Difference shown = Collections.min(
-                differences,
-                Comparator.comparing(difference -> difference.observable().category()));
-        return new Change(
-                shown,
-                changed.from(),
-                ProgramSlice.through(race.observed(), race.first()),
-                counterexample(race.observed(), race.first(), shown),
-                List.of(),
-                otherObservables(differences, shown));
-    }
 
     private static Finding counterexample(Program whole, int call, Difference shown) {
         String message = "is " + shown.now() + ", was " + shown.was();
@@ -94,7 +69,7 @@ public record Change(
 
     /** Identifies the change across runs. */
     public String signature() {
-        return "behaviour change" + (inRace() ? " in a race: " : ": ") + String.join(", ", names());
+        return "behaviour change: " + String.join(", ", names());
     }
 
     /** The change of one observable, with an example that has these differences. */

@@ -44,7 +44,6 @@ public record Comparison(List<Change> changes, List<CostChange> costs, int timed
             List<Transition> transitions = corpus.transitions();
             ChangeGrouping grouping = new ChangeGrouping(comparer, transitions);
             List<Change> changes = grouping.group();
-            addRaces(corpus, changes);
             return new Comparison(
                     changes,
                     CostChange.of(transitions, comparer::confirmCost),
@@ -66,18 +65,6 @@ public record Comparison(List<Change> changes, List<CostChange> costs, int timed
                     new CallOnPath(transition.reach().path(), transition.move().type());
             if (compared.size() < LATE_COMPARISONS && needsComparison(transition) && compared.add(kind)) {
                 corpus.add(comparer.compare(transition.from(), transition.move()));
-            }
-        }
-    }
-
-    /** Adds the changes that only races show. An observable that differs without a race differs in races too. */
-    private static void addRaces(Corpus corpus, List<Change> changes) {
-        Set<String> reported = new HashSet<>();
-        changes.forEach(change -> reported.addAll(change.names()));
-        for (JobResult.ChangedRace race : corpus.total().changedRaces()) {
-            Change change = Change.of(race);
-            if (!corpus.isPrivate(race.from()) && reported.addAll(change.names())) {
-                changes.add(change);
             }
         }
     }

@@ -96,8 +96,6 @@ public record FakeBug(
         UNSAVED_TAGS,
         /** From then on a full reclaim takes no page. */
         UNRECLAIMABLE,
-        /** The file keeps a block. */
-        KEPT_BLOCK,
         /** From then on the first 16 pages have valid PTEs. This is no bug, nor are the next two. */
         SMALL_FOLIOS,
         /** Like {@link #SMALL_FOLIOS}, but the pages are in large folios. */

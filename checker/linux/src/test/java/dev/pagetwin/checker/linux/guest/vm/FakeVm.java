@@ -137,7 +137,6 @@ public final class FakeVm implements Vm {
                 seen = spoiled(seen, bug);
                 monitor(answer, index, bug);
                 pages.strike(bug);
-                blocks += bug.effect() == Effect.KEPT_BLOCK ? 1 : 0;
                 boolean slow = bug.effect() == Effect.SLOW || bug.effect() == Effect.UNDISTURBED_SLOW && !sleeps;
                 instructions += slow ? bug.amount() : 0;
                 if (bug.effect() == Effect.COUNT || bug.effect() == Effect.UNDISTURBED_COUNT && !sleeps) {

@@ -57,10 +57,9 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("slow")
 class EnginesTest {
     private static final Mirror MIRROR = new Mirror(null, Mirror.KEYRING, /* expired= */ false);
-    private static final String OLD_BUGS = "warning old on mlock; slow 0 on madvise.free race=1, madvise.cold";
+    private static final String OLD_BUGS = "warning old on mlock";
     private static final Kernels KERNELS = FakeSearch.kernels(
-            OLD_BUGS + "; count made_up on madvise.cold; branch on fork, madvise.cold; lost-data on migrate, read"
-                    + "; kept-block on madvise.free race=1, madvise.cold",
+            OLD_BUGS + "; count made_up on madvise.cold; branch on fork, madvise.cold; lost-data on migrate, read",
             OLD_BUGS,
             CallType.COLD);
     private static final long STEPS = 4000;
@@ -211,12 +210,11 @@ class EnginesTest {
         FakeSearch search = search(wire, STEPS);
         assertThat(search.result()).isEqualTo(EXPECTED);
         assertThat(wire.kinds)
-                .contains("Visit$Batch", "LeakCheck", "RaceComparison", "ManySchedules$Sample", "ManyStates$Batch")
+                .contains("Visit$Batch", "LeakCheck", "ManySchedules$Sample", "ManyStates$Batch")
                 .contains("FaultInjection$Sweep", "RandomPrograms$Batch", "SavedPrograms$Batch");
         assertThat(search.results)
                 .anyMatch(result -> !result.randomCalls().isEmpty())
                 .anyMatch(result -> !result.schedules().isEmpty())
-                .anyMatch(result -> !result.changedRaces().isEmpty())
                 .anyMatch(result -> !result.failures().isEmpty());
     }
 

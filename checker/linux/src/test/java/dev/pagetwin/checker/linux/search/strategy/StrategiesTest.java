@@ -17,7 +17,6 @@ import dev.pagetwin.checker.linux.search.state.Dice;
 import dev.pagetwin.checker.linux.search.state.Move;
 import dev.pagetwin.checker.linux.search.state.State;
 import dev.pagetwin.checker.linux.triage.Bug;
-import dev.pagetwin.checker.linux.triage.compare.Change;
 import dev.pagetwin.checker.litmus.syscall.Arg;
 import dev.pagetwin.checker.litmus.syscall.Call;
 import dev.pagetwin.checker.litmus.syscall.CallType;
@@ -29,7 +28,6 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /** Each strategy alone, on fake kernels whose patch has changed MADV_COLD. */
 @Tag("slow")
@@ -100,19 +98,6 @@ class StrategiesTest {
         assertThat(search.blamed().program().calls())
                 .extracting(Call::type)
                 .containsSubsequence(CallType.FORK, CallType.MLOCK, CallType.COLD, CallType.READ);
-    }
-
-    /** The first schedule with that outcome may be one that cannot be compared, or the first of its job. */
-    @ParameterizedTest
-    @ValueSource(ints = {1, 2, 3, 4})
-    void aRaceWithANewOutcomeIsComparedWithTheBase(int seed) {
-        String race = " on madvise.cold race=1, madvise.cold";
-        FakeSearch search = FakeSearch.of("kept-block" + race, "slow 0" + race, CallType.COLD)
-                .seeded(seed)
-                .until(running -> !running.corpus.total().changedRaces().isEmpty())
-                .make(Checks.DIRECTED, CHANGED)
-                .check(FakeSearch.AMPLE, Strategy.RACES);
-        assertThat(search.comparison().changes()).singleElement().matches(Change::inRace);
     }
 
     @Test
