@@ -172,7 +172,6 @@ static void emit_cost(int call)
 {
 	struct cost spent = { work - cost_before.instructions,
 		              cost.invalidations - cost_before.invalidations,
-		              cost.interrupts - cost_before.interrupts,
 		              cost.faults - cost_before.faults,
 		              cost.local_invalidations - cost_before.local_invalidations };
 
@@ -451,7 +450,6 @@ static void on_vector(unsigned int cpu, void *block_length)
 /* Other code can look like a vector, so only the acknowledgement proves an interrupt. */
 static void on_interrupt(unsigned int cpu, void *unused)
 {
-	cost.interrupts++;
 	if (awaits_interrupt && vector_time) {
 		emit(MESSAGE_INTERRUPT, profiled_call, &vector_time, sizeof(vector_time));
 		awaits_interrupt = 0;

@@ -411,11 +411,11 @@ class CheckLinuxTest {
                 patch(
                         "mm: decline",
                         "fork",
-                        seed("executor-error 22 kill on fork, madvise.pageout; slow 20000 on fork")));
+                        seed("executor-error 22 kill on fork, madvise.pageout")));
 
         assertThat(explore().words())
                 .endsWith("FAIL: found 1 new failure: EINVAL from the executor's kill")
-                .doesNotContain("costlier", "end of the program");
+                .doesNotContain("end of the program");
     }
 
     @ParameterizedTest
@@ -447,16 +447,6 @@ class CheckLinuxTest {
         assertThat(result.words()).contains("write to /sys/knob: only the base has that file");
     }
 
-    @Test
-    void aCallWithAnotherResultHasNoCostChange() {
-        Output.write(
-                directory.resolve("series.mbox"),
-                patch("mm: decline", "fork", seed("wrong-result on fork, madvise.pageout; slow 20000 on fork")));
-        assertThat(explore().words())
-                .contains("FAIL: EINVAL from madvise.pageout")
-                .doesNotContain("costlier");
-    }
-
     private CliRun explore(Object... options) {
         return linux.run(
                 directory,
@@ -479,7 +469,6 @@ class CheckLinuxTest {
         assertThat(informed.words())
                 .contains("changed after fork in state default, forks in vmstat is +1, was 0; 1 transition")
                 .contains("their lines that ran in the last call are from 1/2 mm: count forks")
-                .contains("costlier munmap (240,000 instructions, was 160,000)")
                 .endsWith("2 of 2 changed lines ran; 1 behaviour change");
         assertThat(written()).hasSize(1);
         Path cex = written().get(0);
@@ -497,7 +486,7 @@ class CheckLinuxTest {
 
         CliRun strict = explore("--no-functional-change", "--json");
         assertThat(strict.code()).as("%s", strict).isEqualTo(ExitCode.FAIL);
-        assertThat(strict.out()).contains("behaviourChanges", "costChanges", "behaviour change: forks in vmstat");
+        assertThat(strict.out()).contains("behaviourChanges", "behaviour change: forks in vmstat");
 
         Output.write(directory.resolve("intended"), "behaviour change: forks in vmstat\n");
         assertThat(explore("--no-functional-change", "--baseline=intended").code())

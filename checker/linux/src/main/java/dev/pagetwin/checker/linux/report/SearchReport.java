@@ -21,7 +21,6 @@ import dev.pagetwin.checker.linux.search.state.StartState;
 import dev.pagetwin.checker.linux.search.state.State;
 import dev.pagetwin.checker.linux.triage.compare.Change;
 import dev.pagetwin.checker.linux.triage.compare.Comparison;
-import dev.pagetwin.checker.linux.triage.compare.CostChange;
 import dev.pagetwin.checker.litmus.syscall.Arg;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -51,8 +50,6 @@ public record SearchReport(
         @Nullable Comparison comparison,
         boolean allKnown,
         List<Finding> ofBase) {
-    private static final int COSTS_SHOWN = 3;
-
     /** A behaviour change that has a result. Its {@code culprit} is known only after the verdict. */
     public record ReportedChange(Change change, Supplier<String> culprit, Path file) {}
 
@@ -68,7 +65,6 @@ public record SearchReport(
         describeCounts(summary);
 
         List<ReportedChange> behaviourChanges = null;
-        List<CostJson> costChanges = null;
         Comparison found = comparison;
         if (found == null) {
             summary.line(Topic.LEFT_OUT, "the rest, after a failure or an interrupt");
@@ -78,8 +74,6 @@ public record SearchReport(
                     summary,
                     corpus.privateDifferences(),
                     "transitions that differ from the base after a failure that is kept private");
-            costChanges = found.costs().stream().map(CostJson::of).toList();
-            describeCosts(summary, found.costs());
             leftOut(
                     summary,
                     transitions.stream().filter(Comparison::needsComparison).count(),
@@ -87,7 +81,7 @@ public record SearchReport(
             leftOut(summary, found.timed(), "transitions whose differences depend on timing or on page frames");
         }
 
-        Supplier<Record> json = json(transitions, states, behaviourChanges, costChanges);
+        Supplier<Record> json = json(transitions, states, behaviourChanges);
         Supplier<Record> matrix = () ->
                 Matrix.of(Redaction.transitions(transitions, ofBase), found == null ? List.of() : found.changes());
         summary.searched(
@@ -98,16 +92,14 @@ public record SearchReport(
     private Supplier<Record> json(
             List<Transition> transitions,
             long states,
-            @Nullable List<ReportedChange> changes,
-            @Nullable List<CostJson> costs) {
+            @Nullable List<ReportedChange> changes) {
         return () -> new Document(
                 rows.stream().map(StrategyJson::of).toList(),
                 states,
                 transitions.size(),
                 transitions.stream().filter(Transition::ranPatch).count(),
                 count(transitions, Result.COMPARED),
-                changes == null ? null : changes.stream().map(ChangeJson::of).toList(),
-                costs);
+                changes == null ? null : changes.stream().map(ChangeJson::of).toList());
     }
 
     /** The tests of all strategies, such as {@code 900 transitions, 80 schedules}. */
@@ -283,40 +275,6 @@ public record SearchReport(
         }
     }
 
-    /** One cause moves the costs of many calls, so the terminal has only the greatest changes. */
-    private static void describeCosts(KernelSummary summary, List<CostChange> changes) {
-        if (changes.stream().anyMatch(CostChange::needsReview)) {
-            summary.caveat("TLB maintenance needs review");
-        }
-        for (Topic topic : List.of(Topic.REVIEW, Topic.COSTLIER, Topic.CHEAPER)) {
-            List<CostChange> costs =
-                    changes.stream().filter(cost -> topic == topicOf(cost)).toList();
-            if (!costs.isEmpty()) {
-                summary.line(
-                        topic,
-                        Phrases.first(
-                                COSTS_SHOWN,
-                                costs.stream().map(SearchReport::briefly).toList()));
-            }
-            costs.forEach(cost -> summary.detail(
-                    topic,
-                    briefly(cost) + " in " + Phrases.count(cost.transitions(), "transition") + "; most "
-                            + after(cost.example().after())));
-        }
-    }
-
-    private static Topic topicOf(CostChange cost) {
-        if (cost.needsReview()) {
-            return Topic.REVIEW;
-        }
-        return cost.costsMore() ? Topic.COSTLIER : Topic.CHEAPER;
-    }
-
-    private static String briefly(CostChange cost) {
-        return cost.type().text() + " ("
-                + Phrases.count(cost.now(), cost.metric().unit()) + ", was " + number(cost.was()) + ")";
-    }
-
     /** A behaviour change in one line. */
     public static String headline(Change change) {
         return after(change.state()) + ", " + change.difference() + "; "
@@ -390,8 +348,7 @@ public record SearchReport(
             int transitions,
             long ranPatch,
             long compared,
-            @Json.OmitNull @Nullable List<ChangeJson> behaviourChanges,
-            @Json.OmitNull @Nullable List<CostJson> costChanges) {}
+            @Json.OmitNull @Nullable List<ChangeJson> behaviourChanges) {}
 
     private record StrategyJson(String name, long run, long possible, long steps) {
         static StrategyJson of(Row row) {
@@ -426,18 +383,6 @@ public record SearchReport(
                     reported.culprit().get(),
                     String.valueOf(reported.file().getFileName()),
                     change.program().toString().lines().toList());
-        }
-    }
-
-    private record CostJson(String call, String metric, long now, long was, long transitions, List<String> program) {
-        static CostJson of(CostChange cost) {
-            return new CostJson(
-                    cost.type().text(),
-                    Output.lower(cost.metric()),
-                    cost.now(),
-                    cost.was(),
-                    cost.transitions(),
-                    cost.example().program().toString().lines().toList());
         }
     }
 }

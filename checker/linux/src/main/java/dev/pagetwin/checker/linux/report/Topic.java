@@ -13,11 +13,9 @@ public enum Topic {
     CHANGED,
     /** How far the search has gone on from the states that differ from the base. */
     FOLLOWED,
-    /** Flushes that have vanished, and exemptions from the TLB rules that only the patch needs. */
+    /** Broken hardware rules without a known harm. */
     REVIEW,
     UNTESTED,
-    COSTLIER,
-    CHEAPER,
     FIXED,
     /** Features that the base refuses or lacks. */
     NEW,

@@ -44,10 +44,9 @@ public final class Subject {
 
     /**
      * A call with all its observables.
-     *
-     * @param before the system's counters just before the call; the counters in {@code behaviour} are relative to these
+     * The counters in {@code behaviour} are relative to those just before the call.
      */
-    public record Observed(Outcome outcome, Behaviour behaviour, Map<String, Long> before) {}
+    public record Observed(Outcome outcome, Behaviour behaviour) {}
 
     /** {@code listener} gets the outcome of each request that pauses a program. */
     public Subject(Runner runner, Consumer<Outcome> listener) {
@@ -125,7 +124,7 @@ public final class Subject {
             runner.vm().restore();
             outcome = resume(path, whole);
         }
-        return new Observed(outcome, Behaviour.of(whole, outcome.trace(), index, before), before);
+        return new Observed(outcome, Behaviour.of(whole, outcome.trace(), index, before));
     }
 
     /** The calls after call {@code index} that read the system's counters, made by that call's process. */

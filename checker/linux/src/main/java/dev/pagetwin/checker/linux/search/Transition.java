@@ -3,7 +3,6 @@ package dev.pagetwin.checker.linux.search;
 import dev.pagetwin.checker.linux.guest.calls.CallRow;
 import dev.pagetwin.checker.linux.guest.calls.Capabilities;
 import dev.pagetwin.checker.linux.guest.observe.Behaviour;
-import dev.pagetwin.checker.linux.guest.observe.Costs;
 import dev.pagetwin.checker.linux.guest.observe.PageState;
 import dev.pagetwin.checker.linux.search.state.AddressSpace;
 import dev.pagetwin.checker.linux.search.state.Move;
@@ -12,7 +11,6 @@ import dev.pagetwin.checker.litmus.syscall.Call;
 import dev.pagetwin.checker.litmus.syscall.Program;
 import java.util.List;
 import java.util.Optional;
-import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * One call in one state, and how it went.
@@ -21,7 +19,6 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param steps what it costs to run that program
  * @param pages as observed after the call; empty if they were not
  * @param differences from the base, including those that depend on timing
- * @param cost null unless it was compared
  */
 public record Transition(
         State from,
@@ -31,8 +28,7 @@ public record Transition(
         int steps,
         Result result,
         List<PageState> pages,
-        List<Behaviour.Difference> differences,
-        @Nullable Costs cost) {
+        List<Behaviour.Difference> differences) {
 
     /** How far a transition was tested. Of two results, the later in this order counts. */
     public enum Result {
@@ -83,7 +79,7 @@ public record Transition(
 
     /** Returns a copy with another result, and without observations. */
     Transition with(Result other) {
-        return new Transition(from, move, program, reach, steps, other, List.of(), List.of(), null);
+        return new Transition(from, move, program, reach, steps, other, List.of(), List.of());
     }
 
     /** Whether a full comparison has found differences from the base. */

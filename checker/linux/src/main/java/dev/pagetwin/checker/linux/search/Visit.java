@@ -1,11 +1,8 @@
 package dev.pagetwin.checker.linux.search;
 
 import dev.pagetwin.checker.common.host.Digest;
-import dev.pagetwin.checker.linux.guest.calls.CallRow;
 import dev.pagetwin.checker.linux.guest.observe.Behaviour;
 import dev.pagetwin.checker.linux.guest.observe.ComparablePages;
-import dev.pagetwin.checker.linux.guest.observe.Costs;
-import dev.pagetwin.checker.linux.guest.observe.Observable;
 import dev.pagetwin.checker.linux.guest.observe.PageState;
 import dev.pagetwin.checker.linux.guest.vm.Code;
 import dev.pagetwin.checker.linux.guest.vm.Trace;
@@ -112,7 +109,7 @@ public final class Visit {
         Subject base = worker.base();
         Result result = visit.judge(ours, base == null ? null : base.enter(visit.path));
         Program program = space.program(List.of(Move.IDLE.call()));
-        Transition ended = new Transition(state, Move.IDLE, program, Reach.NONE, 0, result, List.of(), List.of(), null);
+        Transition ended = new Transition(state, Move.IDLE, program, Reach.NONE, 0, result, List.of(), List.of());
         visit.add(ended, Code.NONE, "");
         return null;
     }
@@ -173,7 +170,7 @@ public final class Visit {
         Reach reach = Reach.of(worker.kernels().patch(), code, trace.branches());
         int steps = (int) (trace.instructions() / SearchBudget.STEP_INSTRUCTIONS);
         Transition transition = new Transition(
-                state, move, after.program(), reach, steps, Result.MISSED_PATCH, List.of(), List.of(), null);
+                state, move, after.program(), reach, steps, Result.MISSED_PATCH, List.of(), List.of());
         return new MadeCall(transition, after, outcome, code);
     }
 
@@ -223,7 +220,7 @@ public final class Visit {
         }
         Result result = judgeWithBaseIf(asksBase, ours);
         Transition transition =
-                new Transition(state, bare.move(), bare.program(), reach, bare.steps(), result, pages, List.of(), null);
+                new Transition(state, bare.move(), bare.program(), reach, bare.steps(), result, pages, List.of());
         add(transition, call.code, needsKey ? call.after.key(pages) : "");
         if (theirs != null && result == Result.PASSED && theirs.paused()) {
             addPageDifference(transition, call.after, ours, theirs);
@@ -286,8 +283,7 @@ public final class Visit {
                     bare.steps(),
                     Result.COMPARED,
                     now.behaviour().pages(),
-                    differences,
-                    costs(bare, now, was, differences));
+                    differences);
             addPageDifference(transition, after, now.outcome(), was.outcome());
         }
         add(transition, code, after.key(now.behaviour().pages()));
@@ -317,33 +313,6 @@ public final class Visit {
     private ComparablePages pageFacts(Outcome outcome) {
         ComparablePages facts = ComparablePages.of(outcome.program(), outcome.trace(), callNumber());
         return worker.kernels().readAlike() ? facts : facts.visibleOnly();
-    }
-
-    /** The call's costs on both kernels, or null if that cannot be compared. */
-    private @Nullable Costs costs(
-            Transition bare, Subject.Observed now, Subject.Observed was, List<Behaviour.Difference> differences) {
-        Trace.Cost ours = now.outcome().trace().cost(callNumber());
-        Trace.Cost theirs = was.outcome().trace().cost(callNumber());
-        // A call with another result has done other work.
-        boolean comparable = !bare.move().has(CallRow.Flag.MACHINE_WIDE)
-                && !bare.move().has(CallRow.Flag.NOT_COMPARED)
-                && differences.stream()
-                        .allMatch(difference ->
-                                difference.observable().category().compareTo(Observable.Category.DATA) > 0);
-        if (ours == null || theirs == null || !bare.ranPatch() || bare.idle() || !comparable) {
-            return null;
-        }
-        return Costs.of(
-                new Costs.Reading(
-                        ours,
-                        now.behaviour(),
-                        now.before(),
-                        now.outcome().monitoring().rules()),
-                new Costs.Reading(
-                        theirs,
-                        was.behaviour(),
-                        was.before(),
-                        was.outcome().monitoring().rules()));
     }
 
     private void add(Transition transition, Code code, String key) {

@@ -105,7 +105,7 @@ public final class Protocol {
             struct block { u32 first, count; };
             struct point { u32 delay, mark, context; };
             struct touch { int time, section, instruction; };
-            struct cost { u64 instructions, invalidations, interrupts, faults, local_invalidations; };
+            struct cost { u64 instructions, invalidations, faults, local_invalidations; };
             struct event {
             \tu8 type, shift, cpu, cpus, atomic, bbm_level, page_bits, unused;
             \tu64 asid, thread, address, was, now, stack[EVENT_FRAMES];

@@ -65,7 +65,7 @@ public final class Trace {
      * @param faults the aborts that a CPU took at the pages of the call
      * @param localInvalidations the TLBI instructions that are not broadcast
      */
-    public record Cost(long instructions, long invalidations, long interrupts, long faults, long localInvalidations) {}
+    public record Cost(long instructions, long invalidations, long faults, long localInvalidations) {}
 
     /** One outcome of a conditional branch among the changed instructions. */
     public record Branch(int instruction, boolean taken) {}
@@ -350,7 +350,6 @@ public final class Trace {
                 costs.put(
                         call,
                         new Cost(
-                                payload.getLong(),
                                 payload.getLong(),
                                 payload.getLong(),
                                 payload.getLong(),

@@ -3,7 +3,6 @@ package dev.pagetwin.checker.linux.triage.compare;
 import dev.pagetwin.checker.common.stop.Stop;
 import dev.pagetwin.checker.linux.guest.calls.Capabilities;
 import dev.pagetwin.checker.linux.guest.observe.Behaviour.Difference;
-import dev.pagetwin.checker.linux.guest.observe.Costs;
 import dev.pagetwin.checker.linux.oracle.Runner;
 import dev.pagetwin.checker.linux.search.Corpus;
 import dev.pagetwin.checker.linux.search.JobResult;
@@ -62,20 +61,5 @@ record Comparer(Corpus corpus, Runner patched, Runner base, Worker worker, Stop 
     List<Difference> confirm(Transition transition) {
         Reruns reruns = new Reruns(this, transition, Visit.compared(transition.space(features())));
         return transition.differences().stream().filter(reruns::confirms).toList();
-    }
-
-    /** Whether the difference in one cost of a transition is no noise. */
-    boolean confirmCost(Transition transition, Costs.Metric metric) {
-        Reruns reruns = new Reruns(this, transition, transition.program());
-        Costs costs = transition.cost();
-        return switch (metric) {
-            case INSTRUCTIONS -> costs != null && reruns.confirmsInstructions(costs.difference(metric));
-            // A flush that has gone is worth a review even if only one timing needs it.
-            case INVALIDATIONS -> true;
-            default ->
-                metric.isExemption()
-                        ? reruns.confirmsExemption(metric)
-                        : !confirm(transition).isEmpty();
-        };
     }
 }

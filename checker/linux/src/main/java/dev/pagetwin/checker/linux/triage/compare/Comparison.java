@@ -20,7 +20,7 @@ import java.util.Set;
  * @param timed in how many transitions something differed only for those reasons
  * @param failures the failures that showed while the differences were confirmed
  */
-public record Comparison(List<Change> changes, List<CostChange> costs, int timed, List<JobResult.Failed> failures) {
+public record Comparison(List<Change> changes, int timed, List<JobResult.Failed> failures) {
     /** The most transitions that are compared in full after the search. */
     private static final int LATE_COMPARISONS = 32;
 
@@ -34,7 +34,7 @@ public record Comparison(List<Change> changes, List<CostChange> costs, int timed
     public static Comparison of(Corpus corpus, Stop stop) {
         Vm.Image unpatched = corpus.kernels().base();
         if (unpatched == null) {
-            return new Comparison(List.of(), List.of(), 0, List.of());
+            return new Comparison(List.of(), 0, List.of());
         }
         try (Runner patched = new Runner(corpus.kernels().tested());
                 Runner base = new Runner(unpatched)) {
@@ -46,7 +46,6 @@ public record Comparison(List<Change> changes, List<CostChange> costs, int timed
             List<Change> changes = grouping.group();
             return new Comparison(
                     changes,
-                    CostChange.of(transitions, comparer::confirmCost),
                     grouping.noisyTransitions(),
                     comparer.failures());
         }

@@ -1,9 +1,7 @@
 package dev.pagetwin.checker.linux.triage.compare;
 
 import dev.pagetwin.checker.linux.guest.observe.Behaviour.Difference;
-import dev.pagetwin.checker.linux.guest.observe.Costs;
 import dev.pagetwin.checker.linux.guest.observe.Observable;
-import dev.pagetwin.checker.linux.guest.vm.Trace;
 import dev.pagetwin.checker.linux.oracle.Outcome;
 import dev.pagetwin.checker.linux.oracle.Runner;
 import dev.pagetwin.checker.linux.oracle.finding.Disturbance;
@@ -84,31 +82,6 @@ final class Reruns {
 
     private static boolean isCounter(Difference difference) {
         return difference.observable().category() == Observable.Category.COUNTER;
-    }
-
-    /** Whether only the patch makes the transition need an exemption from the TLB rules. */
-    boolean confirmsExemption(Costs.Metric exemption) {
-        Predicate<Subject.Observed> needsIt =
-                seen -> exemption.uses(seen.outcome().monitoring().rules()) > 0;
-        return isReal(
-                variant -> Noise.Sighting.of(needsIt.test(base(variant))), variant -> needsIt.test(patched(variant)));
-    }
-
-    /**
-     * Whether at least half of a difference in instructions stays. A refill of the per-CPU page lists costs more than many calls, and
-     * the boot decides which call has to make it.
-     */
-    boolean confirmsInstructions(long difference) {
-        // A count of the base alone says nothing.
-        return isReal(variant -> Noise.Sighting.ABSENT, variant -> {
-            Trace.Cost now = patched(variant).outcome().trace().cost(callNumber());
-            Trace.Cost was = base(variant).outcome().trace().cost(callNumber());
-            if (now == null || was == null) {
-                return false;
-            }
-            long kept = (now.instructions() - was.instructions()) * Long.signum(difference);
-            return now.interrupts() != was.interrupts() || 2 * kept >= Math.abs(difference);
-        });
     }
 
     private boolean isReal(Function<Disturbance, Noise.Sighting> shownOnBase, Predicate<Disturbance> repeats) {

@@ -72,8 +72,6 @@ public record FakeBug(
         UNDISTURBED_COUNT,
         /** The call takes so many more instructions. */
         SLOW,
-        /** Like {@link #SLOW}, but only in a program that never sleeps. */
-        UNDISTURBED_SLOW,
         /** A PTE is cleared, and the call returns without a flush. */
         NO_FLUSH,
         /** A read-only contiguous block is cleared and set writable, without a flush. */
@@ -96,12 +94,10 @@ public record FakeBug(
         UNSAVED_TAGS,
         /** From then on a full reclaim takes no page. */
         UNRECLAIMABLE,
-        /** From then on the first 16 pages have valid PTEs. This is no bug, nor are the next two. */
+        /** From then on the first 16 pages have valid PTEs. This is no bug, nor is the next. */
         SMALL_FOLIOS,
         /** Like {@link #SMALL_FOLIOS}, but the pages are in large folios. */
         LARGE_FOLIOS,
-        /** Like {@link #LARGE_FOLIOS}, and the PTEs have the contiguous bit. */
-        CONTPTE,
         /** The call runs the instruction whose number is the amount. This is no bug. */
         REACH,
         /** The type of the call has a changed branch, which is taken only then. This is no bug. */

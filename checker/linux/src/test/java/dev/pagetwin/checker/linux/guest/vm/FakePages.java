@@ -67,8 +67,8 @@ final class FakePages {
             case NO_PAGE_FLAG -> flags = 0;
             case UNSAVED_TAGS -> savesTags = false;
             case UNRECLAIMABLE -> reclaims = false;
-            case SMALL_FOLIOS, LARGE_FOLIOS, CONTPTE -> {
-                descriptor = VALID_PAGE | (effect == FakeBug.Effect.CONTPTE ? CONTIGUOUS : 0);
+            case SMALL_FOLIOS, LARGE_FOLIOS -> {
+                descriptor = VALID_PAGE;
                 flags = effect == FakeBug.Effect.SMALL_FOLIOS ? 0 : THP;
             }
             default -> {}

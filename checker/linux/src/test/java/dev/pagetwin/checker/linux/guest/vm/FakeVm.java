@@ -137,7 +137,7 @@ public final class FakeVm implements Vm {
                 seen = spoiled(seen, bug);
                 monitor(answer, index, bug);
                 pages.strike(bug);
-                boolean slow = bug.effect() == Effect.SLOW || bug.effect() == Effect.UNDISTURBED_SLOW && !sleeps;
+                boolean slow = bug.effect() == Effect.SLOW;
                 instructions += slow ? bug.amount() : 0;
                 if (bug.effect() == Effect.COUNT || bug.effect() == Effect.UNDISTURBED_COUNT && !sleeps) {
                     events.merge(bug.subject(), bug.amount(), Integer::sum);
@@ -157,10 +157,7 @@ public final class FakeVm implements Vm {
             answer.send(
                     Protocol.Message.COST,
                     index,
-                    instructions,
-                    0,
-                    0,
-                    seen.pages().size(),
+                    instructions, 0, seen.pages().size(),
                     0);
             complete(answer, calls, index, seen, profile);
         }

@@ -2,10 +2,8 @@ package dev.pagetwin.checker.linux.triage.compare;
 
 import static dev.pagetwin.checker.linux.search.FakeSearch.FEATURES;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.tuple;
 
 import dev.pagetwin.checker.linux.guest.observe.Behaviour.Difference;
-import dev.pagetwin.checker.linux.guest.observe.Costs.Metric;
 import dev.pagetwin.checker.linux.guest.observe.Observable;
 import dev.pagetwin.checker.linux.guest.vm.FakeKernel;
 import dev.pagetwin.checker.linux.search.FakeSearch;
@@ -21,7 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Behaviour changes and costs, on fake kernels. */
+/** Behaviour changes, on fake kernels. */
 class ComparisonTest {
     /** Each path goes on from the default state, and the patch has changed its last call. */
     private static FakeSearch search(String patched, String base, String... paths) {
@@ -91,25 +89,23 @@ class ComparisonTest {
     @CsvSource({"fork, true, 0", "fork, false, 1", "khugepaged; fork, true, 1"})
     void theTimeOfKhugepagedsFirstScanIsNoChange(String calls, boolean byKhugepaged, int changes) {
         String trigger = " on fork" + (byKhugepaged ? " unless store, munmap, sleep, fork" : "");
-        Comparison comparison = FakeSearch.of("count made_up" + trigger + "; slow 20000" + trigger, "", CallType.FORK)
+        Comparison comparison = FakeSearch.of("count made_up" + trigger, "", CallType.FORK)
                 .make(Checks.COMPARE, "folio=pmd; " + calls)
                 .comparison();
         assertThat(comparison.changes()).hasSize(changes);
-        assertThat(comparison.costs()).hasSize(changes);
     }
 
     @Test
     void ignoresADifferenceThatVanishesUnderADisturbance() {
-        assertThat(compare("undisturbed-count made_up on fork; undisturbed-slow 20000 on fork", "fork"))
-                .isEqualTo(new Comparison(List.of(), List.of(), 1, List.of()));
+        assertThat(compare("undisturbed-count made_up on fork", "fork"))
+                .isEqualTo(new Comparison(List.of(), 1, List.of()));
     }
 
     @ParameterizedTest
     @CsvSource({"compact, 0", "kswapd, 0", "reclaim, 1"})
-    void ignoresCountersAndCostsOfMachineWideCalls(String call, int changes) {
-        Comparison comparison = compare("count made_up on " + call + "; slow 20000 on " + call, call);
+    void ignoresCountersOfMachineWideCalls(String call, int changes) {
+        Comparison comparison = compare("count made_up on " + call, call);
         assertThat(comparison.changes()).hasSize(changes);
-        assertThat(comparison.costs()).hasSizeLessThanOrEqualTo(changes);
     }
 
     @Test
@@ -127,35 +123,6 @@ class ComparisonTest {
                 .isTrue();
         assertThat(Reruns.differsAlike(first, new Difference(counter, "+9", "+10", -1)))
                 .isFalse();
-    }
-
-    @Test
-    void tenPercentMoreIsNoChangeOfCost() {
-        assertThat(compare("slow 4000 on fork", "fork").costs()).isEmpty();
-    }
-
-    @ParameterizedTest
-    @CsvSource(textBlock = """
-            slow 4001,     slow 0,       INSTRUCTIONS,      true
-            count pswpout, slow 0,       SWAP_IO,           true
-            count pgfault, slow 0,       FAULTS,            true
-            small-folios,  large-folios, LOST_LARGE_FOLIOS, true
-            large-folios,  small-folios, LOST_LARGE_FOLIOS, false
-            large-folios,  contpte,      LOST_CONTPTE,      true
-            """)
-    void eachCostIsReported(String patched, String base, Metric metric, boolean more) {
-        FakeSearch search = FakeSearch.of(patched + " on fork", base + " on fork", CallType.FORK, CallType.MLOCK)
-                .make(Checks.COMPARE, "folio=contpte; fork", "folio=contpte; mlock");
-        assertThat(search.results.get(0).failures()).isEmpty();
-        assertThat(search.comparison().costs())
-                .extracting(CostChange::type, CostChange::metric, CostChange::costsMore)
-                .containsExactly(tuple(CallType.FORK, metric, more));
-    }
-
-    @Test
-    void aPageThatIsNotMappedHasLostNoLargeFolio() {
-        assertThat(search("", "large-folios on fork", "fork").comparison().costs())
-                .isEmpty();
     }
 
     @Test
@@ -204,22 +171,5 @@ class ComparisonTest {
         assertThat(search.comparison().changes())
                 .extracting(change -> change.difference().observable().category())
                 .containsExactly(Observable.Category.COUNTER, Observable.Category.PAGE_STATE);
-    }
-
-    @Test
-    void anExemptionIsReportedIfOnlyThePatchNeedsIt() {
-        String plain = "plain-store on madvise.free";
-        assertThat(compare(plain, "madvise.free").costs())
-                .extracting(CostChange::metric, CostChange::needsReview)
-                .containsExactly(tuple(Metric.LAZY_FREE, true));
-        assertThat(search(plain, plain, "madvise.free").comparison().costs()).isEmpty();
-        assertThat(search("", plain, "madvise.free").comparison().costs()).isEmpty();
-    }
-
-    @ParameterizedTest
-    @CsvSource({"INVALIDATIONS, 1, true", "INVALIDATIONS, 3, false", "INSTRUCTIONS, 1, false"})
-    void aVanishedFlushNeedsReview(Metric metric, long now, boolean review) {
-        assertThat(new CostChange(CallType.FORK, metric, 1, now, 2, null).needsReview())
-                .isEqualTo(review);
     }
 }
