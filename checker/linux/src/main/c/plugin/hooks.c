@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: Apache-2.0
-#include <stddef.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -34,7 +33,6 @@ struct saved_registers {
 
 /* The payload of MESSAGE_ENTRY. */
 struct entry {
-	u64 own_call;
 	/* The PC, the link register, and then the return addresses. */
 	u64 stack[MAX_DEPTH];
 };
@@ -44,7 +42,7 @@ int vm_stop(int state) __attribute__((weak));
 
 /* A HOOK_ value for each instruction. */
 static u8 hooks[TEXT_INSTRUCTIONS];
-static u32 hook_count, entries;
+static u32 hook_count;
 static int chosen_call, latest_call;
 /* The calls under way, each with its thread's TPIDR_EL0. A race has two. */
 static struct {
@@ -65,7 +63,7 @@ static struct preemption {
 
 static void emit_stack(int call, const struct entry *entry, int depth)
 {
-	emit(MESSAGE_ENTRY, call, entry, offsetof(struct entry, stack) + depth * sizeof(u64));
+	emit(MESSAGE_ENTRY, call, entry, depth * sizeof(u64));
 }
 
 void hooks_receive(int call)
@@ -79,7 +77,7 @@ void hooks_receive(int call)
 		preemption.wanted |= hook[1] == HOOK_INTERRUPT;
 	}
 	chosen_call = call;
-	latest_call = entries = 0;
+	latest_call = 0;
 	memset(running, 0, sizeof(running));
 }
 
@@ -153,16 +151,6 @@ static void emit_log(u64 address)
 	emit(MESSAGE_LOG, own_call() ?: latest_call, &line, sizeof(line.sequence) + length);
 }
 
-static void emit_entry(u32 instruction)
-{
-	int own = own_call(), call = own ?: running[0].call ?: running[1].call;
-	struct entry entry = { own, { instruction * sizeof(u32), read_register(LR) } };
-
-	if (call && entries++ < MAX_ENTRIES)
-		emit_stack(call, &entry,
-		           unwind(kernel_tables(), entry.stack, REGISTER_FRAMES, MAX_DEPTH));
-}
-
 /* At the entry of an interrupt handler, whose argument has the interrupted registers. */
 static void note_interrupted_stack(void)
 {
@@ -170,7 +158,7 @@ static void note_interrupted_stack(void)
 
 	read_kernel(&saved, read_register(X0), sizeof(saved));
 	preemption.handler_return = read_register(LR);
-	preemption.last_seen = (struct entry){ chosen_call, { saved.pc, saved.x[LR] } };
+	preemption.last_seen = (struct entry){ { saved.pc, saved.x[LR] } };
 	preemption.depth = 0;
 	if (saved.pc >> 63)
 		preemption.depth =
@@ -181,8 +169,7 @@ static void note_interrupted_stack(void)
 /* Before each block that the thread of the chosen call runs. */
 static void follow_thread(u32 first, u32 length)
 {
-	struct entry now = { chosen_call,
-		             { (first + length - 1) * sizeof(u32), read_register(LR) } };
+	struct entry now = { { (first + length - 1) * sizeof(u32), read_register(LR) } };
 	int depth = unwind(kernel_tables(), now.stack, REGISTER_FRAMES, MAX_DEPTH);
 
 	if (hooks[first] == HOOK_INTERRUPT) {
@@ -218,9 +205,6 @@ int hooks_run(unsigned int cpu, u32 instruction, u32 length)
 	switch (hook_count ? hooks[instruction] : HOOK_NONE) {
 	case HOOK_NONE:
 		return 0;
-	case HOOK_ENTRY:
-		emit_entry(instruction);
-		break;
 	case HOOK_RESERVE:
 		records[cpu] = read_register(X0 + 2);
 		break;

@@ -14,7 +14,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 final class KernelTestRunner implements TestRunner {
     /** The options of {@code run} with these names. */
     record Settings(
-            boolean exhaustive, boolean trace, @Nullable Integer threads, Path out) {}
+            boolean exhaustive, @Nullable Integer threads, Path out) {}
 
     private final Command command;
     private final TargetOptions target;
@@ -35,7 +35,7 @@ final class KernelTestRunner implements TestRunner {
     public int run(List<Path> files) {
         // With --watch, the options may be meant for another test than the saved one, or for its next version.
         UserTests tests = watches
-                ? target.tests(files, /* exhaustive= */ false).with(settings.exhaustive, settings.trace)
+                ? target.tests(files, /* exhaustive= */ false).withExhaustive(settings.exhaustive)
                 : readAndValidate(files);
         return reporter.report(context -> kernel.forRun(context).run(target.compile(tests, command, context), context));
     }
@@ -45,9 +45,8 @@ final class KernelTestRunner implements TestRunner {
         if (read.litmus().isEmpty()) {
             command.reject("without a litmus test", "--design", "--source");
         }
-        UserTests tests = settings.trace ? read.traced() : read;
         validateOptions();
-        return tests;
+        return read;
     }
 
     @Override

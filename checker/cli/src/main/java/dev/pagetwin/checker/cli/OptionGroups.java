@@ -20,7 +20,7 @@ final class OptionGroups {
             new Group("For a kernel image", "--kernel --modules"),
             new Group(
                     "For --linux or --kernel",
-                    "--fail-fast --run --state --strategy --append --set --trace --gdb --before --debug-info "
+                    "--fail-fast --run --state --strategy --append --set --gdb --before --debug-info "
                             + "--cache --mirror --allow-expired --no-sandbox"),
             new Group(
                     "For a design or a C file",

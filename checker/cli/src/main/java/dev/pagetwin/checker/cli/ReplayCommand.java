@@ -33,9 +33,6 @@ final class ReplayCommand extends Command {
             description = "Files, mails that have one in them, directories, names of bugs, or - for standard input.")
     private List<Path> files = new ArrayList<>();
 
-    @Option(names = "--trace", description = DebugRequest.TRACE)
-    private boolean trace;
-
     @Option(names = "--gdb", description = "Stop before the failing call, and print the command that attaches gdb.")
     private boolean gdb;
 
@@ -47,7 +44,7 @@ final class ReplayCommand extends Command {
             paramLabel = "PATH",
             split = ",",
             description =
-                    "With --gdb: the C files or directories of the tree that get types and variables (default: the files that --trace shows).")
+                    "With --gdb: the C files or directories of the tree that get types and variables (default: the mm files and changed files that the program runs).")
     private List<Path> debugInfo = new ArrayList<>();
 
     @Option(names = "--verbose", description = "On the model, list the result of every file.")
@@ -75,7 +72,7 @@ final class ReplayCommand extends Command {
             reject("on a kernel, where every file is listed", "--verbose");
             StepFileRunner.rejectOnKernel(cexFiles);
         } else if (cexFiles.stream().anyMatch(StepFileRunner::accepts)) {
-            reject("with model steps", "--trace", "--gdb", "--before", "--debug-info");
+            reject("with model steps", "--gdb", "--before", "--debug-info");
         }
         target.design().rehearse(cexFiles);
         if (cexFiles.size() == 1 && (target.wholeKernel() || !StepFileRunner.accepts(cexFiles.get(0)))) {
@@ -97,11 +94,11 @@ final class ReplayCommand extends Command {
 
     private DebugRequest debugRequest(int inputs) {
         if (!target.wholeKernel()) {
-            reject("unless a kernel is booted", "--trace", "--gdb");
+            reject("unless a kernel is booted", "--gdb");
         }
         if (!gdb) {
             reject("without --gdb", "--before", "--debug-info");
-            return new DebugRequest(trace, null);
+            return DebugRequest.NONE;
         }
         if (inputs != 1) {
             throw new BadInput("--gdb: takes one counterexample, not " + inputs);
@@ -110,7 +107,6 @@ final class ReplayCommand extends Command {
             reject("unless --linux builds a kernel", "--debug-info");
         }
         return new DebugRequest(
-                trace,
                 new DebugRequest.Gdb(
                         before, debugInfo.stream().map(Path::normalize).toList(), line -> {
                             err().println(line);

@@ -6,7 +6,6 @@ import dev.pagetwin.checker.cli.options.Reports;
 import dev.pagetwin.checker.cli.watch.Watch;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.result.Budget;
-import dev.pagetwin.checker.linux.run.DebugRequest;
 import dev.pagetwin.checker.model.check.StepFileRunner;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -49,9 +48,6 @@ final class RunCommand extends Command {
             description =
                     "With delay=*: preempt at every instruction. Default: at every shared access, and a sample of the rest.")
     private boolean exhaustive;
-
-    @Option(names = "--trace", description = DebugRequest.TRACE)
-    private boolean trace;
 
     @Option(
             names = "--watch",
@@ -98,11 +94,11 @@ final class RunCommand extends Command {
         if (target.wholeKernel()) {
             StepFileRunner.rejectOnKernel(files);
             return new KernelTestRunner(
-                    this, target, new KernelTestRunner.Settings(exhaustive, trace, threads, out), reporter);
+                    this, target, new KernelTestRunner.Settings(exhaustive, threads, out), reporter);
         }
         boolean onlySteps = files.stream().allMatch(StepFileRunner::accepts);
         target.validate(this);
-        reject(onlySteps ? "with model steps" : "without a kernel", "--exhaustive", "--trace", "--threads");
+        reject(onlySteps ? "with model steps" : "without a kernel", "--exhaustive", "--threads");
         return new ModelTestRunner(target, onlySteps, reporter);
     }
 

@@ -358,15 +358,15 @@ class CheckLinuxTest {
     }
 
     @Test
-    void theTraceOfAPossibleSecurityBugOfTheBaseIsWithheld() {
+    void theLogOfAPossibleSecurityBugOfTheBaseIsWithheld() {
         Finding old = new Finding(
                 Program.parse("setup pages=4; mmap; mlock; mremap to=2"),
                 Failure.of(Failure.Kind.LOST_TAGS, 3, "none"));
         Path cex = directory.resolve("base.cex");
         Output.write(cex, new KernelCex("0.0", FakeVm.PAGE_SIZE, "none", old).print());
         Output.write(directory.resolve("series.mbox"), patch("mm: count", "mmap", HARMLESS));
-        assertThat(replay("--trace", cex, directory.resolve("old/a.cex")).words())
-                .contains("2 load mm=A", "the kernel log and the trace of a possible security bug")
+        assertThat(replay(cex, directory.resolve("old/a.cex")).words())
+                .contains("the kernel log of a possible security bug")
                 .doesNotContain("mremap");
         assertThat(replay("--gdb", "--before=4", cex).err()).contains("--before: found 4, expected a call from 1 to 3");
     }

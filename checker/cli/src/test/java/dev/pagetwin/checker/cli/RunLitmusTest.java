@@ -114,8 +114,7 @@ class RunLitmusTest {
         assertThat(run(
                         ExitCode.FAIL,
                         "warning new_bug on munmap len=2",
-                        "for n in 1,2; mmap len=2; load; munmap len=$n",
-                        "--trace"))
+                        "for n in 1,2; mmap len=2; load; munmap len=$n"))
                 .contains("in the runs that pass, data=0", "1 FAILED for n=2")
                 .containsOnlyOnce("munmap mm=A va=0 len=2");
     }
@@ -129,8 +128,8 @@ class RunLitmusTest {
 
     @Test
     void theRunsNextToABugOfTheBaseAreNotListed() {
-        assertThat(run(ExitCode.INCONCLUSIVE, "", "for n in 6,7; mmap len=7; mlock len=$n", "--trace"))
-                .contains("the trace of a possible security bug", "so the outcomes are in")
+        assertThat(run(ExitCode.INCONCLUSIVE, "", "for n in 6,7; mmap len=7; mlock len=$n"))
+                .contains("the kernel log of a possible security bug", "so the outcomes are in")
                 .doesNotContain("mlock mm=A", "n=6");
     }
 

@@ -10,20 +10,16 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 /**
  * The debugging aids that the user has asked for, besides the kernel log.
  *
- * @param trace whether to list the functions that each call enters
  * @param gdb null for no stop
  */
-public record DebugRequest(boolean trace, DebugRequest.@Nullable Gdb gdb) {
-    public static final DebugRequest NONE = new DebugRequest(/* trace= */ false, null);
-
-    /** The help of {@code --trace}. */
-    public static final String TRACE = "Show the mm functions that each call enters, and where base and patch diverge.";
+public record DebugRequest(DebugRequest.@Nullable Gdb gdb) {
+    public static final DebugRequest NONE = new DebugRequest(null);
 
     /**
      * A stop for gdb.
      *
      * @param before a call, counted from 1; null for the failing one
-     * @param files the files and directories of the tree that get types and variables; empty for those of a trace
+     * @param files the files and directories of the tree that get types and variables; empty for the mm files and changed files that the program runs
      * @param terminal prints a line at once
      */
     public record Gdb(@Nullable Integer before, List<Path> files, Consumer<String> terminal) {

@@ -2,47 +2,37 @@ package dev.pagetwin.checker.linux.run;
 
 import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.linux.oracle.Failure;
-import dev.pagetwin.checker.linux.oracle.Runner;
 import dev.pagetwin.checker.linux.oracle.finding.Finding;
 import dev.pagetwin.checker.linux.report.Topic;
 import dev.pagetwin.checker.linux.search.replay.KernelCex;
-import dev.pagetwin.checker.linux.series.coverage.Stacks;
-import dev.pagetwin.checker.linux.series.kbuild.Build;
 import dev.pagetwin.checker.linux.triage.Bug;
 import dev.pagetwin.checker.linux.triage.debug.GdbSession;
 import dev.pagetwin.checker.linux.triage.debug.Recorder;
 import dev.pagetwin.checker.linux.triage.debug.Recording;
 import dev.pagetwin.checker.litmus.syscall.Program;
 import java.nio.file.Path;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
-import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
-import java.util.stream.Collectors;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** Runs a program again after its verdict, for the kernel log, {@code --trace} and {@code --gdb}. */
+/** Runs a program again after its verdict, for the kernel log and {@code --gdb}. */
 final class Debugger {
-    /** The files whose functions a trace shows, besides the changed files. */
+    /** The files that get debug information by default, besides the changed files. */
     private static final Pattern MM =
             Pattern.compile("(mm/.*|arch/arm64/(mm/.*|kernel/mte)|kernel/fork|fs/(userfaultfd|hugetlbfs/.*))\\.[cS]");
 
-    /** Allocators, counters and debug checks. Their paths depend on all that ran before, and would bury the rest. */
+    /** Allocators, counters and debug checks. They get no debug information by default. */
     private static final Pattern NOISE = Pattern.compile(
             ".*mm/(slub|slab_common|page_alloc|percpu.*|vmalloc|zsmalloc|mempool"
                     + "|memcontrol|list_lru|mmzone|vmstat|page_counter|page_ext|page_table_check|page_poison|physaddr|fail.*|kasan/.*)\\.c");
 
-    /** Any patch changes when a slab runs out, so what a refill calls in other files is noise too. */
-    private static final String SLAB_ALLOCATOR = "mm/slub.c";
-
     private final KernelRun run;
     private final DebugRequest request;
     private final @Nullable BuiltSeries built;
-    private final Map<Runner, Recorder> recorders = new HashMap<>();
+    private @Nullable Recorder recorder;
 
     /** {@code built} is null for a kernel image. */
     Debugger(KernelRun run, DebugRequest request, @Nullable BuiltSeries built) {
@@ -51,11 +41,16 @@ final class Debugger {
         this.built = built;
     }
 
-    private Recorder recorder(Runner runner) {
-        return recorders.computeIfAbsent(runner, Recorder::new);
+    private Recorder recorder() {
+        Recorder known = recorder;
+        if (known == null) {
+            known = new Recorder(run.runner());
+            recorder = known;
+        }
+        return known;
     }
 
-    /** Puts the log and the trace between the calls in the result of a failure. */
+    /** Puts the log between the calls in the result of a failure. */
     TestResult annotate(TestResult test, Bug bug) {
         Finding finding = bug.finding();
         if (run.failures().of(bug).withheld(finding)) {
@@ -77,53 +72,23 @@ final class Debugger {
         run.summary()
                 .line(
                         Topic.SKIPPED,
-                        "the kernel log" + (request.trace() ? " and the trace" : "") + " of a possible security bug");
+                        "the kernel log of a possible security bug");
     }
 
-    /** The calls of the last program with log and trace, or nothing if it has neither. */
+    /** The calls of the last program with its log, or nothing if it has none. */
     String listing(List<Program> programs, @Nullable Failure failure) {
-        Recorder tested = recorder(run.runner());
+        Recorder tested = recorder();
         if (!tested.readsLog()) {
             run.summary().line(Topic.SKIPPED, "the kernel log: found no prb_reserve and prb_commit in kallsyms");
         }
-        Recording recording = record(tested, BuiltSeries::patched, programs);
-        if (recording.log().isEmpty() && !request.trace()) {
+        Recording recording = tested.record(programs);
+        if (recording.log().isEmpty()) {
             return "";
         }
         if (failure != null) {
             recording = recording.upTo(failure);
         }
-        Runner base = run.base();
-        Recording ofBase =
-                base != null && request.trace() ? record(recorder(base), BuiltSeries::first, programs) : null;
-        return String.join("\n", recording.lines(ofBase));
-    }
-
-    private Recording record(Recorder recorder, Function<BuiltSeries, Build> kernel, List<Program> programs) {
-        Set<Integer> functions = request.trace() ? recorder.functions(programs) : Set.of();
-        BuiltSeries tree = built;
-        if (tree == null || functions.isEmpty()) {
-            return recorder.record(programs, functions);
-        }
-        Map<Integer, String> files = files(tree, kernel.apply(tree), functions);
-        Set<Integer> traced = Set.copyOf(traced(tree, files).keySet());
-        Set<Integer> hidden = functions.stream()
-                .filter(function -> SLAB_ALLOCATOR.equals(files.get(function)) && !traced.contains(function))
-                .collect(Collectors.toSet());
-        return recorder.record(programs, traced, hidden);
-    }
-
-    private static Map<Integer, String> files(BuiltSeries tree, Build kernel, Set<Integer> functions) {
-        return new Stacks(kernel, tree.target().setup().toolchain()).files(functions);
-    }
-
-    /** Keeps the functions that a trace shows. Both maps give the file of each function. */
-    private static Map<Integer, String> traced(BuiltSeries tree, Map<Integer, String> fileOfFunction) {
-        Map<Integer, String> files = new HashMap<>(fileOfFunction);
-        Predicate<String> shown =
-                MM.asMatchPredicate().and(NOISE.asMatchPredicate().negate());
-        files.values().removeIf(file -> !tree.changedFiles().contains(file) && !shown.test(file));
-        return files;
+        return String.join("\n", recording.lines());
     }
 
     /** With {@code --gdb}, stops in the last program, and returns when the user is done. */
@@ -133,12 +98,12 @@ final class Debugger {
             return;
         }
         gdb.check(programs.get(programs.size() - 1).calls().size());
-        Recorder recorder = recorder(run.runner());
-        int failing = failure == null ? 1 : recorder.record(programs, Set.of()).callOf(failure);
+        Recorder tested = recorder();
+        int failing = failure == null ? 1 : tested.record(programs).callOf(failure);
         int call = Objects.requireNonNullElse(gdb.before(), failing);
-        List<String> commands = gdbCommands(gdb, recorder.functions(programs));
+        List<String> commands = gdbCommands(gdb, tested.functions(programs));
         run.context().progress().at("booting for gdb", 0, 0);
-        new GdbSession(run.target().vm(), recorder, commands, run.context().stop())
+        new GdbSession(run.target().vm(), tested, commands, run.context().stop())
                 .run(programs, call, script -> announceStop(gdb, call, script));
     }
 
@@ -160,8 +125,9 @@ final class Debugger {
         }
         List<Path> files = gdb.files();
         if (files.isEmpty()) {
-            Map<Integer, String> traced = traced(tree, files(tree, tree.patched(), functions));
-            files = traced.values().stream()
+            Predicate<String> isMm = MM.asMatchPredicate().and(NOISE.asMatchPredicate().negate());
+            files = tree.stacks().files(functions).values().stream()
+                    .filter(file -> tree.changedFiles().contains(file) || isMm.test(file))
                     .filter(file -> file.endsWith(".c"))
                     .distinct()
                     .map(Path::of)

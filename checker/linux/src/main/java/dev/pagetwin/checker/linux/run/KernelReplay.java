@@ -105,7 +105,7 @@ final class KernelReplay {
                 .failures();
     }
 
-    /** The log and trace of an input that has not failed. Empty if it may show a security bug of the base or, without a base, of another kernel. */
+    /** The log of an input that has not failed. Empty if it may show a security bug of the base or, without a base, of another kernel. */
     private String listing(KernelInput input, List<Finding> ofBase, Debugger debugger) {
         Failure recorded = input.recordedFailure();
         boolean sensitiveElsewhere = base == null && recorded != null && recorded.sensitive();

@@ -30,11 +30,10 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 public record UserTests(
         List<Litmus> litmus,
         boolean exhaustive,
-        DebugRequest debug,
         List<UserProgram> programs,
         List<CompiledProgram> compiled) {
     public static final UserTests NONE =
-            new UserTests(List.of(), /* exhaustive= */ false, DebugRequest.NONE, List.of(), List.of());
+            new UserTests(List.of(), /* exhaustive= */ false,   List.of(), List.of());
 
     /** The message of a PASS of {@code run}. */
     static final String PASSED = "no new failure";
@@ -71,24 +70,12 @@ public record UserTests(
         if (exhaustive && litmus.stream().noneMatch(Litmus::sweepsDelay)) {
             throw new BadInput("--exhaustive: has no effect without a litmus test that has delay=*");
         }
-        return new UserTests(litmus, exhaustive, DebugRequest.NONE, programs, List.of());
+        return new UserTests(litmus, exhaustive,   programs, List.of());
     }
 
-    /**
-     * These tests with {@code --trace}.
-     *
-     * @throws BadInput if none is a litmus test
-     */
-    public UserTests traced() {
-        if (litmus.isEmpty()) {
-            throw new BadInput("--trace: has no effect without a litmus test");
-        }
-        return with(exhaustive, /* trace= */ true);
-    }
-
-    /** These tests with {@code --exhaustive} and {@code --trace} as given, even if they have no effect on them. */
-    public UserTests with(boolean everyInstruction, boolean trace) {
-        return new UserTests(litmus, everyInstruction, new DebugRequest(trace, null), programs, compiled);
+    /** These tests with {@code --exhaustive} as given, even if it has no effect on them. */
+    public UserTests withExhaustive(boolean everyInstruction) {
+        return new UserTests(litmus, everyInstruction, programs, compiled);
     }
 
     /**
@@ -108,7 +95,7 @@ public record UserTests(
                     new CompiledProgram(program.name(), builder.build(program), Selftests.isInBase(program, changes)));
         }
         ready.addAll(selftests);
-        return new UserTests(litmus, exhaustive, debug, programs, ready);
+        return new UserTests(litmus, exhaustive, programs, ready);
     }
 
     private static List<Path> litmusFiles(Path path) {
@@ -121,7 +108,7 @@ public record UserTests(
 
     /** Runs the litmus tests, and then the programs. {@code built} is null for a kernel image. The tests take {@code share} of the remaining progress. */
     void run(KernelRun run, @Nullable Built built, double share) {
-        Debugger debugger = new Debugger(run, debug, built == null ? null : built.kernels());
+        Debugger debugger = new Debugger(run, DebugRequest.NONE, built == null ? null : built.kernels());
         for (int i = 0; i < litmus.size() && !run.context().stop().requested(); i++) {
             new LitmusRun(run, built, debugger, litmus.get(i)).run(exhaustive, share / (litmus.size() - i));
         }

@@ -11,14 +11,9 @@ import java.util.Map;
  * @param stopped runs when the guest waits for gdb
  */
 public record Hooks(Map<Integer, Hooks.Kind> points, int call, Runnable stopped) {
-    /** The most entries that one program reports. */
-    public static final int MAX_ENTRIES = 200_000;
-
     /** The action at a hooked instruction. */
     public enum Kind {
         NONE,
-        /** Adds to {@link Trace#entries}, if a call is under way. */
-        ENTRY,
         /** The function's third argument is a record of printk's ring buffer. */
         RESERVE,
         /** Adds that record to {@link Trace#log}. */
@@ -36,12 +31,11 @@ public record Hooks(Map<Integer, Hooks.Kind> points, int call, Runnable stopped)
     public record Logged(int call, String text) {}
 
     /**
-     * A function was entered during a call.
+     * The stack of a call, for {@link Kind#INTERRUPT}.
      *
-     * @param own whether by the thread that makes the call
-     * @param stack the function's first instruction, and then the return addresses as instructions, innermost first
+     * @param stack the PC, the link register and the return addresses as instructions, innermost first
      */
-    public record Entry(int call, boolean own, int[] stack) {}
+    public record Entry(int call, int[] stack) {}
 
     /** Hooks that never stop the guest. */
     public Hooks(Map<Integer, Kind> points) {

@@ -188,7 +188,7 @@ public final class Protocol {
         FAST_PATHS,
         /** The sequence number of a record of the kernel log, and its text so far. */
         LOG,
-        /** A {@link Hooks.Entry}: a word that is 0 in another thread, and the addresses of the stack. */
+        /** A {@link Hooks.Entry}: the addresses of the stack. */
         ENTRY,
         /** The guest waits for gdb. */
         STOPPED,
@@ -259,7 +259,6 @@ public final class Protocol {
                         "EVENT_FRAMES = " + EVENT_FRAMES,
                         "RAM_BASE = " + RAM_BASE,
                         "MAX_TOUCHES = " + Footprint.MAX_TOUCHES,
-                        "MAX_ENTRIES = " + Hooks.MAX_ENTRIES,
                         "NO_TIME = " + Footprint.NO_TIME,
                         "NO_CALL = " + NO_CALL,
                         "EXIT_AFTER_ERROR = " + EXIT_AFTER_ERROR,

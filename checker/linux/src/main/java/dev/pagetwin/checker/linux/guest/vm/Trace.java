@@ -322,7 +322,7 @@ public final class Trace {
         return List.copyOf(log.values());
     }
 
-    /** The entries of functions with {@link Hooks}, in order. */
+    /** The stacks that {@link Hooks.Kind#INTERRUPT} has recorded. */
     public List<Hooks.Entry> entries() {
         return entries;
     }
@@ -411,10 +411,9 @@ public final class Trace {
     }
 
     private void addEntry(int call, ByteBuffer payload) {
-        boolean ownThread = payload.getLong() != 0;
         int[] frames =
                 LongStream.of(longs(payload)).mapToInt(Trace::instruction).toArray();
-        entries.add(new Hooks.Entry(call, ownThread, frames));
+        entries.add(new Hooks.Entry(call, frames));
     }
 
     private static long[] concat(long[] first, long[] second) {

@@ -1,17 +1,13 @@
 package dev.pagetwin.checker.linux.triage.debug;
 
-import dev.pagetwin.checker.linux.guest.vm.Code;
 import dev.pagetwin.checker.linux.guest.vm.GuestException;
 import dev.pagetwin.checker.linux.guest.vm.Hooks;
 import dev.pagetwin.checker.linux.guest.vm.Trace;
 import dev.pagetwin.checker.linux.oracle.KernelFunction;
 import dev.pagetwin.checker.linux.oracle.Runner;
-import dev.pagetwin.checker.litmus.syscall.CallType;
 import dev.pagetwin.checker.litmus.syscall.Program;
-import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
@@ -39,26 +35,15 @@ public final class Recorder {
     private static final Map<String, Hooks.Kind> INTERRUPT_HANDLERS =
             Map.of("el1h_64_irq_handler", Hooks.Kind.INTERRUPT, "el0t_64_irq_handler", Hooks.Kind.INTERRUPT);
 
-    /** Context switches, page faults on the executor's code, and the printing of a WARNING or a stack. */
-    private static final Set<String> ALWAYS_HIDDEN = Set.of("__switch_to", "el0_ia", "__warn", "dump_backtrace");
-
-    private static final String USER_DATA_ABORT = "el0_da";
-
     private final Runner runner;
 
     /** The kernel's functions, by their first instructions. */
     private final NavigableMap<Integer, String> names = new TreeMap<>();
 
-    private final Set<String> changedFunctions = new HashSet<>();
-
     public Recorder(Runner runner) {
         this.runner = runner;
-        Code changed = Code.of(runner.image().changedCode());
         for (KernelFunction function : runner.functions()) {
             names.put(function.start(), function.name());
-            if (function.has(changed)) {
-                changedFunctions.add(function.name());
-            }
         }
     }
 
@@ -118,59 +103,14 @@ public final class Recorder {
         return entries.isEmpty() ? null : Preemption.of(entries.get(0), names);
     }
 
-    /** Records the kernel log, and the entries of the {@code traced} functions, which are among {@link #functions}. */
-    public Recording record(List<Program> programs, Set<Integer> traced) {
-        return record(programs, traced, Set.of());
-    }
-
-    /** Records as {@link #record(List, Set)} does, but leaves out the {@code hidden} functions and all that they call. */
-    public Recording record(List<Program> programs, Set<Integer> traced, Set<Integer> hidden) {
+    /** Records the kernel log. */
+    public Recording record(List<Program> programs) {
         Program last = last(programs);
         if (!runEarlier(runner, programs)) {
-            return new Recording(last, List.of(), Map.of(), changedFunctions);
+            return new Recording(last, List.of());
         }
-        Map<Integer, Hooks.Kind> points = points(readsLog() ? PRINTK : Map.of());
-        traced.forEach(start -> points.putIfAbsent(start, Hooks.Kind.ENTRY));
-        Trace trace = runner.vm().run(last, new Hooks(points));
-
-        Map<Integer, List<List<String>>> stacks = new HashMap<>();
-        for (Hooks.Entry entry : trace.entries()) {
-            CallType type = last.calls().get(entry.call() - 1).type();
-            stacks.computeIfAbsent(entry.call(), call -> new ArrayList<>()).add(stack(entry, traced, hidden, type));
-        }
-        return new Recording(last, trace.log(), stacks, changedFunctions);
-    }
-
-    /** The traced functions on an entry's stack, outermost first. Empty if the entry says nothing about the call. */
-    private List<String> stack(Hooks.Entry entry, Set<Integer> traced, Set<Integer> hidden, CallType call) {
-        List<String> stack = new ArrayList<>();
-        boolean inInterrupt = false;
-        for (int i = 0; i < entry.stack().length && !inInterrupt; i++) {
-            // After a call that never returns, the return address may lie in the next function.
-            int instruction = i == 0 ? entry.stack()[i] : entry.stack()[i] - 1;
-            Map.Entry<Integer, String> function = names.floorEntry(instruction);
-            if (function == null) {
-                continue;
-            }
-            String name = function.getValue();
-            if (hidden.contains(function.getKey()) || isExecutorNoise(name, call)) {
-                return List.of();
-            }
-            inInterrupt = INTERRUPT_HANDLERS.containsKey(name);
-            if (traced.contains(function.getKey())) {
-                stack.add(0, name);
-            }
-        }
-        if (inInterrupt || !entry.own()) {
-            stack.add(0, CallTree.ELSEWHERE);
-        }
-        return stack;
-    }
-
-    private static boolean isExecutorNoise(String function, CallType call) {
-        // A system call's faults from user mode are on the executor's own pages.
-        boolean faultsOnPurpose = call.access() || call == CallType.MEMORY_HOG;
-        return ALWAYS_HIDDEN.contains(function) || function.equals(USER_DATA_ABORT) && !faultsOnPurpose;
+        Trace trace = runner.vm().run(last, new Hooks(points(readsLog() ? PRINTK : Map.of())));
+        return new Recording(last, trace.log());
     }
 
     private static Program last(List<Program> programs) {
