@@ -79,8 +79,7 @@ final class BuildFileHunks {
     /** The code behind a name such as {@code rmap.o}, {@code CFLAGS_rmap.o} or {@code damon/}. */
     private Probe object(String directory, String name) {
         String stem = directory + name.replaceFirst("^[A-Z_]+_", "").replaceFirst("o$", "");
-        Probe probe = probes.files(path -> path.startsWith(stem));
-        return probe.equals(Probe.FILE) ? probes.unbuiltFile(stem + "c") : probe;
+        return probes.files(path -> path.startsWith(stem));
     }
 
     private boolean changesWords(Series.Hunk hunk) {

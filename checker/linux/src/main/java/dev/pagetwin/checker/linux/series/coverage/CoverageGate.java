@@ -115,9 +115,10 @@ public record CoverageGate(int failUnder) {
         for (Knob knob : knobsWorthSetting(report)) {
             knob.option().ifPresent(option -> lines.add(Output.oneLine("To test what it guards: " + option)));
         }
-        String options = missingOptions(report);
-        if (!options.isEmpty()) {
-            lines.addAll(wrap("", "To build code that the config leaves out: --config FILE with " + options));
+        if (report.lines().stream().anyMatch(CoverageGate::mayNeedConfig)) {
+            String options = missingOptions(report);
+            String option = "--config FILE" + (options.isEmpty() ? "" : " with " + options);
+            lines.addAll(wrap("", "To build code that the config leaves out: " + option));
         }
         if (!report.gaps().isEmpty()) {
             lines.add("To run it with your own litmus test, C file or selftest: check --run FILE");
@@ -147,6 +148,11 @@ public record CoverageGate(int failUnder) {
             }
         }
         return knobs;
+    }
+
+    /** Code behind {@code IS_ENABLED()} looks like any other that the compiler has removed, so that counts too. */
+    private static boolean mayNeedConfig(ChangedLine line) {
+        return line.status() == Status.NOT_BUILT && line.reason().kind() != Reason.Kind.NO_BASE;
     }
 
     /** The config lines that would build more of the series, separated by commas. */

@@ -7,8 +7,6 @@ import dev.pagetwin.checker.linux.guest.setup.Toolchain;
 import dev.pagetwin.checker.linux.series.coverage.ChangedLine.Status;
 import dev.pagetwin.checker.linux.series.coverage.HunkProbes.Site;
 import dev.pagetwin.checker.linux.series.kbuild.Build;
-import dev.pagetwin.checker.linux.series.kbuild.Formula;
-import dev.pagetwin.checker.linux.series.kbuild.Guards;
 import dev.pagetwin.checker.linux.series.patch.Series;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -216,13 +214,11 @@ public final class PatchCoverage {
         return site.probe().ran(executed) ? line : line.notRun(Reason.NONE);
     }
 
-    private Reason whyAbsent(String path, Site site) {
+    private static Reason whyAbsent(String path, Site site) {
         if (OTHER_ARCHITECTURE.matcher(path).matches()) {
             return Reason.of(Reason.Kind.ARCHITECTURE, List.of());
         }
-        Formula lineGuard = SourceFile.isSource(path) ? Guards.ofLine(tree.file(path), site.line()) : Formula.TRUE;
-        Formula guard = new Formula.All(List.of(site.probe().guard(), lineGuard));
-        return tree.reason(Probe.absent(site.probe().missing(), guard));
+        return site.probe().missing();
     }
 
     /** The status of each line, given the instructions that ran, and what kept the other lines from running. */

@@ -5,11 +5,9 @@ import dev.pagetwin.checker.common.csyntax.SourceFunction;
 import dev.pagetwin.checker.common.host.Directories;
 import dev.pagetwin.checker.linux.guest.setup.Toolchain;
 import dev.pagetwin.checker.linux.series.kbuild.Build;
-import dev.pagetwin.checker.linux.series.kbuild.Kconfig;
 import dev.pagetwin.checker.linux.series.patch.Series;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
@@ -28,10 +26,8 @@ final class PatchedTree {
     private final Map<String, SourceFile> parsed = new HashMap<>();
     private final Map<String, String> textsBefore = new HashMap<>();
     private final Map<String, SourceFile> parsedBefore = new HashMap<>();
-    private final Map<Probe, Reason> reasons = new HashMap<>();
     private final Build build;
     private final Toolchain tools;
-    private @Nullable Kconfig kconfig;
     private @Nullable References references;
 
     PatchedTree(Path root, Series series, Build build, Toolchain tools) {
@@ -78,51 +74,6 @@ final class PatchedTree {
             references = known;
         }
         return known;
-    }
-
-    /** Why code has no instruction: the options that its guard lacks, or else what its probe says. */
-    Reason reason(Probe absent) {
-        return reasons.computeIfAbsent(absent, this::findReason);
-    }
-
-    private Reason findReason(Probe absent) {
-        Set<String> lacking = absent.guard().lacks(this::defined).orElse(null);
-        if (lacking == null) {
-            return Reason.of(Reason.Kind.ELSE, List.of());
-        }
-        if (lacking.isEmpty()) {
-            return Reason.of(absent.missing(), List.of());
-        }
-        Kconfig rules = kconfig();
-        Collection<String> switches =
-                rules.switchesFor(absent.guard(), options, rules::isUsed).orElse(null);
-        if (switches != null) {
-            return Reason.of(switches.isEmpty() ? absent.missing() : Reason.Kind.OPTION, switches);
-        }
-        boolean possible =
-                rules.switchesFor(absent.guard(), options, option -> true).isPresent();
-        return Reason.of(possible ? Reason.Kind.UNUSED_OPTION : Reason.Kind.IMPOSSIBLE_OPTION, lacking);
-    }
-
-    private Kconfig kconfig() {
-        Kconfig known = kconfig;
-        if (known == null) {
-            known = Kconfig.of(this::textIfPresent);
-            kconfig = known;
-        }
-        return known;
-    }
-
-    /** Whether an option is on, or arm64 replaces a generic function. The guard of a header does not count. */
-    private boolean defined(String name) {
-        if (!name.matches("__HAVE_ARCH_\\w+|_*[a-z]\\w*")) {
-            return options.contains(name);
-        }
-        return inputs.stream()
-                .filter(path ->
-                        path.startsWith("arch/arm64/include/") && text(path).contains(name))
-                .flatMap(path -> file(path).units().stream())
-                .anyMatch(unit -> unit.name().equals(name) && unit.words().contains("define"));
     }
 
     SourceFile file(String path) {

@@ -1,8 +1,8 @@
 package dev.pagetwin.checker.linux.series.coverage;
 
-import dev.pagetwin.checker.linux.series.kbuild.Formula;
 import java.util.BitSet;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
 
@@ -10,20 +10,19 @@ import java.util.stream.Stream;
  * The instructions of which one must run for a piece of source to count as run.
  *
  * @param missing if there are none, why the code is not in the kernel; NONE if it is not executable
- * @param guard the condition under which the code would be built
  */
-record Probe(Set<Integer> instructions, Reason.Kind missing, Formula guard) {
+record Probe(Set<Integer> instructions, Reason missing) {
     static final Probe NO_CODE = of(Set.of());
-    static final Probe FILE = absent(Reason.Kind.FILE, Formula.TRUE);
-    static final Probe OPTIMISED = absent(Reason.Kind.OPTIMISED, Formula.TRUE);
-    static final Probe AMBIGUOUS = absent(Reason.Kind.AMBIGUOUS, Formula.TRUE);
+    static final Probe FILE = absent(Reason.of(Reason.Kind.FILE, List.of()));
+    static final Probe OPTIMISED = absent(Reason.of(Reason.Kind.OPTIMISED, List.of()));
+    static final Probe AMBIGUOUS = absent(Reason.of(Reason.Kind.AMBIGUOUS, List.of()));
 
     static Probe of(Set<Integer> instructions) {
-        return new Probe(instructions, Reason.Kind.NONE, Formula.TRUE);
+        return new Probe(instructions, Reason.NONE);
     }
 
-    static Probe absent(Reason.Kind missing, Formula guard) {
-        return new Probe(Set.of(), missing, guard);
+    static Probe absent(Reason missing) {
+        return new Probe(Set.of(), missing);
     }
 
     /** The union of probes. If none has an instruction, the first that is executable says why. */

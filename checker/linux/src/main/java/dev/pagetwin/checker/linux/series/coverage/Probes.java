@@ -3,7 +3,6 @@ package dev.pagetwin.checker.linux.series.coverage;
 import dev.pagetwin.checker.common.csyntax.SourceFile;
 import dev.pagetwin.checker.common.csyntax.Unit;
 import dev.pagetwin.checker.common.csyntax.Unit.Kind;
-import dev.pagetwin.checker.linux.series.kbuild.Guards;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -304,11 +303,6 @@ final class Probes {
         return tree.inputs().stream().noneMatch(paths)
                 ? Probe.FILE
                 : Probe.any(table.paths().stream().filter(paths).map(path -> ownCode(path, 1, Integer.MAX_VALUE)));
-    }
-
-    /** The probe of a file that the config leaves out. */
-    Probe unbuiltFile(String path) {
-        return Probe.absent(Reason.Kind.FILE, Guards.ofFile(path, tree::textIfPresent));
     }
 
     /** Whether the compiler may have seen a line. */

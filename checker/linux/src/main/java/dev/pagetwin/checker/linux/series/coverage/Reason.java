@@ -18,14 +18,12 @@ public record Reason(Kind kind, List<String> names) {
         NO_BASE(Status.NOT_BUILT, "no working base to run it on"),
         FILE(Status.NOT_BUILT, "file"),
         IFDEF(Status.NOT_BUILT, "#ifdef"),
-        /** A config with these options would build the line. */
+        /** An {@code #if} around the line tests these options, which are off. */
         OPTION(Status.NOT_BUILT, "needs "),
         OPTIMISED(Status.NOT_BUILT, "optimised away or merged"),
         AMBIGUOUS(Status.NOT_BUILT, "cannot evaluate its #if"),
         ELSE(Status.EXEMPT, "inactive #else"),
         ARCHITECTURE(Status.EXEMPT, "other architecture"),
-        IMPOSSIBLE_OPTION(Status.EXEMPT, "arm64 cannot have "),
-        UNUSED_OPTION(Status.EXEMPT, "the guest has no use for "),
         NO_CALLER(Status.EXEMPT, "nothing in this kernel calls "),
         UNUSED_INTERFACE(Status.EXEMPT, "the guest never uses ");
 

@@ -101,7 +101,7 @@ final class SourceHunks {
         if (!sites.isEmpty()) {
             return new HunkProbes(change, hunk, sites, /* deletion= */ false);
         }
-        Site around = site(hunk.newFirst(), built ? aroundDeletion(hunk) : probes.unbuiltFile(after.path()));
+        Site around = site(hunk.newFirst(), built ? aroundDeletion(hunk) : Probe.FILE);
         return HunkProbes.ofDeletion(change, hunk, new Site(deletionLine(hunk), around.probe(), around.folded()));
     }
 
@@ -118,7 +118,7 @@ final class SourceHunks {
         Set<Definition> definitions = new HashSet<>();
         for (int line : linesWithTokens(hunk)) {
             List<Unit> units = after.on(line, line).mapToObj(after.units()::get).toList();
-            Probe probe = built ? probes.line(after, line) : probes.unbuiltFile(after.path());
+            Probe probe = built ? probes.line(after, line) : Probe.FILE;
             boolean inDefinition = units.size() == 1 && units.get(0).is(Unit.Kind.DEFINITION);
             if (inDefinition && !definitions.add(new Definition(units.get(0).first(), probe.missing()))) {
                 continue;

@@ -24,9 +24,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param origin the file of {@code --config}, for messages
  * @param user the user's options in order; within a Kconfig choice the last one wins
  * @param full whether the user gave a whole .config and not a fragment
- * @param needed further options that the changed code needs
  */
-record ConfigRequest(String origin, Map<String, String> user, boolean full, DebugOptions debug, List<String> needed) {
+record ConfigRequest(String origin, Map<String, String> user, boolean full, DebugOptions debug) {
     /** The name of the shipped fragment. A file of that name is {@code ./android}. */
     private static final Path ANDROID = Path.of("android");
 
@@ -50,7 +49,7 @@ record ConfigRequest(String origin, Map<String, String> user, boolean full, Debu
      */
     static ConfigRequest read(@Nullable Path file, DebugOptions debug) {
         if (file == null) {
-            return new ConfigRequest("default config", Map.of(), /* full= */ false, debug, List.of());
+            return new ConfigRequest("default config", Map.of(), /* full= */ false, debug);
         }
         try {
             String text = file.equals(ANDROID) ? KernelConfig.android() : new String(Files.readAllBytes(file), UTF_8);
@@ -64,7 +63,7 @@ record ConfigRequest(String origin, Map<String, String> user, boolean full, Debu
                 // Modules are not built.
                 user.replaceAll((option, value) -> value.equals("m") ? "y" : value);
             }
-            return new ConfigRequest(file.toString(), user, full, debug, List.of());
+            return new ConfigRequest(file.toString(), user, full, debug);
         } catch (IOException e) {
             throw new BadInput(file + ": cannot be read, " + Output.reason(e));
         }
@@ -102,11 +101,7 @@ record ConfigRequest(String origin, Map<String, String> user, boolean full, Debu
     ConfigRequest without(Set<String> options) {
         Map<String, String> rest = new LinkedHashMap<>(user);
         options.forEach(rest::remove);
-        return new ConfigRequest(origin, rest, full, debug, needed);
-    }
-
-    ConfigRequest needing(List<String> options) {
-        return new ConfigRequest(origin, user, full, debug, options);
+        return new ConfigRequest(origin, rest, full, debug);
     }
 
     /** Whether the user's fragment decides this option. */
@@ -124,7 +119,7 @@ record ConfigRequest(String origin, Map<String, String> user, boolean full, Debu
     String text(Collection<String> extra) {
         Map<String, String> defaults = parse("default config", KernelConfig.enough());
         Map<String, String> values = full ? adaptFull(defaults) : addFragment(defaults);
-        Stream.of(needed, extra, required()).flatMap(Collection::stream).forEach(option -> append(values, option, "y"));
+        Stream.of(extra, required()).flatMap(Collection::stream).forEach(option -> append(values, option, "y"));
         StringBuilder text = new StringBuilder();
         values.forEach((option, value) ->
                 text.append(value.equals("n") ? "# " + option + " is not set\n" : option + "=" + value + "\n"));

@@ -27,11 +27,6 @@ record Configurator(Make make, ConfigRequest request) {
         return notes(result, added);
     }
 
-    /** Returns the options that the changed code needs. The workspace is left with the last config tried. */
-    List<String> choose(Map<String, String> files, NeededOptions needed) throws IOException {
-        return needed.choose(options -> resolve(rules(files), options));
-    }
-
     /** Joins the digests of the files on which Kconfig's answers depend. */
     private static String rules(Map<String, String> files) {
         StringBuilder inputs = new StringBuilder();
@@ -102,10 +97,6 @@ record Configurator(Make make, ConfigRequest request) {
     private List<String> notes(Map<String, String> result, List<String> added) throws IOException {
         List<String> notes = new ArrayList<>();
         addIfAny(notes, "new options switched on", added.stream().filter(option -> isOn(result, option)));
-        addIfAny(
-                notes,
-                "switched on for the changed code, with and without the series",
-                request.needed().stream().filter(option -> isOn(result, option)));
         addIfAny(notes, "new options that stayed off", added.stream().filter(option -> !isOn(result, option)));
         List<String> overridden = overridden(result);
         addIfAny(notes, "built in on top of --config", overridden.stream().filter(option -> isOn(result, option)));

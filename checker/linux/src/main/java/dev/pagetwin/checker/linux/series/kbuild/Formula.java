@@ -6,16 +6,13 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.function.Function;
 import java.util.function.Predicate;
 
 /**
- * A condition of C or Kconfig, reduced to the options and macros that it tests. Any other test, such as a comparison,
+ * The condition of an {@code #if}, reduced to the options and macros that it tests. Any other test, such as a comparison,
  * counts as satisfiable both ways.
  */
 public sealed interface Formula {
-    Formula TRUE = new All(List.of());
-
     /** An option or a macro that must be on, or off. */
     record Literal(String name, boolean on) implements Formula {}
 
@@ -44,7 +41,7 @@ public sealed interface Formula {
             }
         }
         String first = words.isEmpty() ? "" : words.get(0);
-        if (first.matches("!|if|defined|IS_(ENABLED|BUILTIN|REACHABLE)|(un)?likely")) {
+        if (first.matches("!|if|defined|IS_(ENABLED|BUILTIN|REACHABLE)")) {
             boolean negates = first.equals("!");
             return parse(words.subList(1, words.size()), negates ? !value : value);
         }
@@ -101,44 +98,33 @@ public sealed interface Formula {
     }
 
     /**
-     * Returns a small set of options that satisfies this formula, or nothing if none does.
-     *
-     * @param literals gives the same answer for a single literal
+     * Returns the options that this formula needs besides those that are {@code on}, or nothing if it needs one of
+     * those off.
      */
-    default Optional<Set<String>> solve(Function<Literal, Optional<Set<String>>> literals) {
+    default Optional<Set<String>> lacks(Predicate<String> on) {
         if (this instanceof Opaque) {
             return Optional.of(Set.of());
         }
         if (this instanceof Literal literal) {
-            return literals.apply(literal);
+            if (on.test(literal.name)) {
+                return literal.on ? Optional.of(Set.of()) : Optional.empty();
+            }
+            boolean lacking = literal.on && literal.name.startsWith("CONFIG_");
+            return Optional.of(lacking ? Set.of(literal.name) : Set.<String>of());
         }
         if (this instanceof Any disjunction) {
             return disjunction.parts.stream()
-                    .flatMap(part -> part.solve(literals).stream())
+                    .flatMap(part -> part.lacks(on).stream())
                     .min(Comparator.comparingInt(Set::size));
         }
         Set<String> options = new TreeSet<>();
         for (Formula part : ((All) this).parts) {
-            Optional<Set<String>> more = part.solve(literals);
+            Optional<Set<String>> more = part.lacks(on);
             if (more.isEmpty()) {
                 return more;
             }
             options.addAll(more.get());
         }
         return Optional.of(options);
-    }
-
-    /**
-     * Returns the options that this formula needs besides those that are {@code on}, or nothing if it needs one of
-     * those off.
-     */
-    default Optional<Set<String>> lacks(Predicate<String> on) {
-        return solve(literal -> {
-            if (on.test(literal.name) && !literal.on) {
-                return Optional.empty();
-            }
-            boolean lacking = literal.on && literal.name.startsWith("CONFIG_") && !on.test(literal.name);
-            return Optional.of(lacking ? Set.of(literal.name) : Set.<String>of());
-        });
     }
 }

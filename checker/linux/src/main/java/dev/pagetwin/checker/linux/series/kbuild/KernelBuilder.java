@@ -117,16 +117,11 @@ public final class KernelBuilder implements AutoCloseable {
         return guarded(() -> builds(series).tests().middlePatches(base, patched));
     }
 
-    /** Returns the builds of a series, with the options that it needs. The tree is read once for each series. */
+    /** Returns the builds of a series. The tree is read once for each series. */
     private SeriesBuilds builds(Series series) throws IOException {
         SeriesBuilds builds = last;
         if (builds == null || !builds.series().equals(series)) {
             builds = new SeriesBuilds(tree, series, config, cache, tools, progress);
-            List<String> needed = builds.neededOptions();
-            if (!needed.isEmpty()) {
-                progress.announce("the changed code needs " + String.join(", ", needed));
-                builds = new SeriesBuilds(tree, series, config.needing(needed), cache, tools, progress);
-            }
         }
         last = builds;
         return builds;

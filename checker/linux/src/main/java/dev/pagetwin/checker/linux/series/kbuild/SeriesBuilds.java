@@ -158,26 +158,6 @@ final class SeriesBuilds {
         });
     }
 
-    /** The options that the changed code needs on top of this config. */
-    List<String> neededOptions() throws IOException {
-        Job patched = job(series.patched());
-        NeededOptions needed = new NeededOptions(jobs.tree(), series, patched.config(), patched.added());
-        Path answer = cache.result(Digest.of(lineage, needed.key()));
-        Directories.Work choose = locked -> {
-            Configurator configurator =
-                    new Configurator(configure(patched, Set.of()).make(), patched.config());
-            StateFiles.write(
-                    answer,
-                    String.join("\n", configurator.choose(patched.sources().files(), needed)));
-        };
-        try {
-            inScratch(() -> !needed.possible() || Files.exists(answer), choose);
-        } catch (BadInput reportedByTheBuild) {
-            progress.checkStop();
-        }
-        return StateFiles.read(answer).lines().toList();
-    }
-
     /**
      * Compiles the series' files before the long build of the base. Once the base is built this does nothing, since the
      * build of a series begins with those files anyway.

@@ -262,8 +262,18 @@ class CoverageGateTest {
                 #endif
                 }
                 """));
-        assertThat(judge(GATE, report).message()).startsWith("only 1 of 2 changed lines ran");
+        assertThat(judge(GATE, report).message()).startsWith("only 1 of 3 changed lines ran");
         assertThat(judge(GATE, report).detail()).contains("--config FILE with CONFIG_OFF=y");
+    }
+
+    @Test
+    void aFileThatTheConfigLeavesOutCountsAsNotRun() throws IOException {
+        CoverageReport report = measure(kernel(Map.of(
+                "mm/a.c", "void entry(void)\n{ // hot\n\tout(0); // + hot\n}\n",
+                "drivers/b.c", "void f(void)\n{\n\tout(1); // +\n}\n")));
+        TestResult result = judge(GATE, report);
+        assertThat(result.text()).startsWith("INCONCLUSIVE: only 1 of 2 changed lines ran");
+        assertThat(result.detail()).contains("--config FILE").doesNotContain("--set");
     }
 
     @Test
@@ -422,7 +432,6 @@ class CoverageGateTest {
             var change = new Series.FileChange("mm/a.c", before, after, List.of(new Series.Hunk(5, 2, 5, 2)));
             TestResult result = judge(GATE, kernel.coverage(List.of(change)).measure(kernel.ran("hot")));
             assertThat(result.verdict()).isEqualTo(old.equals("other();") ? Verdict.INCONCLUSIVE : Verdict.PASS);
-            assertThat(result.detail()).doesNotContain("--config");
         }
     }
 

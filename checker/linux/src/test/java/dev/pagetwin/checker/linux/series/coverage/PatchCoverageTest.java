@@ -185,9 +185,9 @@ class PatchCoverageTest {
             b.S | 31 | 0 | 1 of 1 line ran
             b.S | 32 | 0 | never ran
             b.S | other | ~nop | surrounding code ran
-            off.c | 41 | 0 | not built (needs CONFIG_OFF)
+            off.c | 41 | 0 | not built (file)
             Makefile | a.o | '' | 1 of 1 line ran
-            Makefile | off.o | '' | not built (needs CONFIG_OFF)
+            Makefile | off.o | '' | not built (file)
             Kconfig | bool | tristate | no executable code
             """)
     void classifiesChangedLines(String path, String now, String was, String expected) {

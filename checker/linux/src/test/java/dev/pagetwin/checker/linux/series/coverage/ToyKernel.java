@@ -42,9 +42,6 @@ record ToyKernel(Map<String, String> files, Build build, Toolchain tools) {
         }
         Build build = new Build(tree, tree.toString(), Set.of(inputs), List.of(), inputs.length);
         Files.writeString(build.config(), "CONFIG_A=y\n");
-        Files.writeString(
-                tree.resolve("Kconfig"),
-                "config OFF\n\tbool \"off\"\nconfig MEMORY_HOTPLUG\n\tbool \"hotplug\"\nconfig HAVE_PUD\n\tbool\n");
         List<String> arguments = new ArrayList<>(List.of(tools.compiler()));
         arguments.addAll(List.of(tools.flags().split(" ")));
         if (tools.llvm() != null) {

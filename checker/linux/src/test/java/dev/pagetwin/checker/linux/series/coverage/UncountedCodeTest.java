@@ -70,11 +70,13 @@ class UncountedCodeTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"'', INCONCLUSIVE", "#ifdef CONFIG_MEMORY_HOTPLUG~added(); // +~#endif, PASS"})
-    void aNewFunctionMustHaveACallerInSomeConfig(String caller, Verdict verdict) throws IOException {
-        assertThat(CoverageGateTest.judge(GATE, measure(SOURCE.formatted("void added(void) { a = 3; } // +", caller)))
-                        .verdict())
-                .isEqualTo(verdict);
+    @CsvSource({"'', NEVER_RAN", "#ifdef CONFIG_MEMORY_HOTPLUG~added(); // +~#endif, EXEMPT"})
+    void aNewFunctionMustHaveACallerInSomeConfig(String caller, ChangedLine.Status status) throws IOException {
+        CoverageReport report = measure(SOURCE.formatted("void added(void) { a = 3; } // +", caller));
+        assertThat(report.lines())
+                .filteredOn(line -> line.function().equals("added"))
+                .extracting(ChangedLine::status)
+                .containsExactly(status);
     }
 
     @Test
@@ -86,19 +88,18 @@ class UncountedCodeTest {
 
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
-            IMPOSSIBLE_OPTION | PASS | #ifdef CONFIG_HAVE_PUD~%s~#endif
-            IMPOSSIBLE_OPTION | PASS | if (IS_ENABLED(CONFIG_HAVE_PUD))~%s
-            UNUSED_OPTION | PASS | #ifdef CONFIG_MEMORY_HOTPLUG~%s~#endif
+            OPTION | INCONCLUSIVE | #ifdef CONFIG_HAVE_PUD~%s~#endif
+            OPTIMISED | INCONCLUSIVE | if (IS_ENABLED(CONFIG_HAVE_PUD))~%s
             ELSE | PASS | #ifndef CONFIG_A~%s~#endif
             OPTION | INCONCLUSIVE | #ifndef CONFIG_OFF~#else~%s~#endif
             IFDEF | INCONCLUSIVE | #if 0~%s~#endif
             """)
-    void anOptionIsAdvisedOnlyIfItCanHelp(Reason.Kind kind, Verdict verdict, String code) throws IOException {
+    void codeThatIsNotCompiledIsUncoveredUnlessItIsAnInactiveElse(Reason.Kind kind, Verdict verdict, String code) throws IOException {
         CoverageReport report = measure(SOURCE.formatted("", code.formatted("changed(); // +")));
 
         assertThat(report.lines().get(2).reason().kind()).isEqualTo(kind);
         assertThat(CoverageGateTest.judge(GATE, report).verdict()).isEqualTo(verdict);
         assertThat(CoverageGateTest.judge(GATE, report).detail().contains("--config"))
-                .isEqualTo(kind == Reason.Kind.OPTION);
+                .isEqualTo(verdict == Verdict.INCONCLUSIVE);
     }
 }

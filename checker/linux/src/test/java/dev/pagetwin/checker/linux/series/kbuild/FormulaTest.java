@@ -6,7 +6,6 @@ import dev.pagetwin.checker.common.csyntax.IfSection;
 import dev.pagetwin.checker.common.csyntax.SourceFile;
 import java.util.List;
 import java.util.Set;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -31,13 +30,5 @@ class FormulaTest {
         assertThat(Formula.parse(condition, true).evaluate(Set.of("CONFIG_ON"))).isEqualTo(expected);
         assertThat(Formula.parse(condition, false).evaluate(Set.of("CONFIG_ON")))
                 .isEqualTo(expected.not());
-    }
-
-    @Test
-    void anArmNeedsTheEarlierArmsToBeOff() {
-        SourceFile file = SourceFile.of(
-                "a.c", "#ifndef CONFIG_A\n#if CONFIG_B\n#endif\n#elif CONFIG_C\nint x;\n#endif\nint y;\n");
-        assertThat(Guards.ofLine(file, 5).lacks(option -> false)).contains(Set.of("CONFIG_A", "CONFIG_C"));
-        assertThat(Guards.ofLine(file, 7).lacks(option -> false)).contains(Set.of());
     }
 }

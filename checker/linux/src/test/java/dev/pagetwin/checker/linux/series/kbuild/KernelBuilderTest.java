@@ -79,7 +79,6 @@ class KernelBuilderTest {
     private void createTree(String name) throws IOException {
         tree = directory.resolve(name);
         write("Makefile", MAKEFILE);
-        write("mm/Kconfig", "config NEEDED\n\tbool \"needed\"\n");
         for (String line : Resource.text(Make.class, "common-headers.h")
                 .lines()
                 .filter(text -> text.startsWith("#include"))
@@ -205,19 +204,16 @@ class KernelBuilderTest {
     }
 
     @Test
-    void newOptionsAreSwitchedOnWithTheirDependencies() throws IOException {
-        write("Kconfig", "source \"mm/Kconfig\"\nsource \"mm/Kconfig.new\"\n");
+    void aNewOptionIsSwitchedOnButNotItsDependencies() throws IOException {
         Series series = patch(
                 "mm/Kconfig.new",
-                "config NEW\n\tbool \"new\"\n\tdepends on SWAP && NEEDED\n\thelp\n\t  depends on PROSE\nconfig UNKNOWN\n\tbool\n\tdepends on USELESS\n");
+                "config NEW\n\tbool \"new\"\n\tdepends on SWAP && NEEDED\n\thelp\n\t  config PROSE\n\t  bool\nconfig UNKNOWN\n\tbool\n\tdepends on USELESS\n");
         assertEquals(
-                List.of(
-                        "new options switched on: CONFIG_NEW",
-                        "switched on for the changed code, with and without the series: CONFIG_NEEDED",
-                        "new options that stayed off: CONFIG_UNKNOWN"),
+                List.of("new options that stayed off: CONFIG_NEW, CONFIG_UNKNOWN"), build(series).notes());
+        config("CONFIG_NEEDED=y\n");
+        assertEquals(
+                List.of("new options switched on: CONFIG_NEW", "new options that stayed off: CONFIG_UNKNOWN"),
                 build(series).notes());
-        assertThat(builder("").build(series, series.base()).config()).content().contains("CONFIG_NEEDED=y");
-        assertThat(shown).anyMatch(activity -> activity.startsWith("the changed code needs CONFIG_NEEDED; "));
     }
 
     @Test
