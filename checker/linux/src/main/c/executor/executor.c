@@ -20,26 +20,6 @@ static void exchange(struct message *message)
 	} while (!message->done);
 }
 
-/* Sends a line for each file below a directory whose path fits into a request. */
-static void list_files(struct thread *self, const char *directory)
-{
-	const struct directory_entry *entry;
-	struct directory files;
-	char path[TEXT_SIZE];
-
-	open_directory(&files, directory);
-	while ((entry = next_entry(&files))) {
-		if (length_of(directory) + length_of(entry->name) >= PATH_SIZE)
-			continue;
-		if (entry->type == DT_REG) {
-			send_text(self, "%s%s\n", directory, entry->name);
-		} else if (entry->type == DT_DIR) {
-			format(path, "%s%s/", directory, entry->name);
-			list_files(self, path);
-		}
-	}
-}
-
 /* The host sends the bytes in the place of a program's calls. */
 static void append_to_file(struct thread *self, const char *path, long size)
 {
@@ -74,10 +54,7 @@ void start(u64 *stack)
 			settle();
 			break;
 		case REQUEST_READ:
-			if (shared->request.path[length_of(shared->request.path) - 1] == '/')
-				list_files(self, shared->request.path);
-			else
-				send_file(self, shared->request.path);
+			send_file(self, shared->request.path);
 			break;
 		case REQUEST_WRITE:
 			append_to_file(self, shared->request.path, shared->request.argument);

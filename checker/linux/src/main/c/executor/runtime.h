@@ -220,11 +220,6 @@ static long checked_number(const char *path, const char *key)
 	return check(read_number(path, key), "read of", path);
 }
 
-enum {
-	DT_DIR = 4,
-	DT_REG = 8
-};
-
 struct directory_entry {
 	u64 inode, offset;
 	u16 size;

@@ -17,6 +17,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
@@ -72,87 +73,25 @@ class FeatureSeriesTest {
         return check(diff, 9000);
     }
 
-    private CliRun check(String diff, int steps) {
+    private CliRun check(String diff, int steps, String... options) {
         Finding fixed = new Finding(
                 Program.parse("setup; mmap; madvise.keeponfork; load"),
                 new Failure(Failure.Kind.LOST_TAGS, "", 2, "none", "", null, 0));
         Output.write(directory.resolve("old/a.cex"), new KernelCex("0.0", FakeVm.PAGE_SIZE, "none", fixed).print());
         Output.write(directory.resolve("a.diff"), diff);
-        return linux.run(
-                directory,
-                "check",
-                "--patch=a.diff",
+        Stream<String> usual = Stream.of("--patch=a.diff",
                 "--counterexamples=old",
                 "--out=new",
                 "--steps=" + steps,
                 "--threads=1",
                 "--baseline=intended",
                 "--verbose");
+        return linux.run(directory, "check", Stream.concat(usual, Stream.of(options)).toArray());
     }
 
     /** With its other value, the sysctl leads to a return, and to this effect. */
-    private CliRun checkSysctl(int initial, String effect) {
-        String other = ";if " + KNOB + "=" + (1 - initial) + " ";
-        String code = """
-                static int eager = %1$d; /* the default */
-                struct ctl_table table[] = { { .procname = "eager", .data = &eager } }; /* no code */
-                /* instruction %2$d */
-                void work(void)
-                {
-                %3$s
-                if (eager != %1$d) // an instruction;
-                /* instruction %4$d */
-                return;
-                }
-                """.formatted(
-                initial, MMAP, seed("file " + KNOB + " " + initial + other + "runs " + COLD + other + effect), COLD);
-        return check("--- /dev/null\n+++ b/mm/knob.c\n@@ -0,0 +1,10 @@\n" + code.replaceAll("(?m)^", "+"), 2000);
-    }
-
-    @Test
-    void aSysctlThatIsOnByDefaultAndWhoseOffBranchReturnsPasses() {
-        CliRun result = checkSysctl(1, "shift 0");
-
-        assertThat(result.code()).as("%s", result).isEqualTo(ExitCode.PASS);
-        assertThat(result.words()).contains("eager (sysctl, default 1, searched with 0)", "5 of 5 changed lines ran");
-    }
-
-    @Test
-    void aBugBehindAKnobThatIsOffFailsAndReplaysWithItsSetting() throws IOException {
-        CliRun result = checkSysctl(0, "warning eager_bug on mmap map=shared");
-
-        assertThat(result.code()).as("%s", result).isEqualTo(ExitCode.FAIL);
-        Path cex = Directories.files(directory.resolve("new")).stream()
-                .filter(file -> file.toString().endsWith(".cex"))
-                .findFirst()
-                .orElseThrow();
-        assertThat(Files.readString(cex)).contains("eager_bug", "--set " + KNOB + "=1");
-        assertThat(linux.run(directory, "replay", "--patch=a.diff", "--set=" + KNOB + "=1", cex)
-                        .code())
-                .isEqualTo(ExitCode.FAIL);
-        assertThat(linux.run(directory, "replay", "--patch=a.diff", cex).code()).isEqualTo(ExitCode.PASS);
-    }
-
-    @Test
-    void aKnobThatBreaksAProbedCallFailsUnlessThatIsIntendedForItsValue() throws IOException {
-        String effect = "wrong-result on madvise.guard-install";
-        assertThat(checkSysctl(0, effect).words()).contains("FAIL: found 1 new failure: lost guard regions");
-        Files.delete(directory.resolve("intended"));
-        checkSysctl(0, effect);
-        assertThat(directory.resolve("intended")).content().contains("EINVAL with " + KNOB + "=1\n");
-        assertThat(checkSysctl(0, effect).code()).isEqualTo(ExitCode.PASS);
-    }
-
-    @Test
-    void aWarningOfAStoreHandlerFails() {
-        CliRun result = checkSysctl(0, "warns");
-
-        assertThat(result.code()).as("%s", result).isEqualTo(ExitCode.FAIL);
-        assertThat(result.words()).contains("while booting with --set '" + KNOB + "=1'");
-    }
-
-    @Test
-    void lockdepAlsoRunsWithTheOtherValueOfAKnob() {
+    private CliRun checkSysctl(String effect, String... options) {
+        String other = ";if " + KNOB + "=1 ";
         String code = """
                 static int eager = 0; /* the default */
                 struct ctl_table table[] = { { .procname = "eager", .data = &eager } }; /* no code */
@@ -160,14 +99,56 @@ class FeatureSeriesTest {
                 void work(void)
                 {
                 %s
-                spin_lock(ptl); splat("if %s=1 warning inversion on mmap map=shared");
+                if (eager != 0) // an instruction;
+                /* instruction %d */
+                return;
                 }
-                """.formatted(MMAP, seed("file " + KNOB + " 0"), KNOB);
-        CliRun result =
-                check("--- /dev/null\n+++ b/mm/knob.c\n@@ -0,0 +1,8 @@\n" + code.replaceAll("(?m)^", "+"), 6000);
+                """.formatted(
+                MMAP, seed("file " + KNOB + " 0" + other + "runs " + COLD + other + effect), COLD);
+        return check("--- /dev/null\n+++ b/mm/knob.c\n@@ -0,0 +1,10 @@\n" + code.replaceAll("(?m)^", "+"), 2000, options);
+    }
 
+    @Test
+    void aLineBehindANewKnobIsUncoveredAndTheReportSuggestsSet() {
+        CliRun result = checkSysctl( "warning eager_bug on mmap map=shared");
+        assertThat(result.code()).as("%s", result).isEqualTo(ExitCode.INCONCLUSIVE);
+        assertThat(result.words())
+                .contains("the new knob eager guards", "--set /proc/sys/.../eager=VALUE")
+                .doesNotContain("eager_bug");
+    }
+
+    @Test
+    void aPassWithALineThatNeverRanNamesItAndSuggestsSet() {
+        String diff = """
+                --- a/mm/hot.c
+                +++ b/mm/hot.c
+                @@ -6,2 +6,7 @@
+                 repair();
+                +one();
+                +two();
+                +three();
+                +/* instruction %d */
+                +rarely();
+                 }
+                """;
+        CliRun result = check(diff.formatted(COLD), 2000);
+        assertThat(result.code()).as("%s", result).isEqualTo(ExitCode.PASS);
+        assertThat(result.words()).contains("3 of 4 changed lines ran", "mm/hot.c:11", "--set PATH=VALUE");
+    }
+
+    @Test
+    void aBugBehindAKnobFailsAndReplaysWithSet() throws IOException {
+        CliRun result = checkSysctl( "warning eager_bug on mmap map=shared", "--set=" + KNOB + "=1");
         assertThat(result.code()).as("%s", result).isEqualTo(ExitCode.FAIL);
-        assertThat(result.words()).contains("WARNING in inversion", "--lockdep", "--set '" + KNOB + "=1'");
+        Path cex = Directories.files(directory.resolve("new")).stream()
+                .filter(file -> file.toString().endsWith(".cex"))
+                .findFirst()
+                .orElseThrow();
+        assertThat(Files.readString(cex)).contains("eager_bug", KNOB + "=1");
+        assertThat(linux.run(directory, "replay", "--patch=a.diff", "--set=" + KNOB + "=1", cex)
+                        .code())
+                .isEqualTo(ExitCode.FAIL);
+        assertThat(linux.run(directory, "replay", "--patch=a.diff", cex).code()).isEqualTo(ExitCode.PASS);
     }
 
     private CliRun checkDeletion(String file) {

@@ -38,10 +38,6 @@ public record RunContext(
         return new RunContext(other, seed, threads, out, html, progress, stop, baseline, errors);
     }
 
-    public RunContext withBaseline(Baseline other) {
-        return new RunContext(budget, seed, threads, out, html, progress, stop, other, errors);
-    }
-
     /** Whether a result fails the run: it is a new failure that the baseline does not accept. */
     public boolean fails(TestResult test) {
         return test.isNewFailure() && !baseline.accepts(test.signature());

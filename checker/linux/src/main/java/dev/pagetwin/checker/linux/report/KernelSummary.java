@@ -480,6 +480,9 @@ public final class KernelSummary {
                 .forEach(gap ->
                         notes.add(new Note(Topic.UNTESTED, gap.text(), gaps ? Relevance.THIS_RUN : Relevance.DETAIL)));
         report.places(Status.NOT_BUILT).forEach(place -> line(Topic.UNTESTED, "not built, " + place));
+        if (gaps && !interrupted) {
+            CoverageGate.advice(report).forEach(advice -> line(Topic.UNTESTED, advice));
+        }
         report.places(Status.FOLDED).forEach(place -> line(Topic.UNCOUNTED, place));
         report.places(Status.EXEMPT).forEach(place -> line(Topic.UNCOUNTED, place));
         return interrupted

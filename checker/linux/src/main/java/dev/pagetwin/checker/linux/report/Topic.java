@@ -27,7 +27,6 @@ public enum Topic {
     NOTE,
     SERIES,
     CONFIG,
-    KNOBS,
     KERNEL,
     /** The memory options that the guest says are on. */
     GUEST,

@@ -44,7 +44,7 @@ final class Attribution {
     /**
      * Asks which patch causes a result.
      *
-     * @param session has the config and knob values with which the symptom shows
+     * @param session has the config with which the symptom shows
      * @param explain adds the answer to the result
      */
     record Question(

@@ -18,7 +18,6 @@ record Budgets(Budget given, Set<Purpose> planned) {
     /** The purpose of a search, with its weight in {@code --steps}. */
     enum Purpose {
         FIRST(2),
-        KNOBS(2),
         DELETED_LINES(1),
         LOCKDEP(1);
 

@@ -127,7 +127,7 @@ record BuiltSeries(
 
     /** Maps the lines that a series adds to instructions of a build. */
     PatchCoverage coverage(Series changes, Build build) {
-        PatchCoverage coverage = coverages.computeIfAbsent(
+        return coverages.computeIfAbsent(
                 new Changes(changes, build),
                 unused -> PatchCoverage.of(
                         target.request().tree(),
@@ -135,7 +135,6 @@ record BuiltSeries(
                         build,
                         target.setup().toolchain(),
                         target.request().setNames()));
-        return coverage.copy();
     }
 
     /** Adds files and lines to the stacks in a result of the patched kernel. */

@@ -101,7 +101,7 @@ record CoverageStage(KernelPair pair) {
             KernelRun ended = further.run(vm, runner, base, run -> hits.addAll(new KernelSearch(run).check(tree)));
             BaseFailures failures =
                     ended == null ? BaseFailures.NONE : ended.judge().baseFailures();
-            return new SeriesResults(List.of(), new BitSet(), runner.coverage(), List.of(), hits, failures, List.of());
+            return new SeriesResults(List.of(), new BitSet(), runner.coverage(), List.of(), hits, failures);
         }
     }
 

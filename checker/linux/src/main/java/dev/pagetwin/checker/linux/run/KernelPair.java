@@ -92,8 +92,7 @@ record KernelPair(
                         run.ranOnBase(),
                         run.samples(),
                         run.hits(),
-                        run.judge().baseFailures(),
-                        List.of(session.knobs()));
+                        run.judge().baseFailures());
     }
 
     /**
@@ -129,13 +128,13 @@ record KernelPair(
         }
     }
 
-    /** The search's policy for behaviour changes. Other values of the knobs are meant to cause them. */
+    /** The search's policy for behaviour changes. */
     ChangeResults.Policy policy() {
         boolean strict = session.request().noFunctionalChange();
         if (strict && base == null) {
             session.summary().add(new IncompleteComparison(/* hasBase= */ false, 0));
         }
-        return new ChangeResults.Policy(strict && session.knobs().isEmpty(), new ChangeBlame(this)::ask);
+        return new ChangeResults.Policy(strict, new ChangeBlame(this)::ask);
     }
 
     /** The features of the base, or without one those of the patched kernel. */
@@ -146,7 +145,7 @@ record KernelPair(
     /** A result for each feature in which the two kernels differ. */
     List<TestResult> compareFeatures(Capabilities ofPatched) {
         return ComparisonEvidence.ofFeatures(
-                        baseFeatures(ofPatched), ofPatched, !session.knobs().isEmpty())
+                        baseFeatures(ofPatched), ofPatched)
                 .stream()
                 .filter(difference -> !(difference instanceof ComparisonEvidence.GainedFeature gained)
                         || works(gained.feature(), ofPatched))

@@ -28,7 +28,7 @@ import java.util.function.UnaryOperator;
  *
  * <ol>
  *   <li>build: {@link BuiltSeries} has the kernels, and {@link KernelPair} boots them
- *   <li>search: {@link KernelSearch}, and again in {@link KnobStage} and {@link LockdepStage}
+ *   <li>search: {@link KernelSearch}, and again in {@link LockdepStage}
  *   <li>model: {@link ModelStage}
  *   <li>coverage: {@link CoverageStage}
  *   <li>blame: {@link Blame}, after each search, while its guests are still booted
@@ -64,13 +64,11 @@ final class LinuxRun {
         coverage.layouts().forEach(note -> summary.line(Topic.LAYOUT, note));
 
         KernelPair pair = KernelPair.bootForSearch(session, coverage, guests);
-        KnobStage knobs = KnobStage.survey(pair);
         CoverageStage coverageStage = new CoverageStage(pair);
         LockdepStage lockdep = new LockdepStage(session);
         Budgets budgets = planBudgets(pair, lockdep);
 
-        SeriesResults results = firstSearch(pair.withBudget(budgets.first()), tests, knobs.surveyed(), budgets);
-        results = knobs.finish(results, budgets);
+        SeriesResults results = firstSearch(pair.withBudget(budgets.first()), tests, budgets);
         results = coverageStage.runSamplesOnBase(results);
         results = coverageStage.searchDeletedLines(results, budgets);
         results = results.plusTests(testInModel(results));
@@ -149,9 +147,6 @@ final class LinuxRun {
     private Budgets planBudgets(KernelPair pair, LockdepStage lockdep) {
         Set<Budgets.Purpose> planned = EnumSet.of(Budgets.Purpose.FIRST);
         BaseKernel base = pair.base();
-        if (!pair.coverage().unsetKnobs().isEmpty()) {
-            planned.add(Budgets.Purpose.KNOBS);
-        }
         if (base != null && !base.deletedLines().isEmpty()) {
             planned.add(Budgets.Purpose.DELETED_LINES);
         }
@@ -161,18 +156,18 @@ final class LinuxRun {
         return new Budgets(session.context().budget(), planned);
     }
 
-    private SeriesResults firstSearch(KernelPair pair, UserTests tests, SeriesResults earlier, Budgets budgets) {
-        return earlier.plus(pair.test(run -> {
+    private SeriesResults firstSearch(KernelPair pair, UserTests tests, Budgets budgets) {
+        return pair.test(run -> {
             if (session.request().failFast()
                     && pair.compareFeatures(run.features()).stream().anyMatch(session.context()::fails)) {
                 summary.line(Topic.SKIPPED, "the search, because of --fail-fast");
                 return;
             }
-            tests.before(run, pair.forUserTests(run), () -> pair.search(run, budgets.firstIndex(), earlier, List.of()));
+            tests.before(run, pair.forUserTests(run), () -> pair.search(run, budgets.firstIndex(), SeriesResults.NONE, List.of()));
             if (kernels.provesLocking() && run.regressions().isEmpty()) {
                 new LockOrder(run).check(run.hits());
             }
-        }));
+        });
     }
 
     private List<TestResult> testInModel(SeriesResults earlier) {
@@ -182,11 +177,9 @@ final class LinuxRun {
 
     /** The pipeline of a command that makes no further search. */
     private KernelReport testOnce(KernelPair pair, Consumer<KernelRun> command) {
-        KnobStage knobs = KnobStage.survey(pair);
         CoverageStage coverageStage = new CoverageStage(pair);
 
-        SeriesResults results = knobs.surveyed().plus(pair.test(command));
-        results = knobs.finish(results, null);
+        SeriesResults results = pair.test(command);
         results = coverageStage.runSamplesOnBase(results);
         new LockdepStage(session).skip(results, "this command needs --lockdep for that");
         return report(results.tests(), coverageStage.measure(results), PASSED);

@@ -16,7 +16,6 @@ import dev.pagetwin.checker.linux.verdict.SeriesEvidence.LockdepBuildStopped;
 import dev.pagetwin.checker.linux.verdict.SeriesEvidence.LockdepCompileError;
 import dev.pagetwin.checker.linux.verdict.VerdictTable;
 import java.util.List;
-import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
@@ -60,10 +59,7 @@ final class LockdepStage {
             skip(earlier, "--no-lockdep was given");
             return earlier;
         }
-        List<KnobValues> knobs = Stream.concat(Stream.of(KnobValues.NONE), earlier.knobs().stream())
-                .distinct()
-                .toList();
-        Budget budget = budgets.forKnownCode(Budgets.Purpose.LOCKDEP, knobs.size());
+        Budget budget = budgets.forKnownCode(Budgets.Purpose.LOCKDEP, 1);
         Session further = session.further(NAME, budget);
         LinuxTarget target = session.kernels().target().withLockdep();
         try (KernelBuilder builder = target.builder(further.context());
@@ -77,7 +73,7 @@ final class LockdepStage {
                 skip(earlier, "the base does not boot with it");
                 return earlier;
             }
-            SeriesResults found = test(pair, tests, earlier, knobs, budget);
+            SeriesResults found = test(pair, tests, earlier, budget);
             if (session.isUndecided(found)) {
                 describe(pair.coverage().measure(found.ran()), covered);
             } else {
@@ -106,28 +102,19 @@ final class LockdepStage {
         return new BuiltSeries(target, series, builder, base, builder.build(series, series.patched()));
     }
 
-    /** Tests with each set of knob values that was searched without lockdep: the changed locking may be behind a knob. */
-    private SeriesResults test(
-            KernelPair pair, UserTests tests, SeriesResults earlier, List<KnobValues> knobs, Budget budget) {
-        SeriesResults results = SeriesResults.NONE;
-        for (KnobValues values : knobs) {
-            if (!session.isUndecided(results)) {
-                break;
-            }
-            Session further = session.further(NAME, budget)
-                    .withKernels(pair.session().kernels())
-                    .withKnobs(values);
-            SeriesResults found = pair.testAgain(
-                    further,
-                    earlier,
-                    (locked, run) -> tests.before(run, locked.forUserTests(run), () -> search(locked, run, earlier)));
-            session.summary().addFurther(further.summary(), NAME + values.options(), List.of());
-            results = results.plus(found.withTests(found.problems().stream()
-                    .map(test -> test.withDetail("with --lockdep\n" + test.detail()))
-                    .map(test -> values.name(test, session.context().baseline()))
-                    .toList()));
+    private SeriesResults test(KernelPair pair, UserTests tests, SeriesResults earlier, Budget budget) {
+        if (session.context().stop().requested()) {
+            return SeriesResults.NONE;
         }
-        return results;
+        Session further = session.further(NAME, budget).withKernels(pair.session().kernels());
+        SeriesResults found = pair.testAgain(
+                further,
+                earlier,
+                (locked, run) -> tests.before(run, locked.forUserTests(run), () -> search(locked, run, earlier)));
+        session.summary().addFurther(further.summary(), NAME, List.of());
+        return found.withTests(found.problems().stream()
+                .map(test -> test.withDetail("with --lockdep\n" + test.detail()))
+                .toList());
     }
 
     private void search(KernelPair pair, KernelRun run, SeriesResults earlier) {

@@ -17,7 +17,6 @@ import java.util.List;
  * @param samples programs that stand for the searches: the failing ones, and a few for each path through the patch
  * @param hits the transitions that ran changed code, from which another search can start
  * @param ofBase the failures that the base has shown
- * @param knobs the values of the new knobs in each session that has booted
  */
 record SeriesResults(
         List<TestResult> tests,
@@ -25,10 +24,9 @@ record SeriesResults(
         BitSet ranOnBase,
         List<Program> samples,
         List<State> hits,
-        BaseFailures ofBase,
-        List<KnobValues> knobs) {
+        BaseFailures ofBase) {
     static final SeriesResults NONE = new SeriesResults(
-            List.of(), new BitSet(), new BitSet(), List.of(), List.of(), BaseFailures.NONE, List.of());
+            List.of(), new BitSet(), new BitSet(), List.of(), List.of(), BaseFailures.NONE);
 
     SeriesResults plus(SeriesResults more) {
         return new SeriesResults(
@@ -37,12 +35,11 @@ record SeriesResults(
                 union(ranOnBase, more.ranOnBase),
                 concat(samples, more.samples),
                 concat(hits, more.hits),
-                ofBase.plus(more.ofBase),
-                concat(knobs, more.knobs));
+                ofBase.plus(more.ofBase));
     }
 
     SeriesResults withTests(List<TestResult> others) {
-        return new SeriesResults(others, ran, ranOnBase, samples, hits, ofBase, knobs);
+        return new SeriesResults(others, ran, ranOnBase, samples, hits, ofBase);
     }
 
     SeriesResults plusTests(List<TestResult> more) {
@@ -50,11 +47,11 @@ record SeriesResults(
     }
 
     SeriesResults plusRan(BitSet more) {
-        return new SeriesResults(tests, union(ran, more), ranOnBase, samples, hits, ofBase, knobs);
+        return new SeriesResults(tests, union(ran, more), ranOnBase, samples, hits, ofBase);
     }
 
     SeriesResults plusRanOnBase(BitSet more) {
-        return new SeriesResults(tests, ran, union(ranOnBase, more), samples, hits, ofBase, knobs);
+        return new SeriesResults(tests, ran, union(ranOnBase, more), samples, hits, ofBase);
     }
 
     /** The tests that can change a verdict: new failures, and inconclusive ones. */

@@ -18,7 +18,6 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * The settings with which a series' kernels are booted and tested once. A check has one session for its first search, and one for each further search.
  *
  * @param summary receives the results and the notes
- * @param knobs the values of the series' new knobs; none, except in a search for them
  * @param attribution shared by all sessions of a command
  */
 record Session(
@@ -26,31 +25,25 @@ record Session(
         RunContext context,
         SearchSettings settings,
         KernelSummary summary,
-        KnobValues knobs,
         Attribution attribution) {
     /** The session that the user has asked for. */
     static Session first(BuiltSeries kernels, RunContext context, KernelSummary summary) {
         return new Session(
-                kernels, context, kernels.target().search(), summary, KnobValues.NONE, new Attribution(context));
+                kernels, context, kernels.target().search(), summary, new Attribution(context));
     }
 
     /** The session of a further search, with its own summary and progress. {@code --resume} does not save it. */
     Session further(String name, Budget budget) {
         RunContext own = context.withBudget(budget).withProgress(OverallProgress.further(context, name));
-        return new Session(kernels, own, settings.unsaved(), summary.further(), knobs, attribution);
+        return new Session(kernels, own, settings.unsaved(), summary.further(), attribution);
     }
 
     Session withBudget(Budget budget) {
-        return new Session(kernels, context.withBudget(budget), settings, summary, knobs, attribution);
-    }
-
-    Session withKnobs(KnobValues values) {
-        return new Session(
-                kernels, context.withBaseline(values.in(context.baseline())), settings, summary, values, attribution);
+        return new Session(kernels, context.withBudget(budget), settings, summary, attribution);
     }
 
     Session withKernels(BuiltSeries others) {
-        return new Session(others, context, settings, summary, knobs, attribution);
+        return new Session(others, context, settings, summary, attribution);
     }
 
     LinuxTarget.Request request() {
@@ -63,7 +56,7 @@ record Session(
 
     /** The guest for one version of the series. */
     VmConfig vm(Build build) {
-        return knobs.in(kernels.vm(build));
+        return kernels.vm(build);
     }
 
     /** Whether more search could change the verdict: nothing has failed, and the user has not interrupted. */
@@ -78,7 +71,7 @@ record Session(
         KernelTarget target = new KernelTarget(
                 vm,
                 base == null ? null : base.vm(),
-                knobs.options(request.words(), request.append()),
+                request.words(),
                 knownBugs(),
                 settings,
                 kernels.target().regressions(),

@@ -70,7 +70,7 @@ interface Symptom {
 
     /** Whether a kernel that boots has a failure that needs no program. */
     static boolean showsAtBoot(TestResult failure, Capabilities base, Capabilities kernel) {
-        return ComparisonEvidence.ofFeatures(base, kernel, /* knobsSet= */ false).stream()
+        return ComparisonEvidence.ofFeatures(base, kernel).stream()
                 .anyMatch(difference -> difference.test().equals(failure.name()));
     }
 }

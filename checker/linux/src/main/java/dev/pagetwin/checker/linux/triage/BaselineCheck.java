@@ -20,7 +20,7 @@ public final class BaselineCheck {
      * user's test is free text, in which "with" means nothing.
      */
     private static final Pattern WITH_PREREQUISITES = Pattern.compile(
-            "(?:(?:lost|wrong|leaked) [^:]+?|process died|(?:\\w+ )?page not \\w+|(?:[A-Z][a-z0-9]+){2,}) with (.+?)(?: with .+=.*)?");
+            "(?:(?:lost|wrong|leaked) [^:]+?|process died|(?:\\w+ )?page not \\w+|(?:[A-Z][a-z0-9]+){2,}) with (.+)");
 
     private BaselineCheck() {}
 
@@ -42,9 +42,6 @@ public final class BaselineCheck {
         }
         String prerequisites = String.valueOf(signature.group(1));
         List<String> known = knownPrerequisites();
-        if (isKnobAssignment(prerequisites, known)) {
-            return;
-        }
         for (String prerequisite : prerequisites.split(", ")) {
             if (!known.contains(prerequisite)) {
                 String similar = Suggestion.of(prerequisite, known);
@@ -52,13 +49,6 @@ public final class BaselineCheck {
                         + "', expected a prerequisite such as " + (similar == null ? "fork or large-folios" : similar));
             }
         }
-    }
-
-    /** Returns whether a text starts with NAME=VALUE for a knob of a series, unlike a prerequisite such as {@code prot=ro}. */
-    private static boolean isKnobAssignment(String text, List<String> knownPrerequisites) {
-        String name = text.substring(0, text.indexOf('=') + 1);
-        return name.matches("\\S+=")
-                && knownPrerequisites.stream().noneMatch(prerequisite -> prerequisite.startsWith(name));
     }
 
     /** Collects the prerequisites of every call, with every named value of each argument. */

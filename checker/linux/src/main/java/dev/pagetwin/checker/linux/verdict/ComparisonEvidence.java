@@ -10,12 +10,12 @@ import java.util.List;
 
 /** Differences between a kernel and its base, or the model. */
 public sealed interface ComparisonEvidence extends Evidence {
-    /** The features that only one of two kernels has. {@code knobsSet} says whether the series' knobs have other values than their defaults. */
-    static List<Evidence> ofFeatures(Capabilities base, Capabilities patched, boolean knobsSet) {
+    /** The features that only one of two kernels has. */
+    static List<Evidence> ofFeatures(Capabilities base, Capabilities patched) {
         List<Evidence> differences = new ArrayList<>();
         patched.missing().forEach((feature, reason) -> {
             if (base.has(feature)) {
-                differences.add(new LostFeature(feature, reason, knobsSet));
+                differences.add(new LostFeature(feature, reason));
             }
         });
         base.missing().forEach((feature, reason) -> {
@@ -27,7 +27,7 @@ public sealed interface ComparisonEvidence extends Evidence {
     }
 
     /** The probe of a feature works only on the base. */
-    record LostFeature(Feature feature, Capabilities.Reason withPatch, boolean knobsSet) implements ComparisonEvidence {
+    record LostFeature(Feature feature, Capabilities.Reason withPatch) implements ComparisonEvidence {
         boolean callFails() {
             return withPatch.cause() != Capabilities.Reason.Cause.NO_EFFECT;
         }

@@ -1,84 +1,13 @@
 package dev.pagetwin.checker.linux.verdict;
 
-import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.common.stop.Unsupported;
 import dev.pagetwin.checker.common.text.Phrases;
-import dev.pagetwin.checker.linux.guest.vm.GuestException;
-import dev.pagetwin.checker.linux.oracle.Failure;
-import dev.pagetwin.checker.linux.series.coverage.Knob;
 import dev.pagetwin.checker.linux.series.patch.OrderingChange;
 import java.util.List;
 
 /** Observations of the stages that only some series need. */
 public sealed interface SeriesEvidence extends Evidence {
-    /** The new knobs were read and written to the end. */
-    record KnobsExercised(List<Knob> knobs) implements SeriesEvidence {
-
-        @Override
-        public String test() {
-            return "knobs";
-        }
-
-        @Override
-        public String message() {
-            return "no failure while they were read and written";
-        }
-    }
-
-    /** The kernel has crashed or warned while a new knob was read or written. */
-    record KnobCrash(Failure crash, String activity) implements SeriesEvidence {
-
-        @Override
-        public String test() {
-            return "knobs";
-        }
-
-        @Override
-        public String message() {
-            return crash.text();
-        }
-
-        @Override
-        public TestResult addDetails(TestResult result) {
-            return result.withSignature("knobs: " + crash.title())
-                    .withDetail("while " + activity + "\n" + crash.explanation());
-        }
-    }
-
-    /** QEMU or the executor has failed while a new knob was read or written. */
-    record KnobGuestError(GuestException error, String activity) implements SeriesEvidence {
-
-        @Override
-        public String test() {
-            return "knobs";
-        }
-
-        @Override
-        public String message() {
-            return error.getMessage() + ", while " + activity;
-        }
-    }
-
-    /** The kernel takes each of some values alone, but not all at once. */
-    record KnobValuesRefused(BadInput refusal) implements SeriesEvidence {
-
-        @Override
-        public String test() {
-            return "knobs";
-        }
-
-        @Override
-        public String message() {
-            return "the kernel does not take these values together";
-        }
-
-        @Override
-        public TestResult addDetails(TestResult result) {
-            return result.withDetail(String.valueOf(refusal.getMessage()));
-        }
-    }
-
     /** With lockdep the base compiles, and the series does not. */
     record LockdepCompileError(List<String> compilerOutput) implements SeriesEvidence {
 

@@ -37,10 +37,6 @@ import dev.pagetwin.checker.linux.verdict.ReplayEvidence.ReplayedChange;
 import dev.pagetwin.checker.linux.verdict.ReplayEvidence.ReplayedFile;
 import dev.pagetwin.checker.linux.verdict.ReplayEvidence.ShrunkFile;
 import dev.pagetwin.checker.linux.verdict.SeriesEvidence.ChangedOrdering;
-import dev.pagetwin.checker.linux.verdict.SeriesEvidence.KnobCrash;
-import dev.pagetwin.checker.linux.verdict.SeriesEvidence.KnobGuestError;
-import dev.pagetwin.checker.linux.verdict.SeriesEvidence.KnobValuesRefused;
-import dev.pagetwin.checker.linux.verdict.SeriesEvidence.KnobsExercised;
 import dev.pagetwin.checker.linux.verdict.SeriesEvidence.LockdepBuildStopped;
 import dev.pagetwin.checker.linux.verdict.SeriesEvidence.LockdepCompileError;
 import java.util.List;
@@ -81,8 +77,6 @@ public final class VerdictTable {
             always(FixedFailure.class).then(PASS, "Only the base fails."),
             when(LostFeature.class, "a call of the probe fails", LostFeature::callFails)
                     .then(FAIL, "The tests that need the feature would only be skipped."),
-            when(LostFeature.class, "a new knob is set", LostFeature::knobsSet)
-                    .then(SKIP, "The knob may be meant to switch the feature off."),
             otherwise(LostFeature.class).then(INCONCLUSIVE, "A call that now does nothing may be a new policy."),
             when(GainedFeature.class, "the base forbids the request", GainedFeature::wasForbidden)
                     .then(FAIL, "A check was lost."),
@@ -163,10 +157,6 @@ public final class VerdictTable {
             when(ProgramEnd.class, "a case has passed", ProgramEnd::passedAnyCase)
                     .then(PASS, "The program ran without a new problem."),
             otherwise(ProgramEnd.class).then(SKIP, "The program has tested nothing."),
-            always(KnobsExercised.class).then(PASS, "The handlers ran without a failure."),
-            always(KnobCrash.class).then(FAIL, "The base lacks these files, so the series is the cause."),
-            always(KnobGuestError.class).then(INCONCLUSIVE, "A failure of QEMU says nothing about the kernel."),
-            always(KnobValuesRefused.class).then(INCONCLUSIVE, "The search with these values did not run."),
             always(LockdepCompileError.class).then(FAIL, "The base builds with the same config."),
             always(LockdepBuildStopped.class).then(INCONCLUSIVE, "The changed locking was not checked."),
             always(ChangedOrdering.class)

@@ -12,12 +12,9 @@ class BudgetsTest {
     @Test
     void stepsBoundAllSearchesTogether() {
         Budgets budgets = new Budgets(new Budget(null, 6000L), EnumSet.allOf(Purpose.class));
-        long knobs = budgets.forNewCode(Purpose.KNOBS, 5).steps()
-                + 4 * budgets.forKnownCode(Purpose.KNOBS, 5).steps();
         long deleted = budgets.forNewCode(Purpose.DELETED_LINES, 2).steps()
                 + budgets.forKnownCode(Purpose.DELETED_LINES, 2).steps();
         assertThat(budgets.first().steps()
-                        + knobs
                         + deleted
                         + budgets.forKnownCode(Purpose.LOCKDEP, 1).steps())
                 .isEqualTo(6000);

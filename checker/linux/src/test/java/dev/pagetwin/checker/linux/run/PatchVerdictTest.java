@@ -214,7 +214,7 @@ class PatchVerdictTest {
     }
 
     private static List<TestResult> compareFeatures(Capabilities base, Capabilities patched) {
-        return ComparisonEvidence.ofFeatures(base, patched, false).stream()
+        return ComparisonEvidence.ofFeatures(base, patched).stream()
                 .map(VerdictTable::judge)
                 .toList();
     }

@@ -16,8 +16,6 @@ class BaselineCheckTest {
             strings = {
                 "lost tags with fork, prot=ro",
                 "WARNING: demo returned with locks held",
-                "lost data with /sys/kernel/mm/knob=1 other=on",
-                "lost data with fork with knob=1",
                 "wrong data"
             })
     void acceptsWhatARunRecords(String line) {
@@ -31,7 +29,7 @@ class BaselineCheckTest {
                 "lost tags with prot=wo",
                 "leaked pages with fork,ksm",
                 "lost tags with frok, prot=ro",
-                "NoLostTags with frok with knob=1"
+                "NoLostTags with frok"
             })
     void refusesAnUnknownPrerequisite(String line) {
         assertThatThrownBy(() -> BaselineCheck.check(line)).hasMessageContaining("expected a prerequisite");

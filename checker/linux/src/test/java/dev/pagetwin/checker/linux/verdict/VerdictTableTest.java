@@ -2,7 +2,6 @@ package dev.pagetwin.checker.linux.verdict;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.result.VerdictRow;
 import dev.pagetwin.checker.common.stop.Unsupported;
 import dev.pagetwin.checker.linux.guest.calls.Capabilities;
@@ -50,10 +49,6 @@ import dev.pagetwin.checker.linux.verdict.ReplayEvidence.ReplayedChange;
 import dev.pagetwin.checker.linux.verdict.ReplayEvidence.ReplayedFile;
 import dev.pagetwin.checker.linux.verdict.ReplayEvidence.ShrunkFile;
 import dev.pagetwin.checker.linux.verdict.SeriesEvidence.ChangedOrdering;
-import dev.pagetwin.checker.linux.verdict.SeriesEvidence.KnobCrash;
-import dev.pagetwin.checker.linux.verdict.SeriesEvidence.KnobGuestError;
-import dev.pagetwin.checker.linux.verdict.SeriesEvidence.KnobValuesRefused;
-import dev.pagetwin.checker.linux.verdict.SeriesEvidence.KnobsExercised;
 import dev.pagetwin.checker.linux.verdict.SeriesEvidence.LockdepBuildStopped;
 import dev.pagetwin.checker.linux.verdict.SeriesEvidence.LockdepCompileError;
 import dev.pagetwin.checker.litmus.syscall.Program;
@@ -96,9 +91,8 @@ class VerdictTableTest {
                             "a", triaged(new Judgement.New(FINDING), true).bug(), "a")),
             new Example("INCONCLUSIVE", new FailureWithoutBase(VerdictTable.judge(new BootCrash(FAILURE)))),
             new Example("PASS", new FixedFailure("lost tags")),
-            new Example("FAIL", new LostFeature(Feature.ZSWAP, because(Cause.UNAVAILABLE), true)),
-            new Example("SKIP", new LostFeature(Feature.ZSWAP, because(Cause.NO_EFFECT), true)),
-            new Example("INCONCLUSIVE", new LostFeature(Feature.ZSWAP, because(Cause.NO_EFFECT), false)),
+            new Example("FAIL", new LostFeature(Feature.ZSWAP, because(Cause.UNAVAILABLE))),
+            new Example("INCONCLUSIVE", new LostFeature(Feature.ZSWAP, because(Cause.NO_EFFECT))),
             new Example("FAIL", new GainedFeature(Feature.ZSWAP, because(Cause.FORBIDDEN))),
             new Example("PASS", new GainedFeature(Feature.ZSWAP, because(Cause.UNAVAILABLE))),
             new Example("FAIL", new BehaviourChange("a", "b", "c", true)),
@@ -141,10 +135,6 @@ class VerdictTableTest {
             new Example("INCONCLUSIVE", new ProgramEnd("a", execution("ok 1", -1, ""))),
             new Example("PASS", new ProgramEnd("a", EXITED)),
             new Example("SKIP", new ProgramEnd("a", execution("ok 1 # SKIP", 0, ""))),
-            new Example("PASS", new KnobsExercised(List.of())),
-            new Example("FAIL", new KnobCrash(FAILURE, "reading")),
-            new Example("INCONCLUSIVE", new KnobGuestError(ERROR, "reading")),
-            new Example("INCONCLUSIVE", new KnobValuesRefused(new BadInput("EINVAL"))),
             new Example("FAIL", new LockdepCompileError(List.of("error"))),
             new Example("INCONCLUSIVE", new LockdepBuildStopped(new Unsupported("the disk is full"))),
             new Example("SKIP", new ChangedOrdering(List.of(new OrderingChange("mm/a.c", "smp_rmb")))));

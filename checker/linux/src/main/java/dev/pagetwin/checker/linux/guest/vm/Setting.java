@@ -71,11 +71,6 @@ public record Setting(String path, String value) {
         return new BadInput(Output.oneLine("--set " + text + ": " + reason));
     }
 
-    /** Whether this is the switch of a THP size. The executor then leaves that switch alone, whatever a program asks for. */
-    public boolean pinsThp() {
-        return path.matches(".*/transparent_hugepage/(hugepages-\\w+/)?(shmem_)?enabled");
-    }
-
     /** The text to write: the value as {@code echo} prints it. */
     public String line() {
         return value + "\n";

@@ -111,7 +111,7 @@ public interface Vm extends AutoCloseable {
     /** Lets the kernel finish deferred work and drain its caches. */
     Trace settle();
 
-    /** Reads a file of the guest; its text is empty if there is none. A path that ends in "/" lists the files below. */
+    /** Reads a file of the guest; its text is empty if there is none. */
     Trace read(String path);
 
     /** Whether the VM is beyond a reset, such as after QEMU was killed. */

@@ -18,7 +18,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  */
 public record CoverageGate(int failUnder) {
 
-    /** Whether more search could turn the result into a pass. What a new knob guards is left to another search. */
+    /** Whether more search could turn the result into a pass. No search reaches what a new knob guards. */
     public boolean wantsMoreSearch(CoverageReport report) {
         Set<ChangedLine> guarded = Set.copyOf(linesBehindKnobs(report));
         CoverageReport rest = report.with(
@@ -112,19 +112,30 @@ public record CoverageGate(int failUnder) {
     public static String explain(CoverageReport report) {
         List<String> lines = new ArrayList<>();
         report.gaps().forEach(gap -> lines.addAll(describe(gap)));
-        for (Knob knob : knobsWorthSetting(report)) {
-            knob.option().ifPresent(option -> lines.add(Output.oneLine("To test what it guards: " + option)));
+        lines.addAll(advice(report));
+        if (!report.gaps().isEmpty()) {
+            lines.add("To run it with your own litmus test, C file or selftest: check --run FILE");
+        }
+        lines.add("To accept untested code: --fail-under 0");
+        return String.join("\n", lines);
+    }
+
+    /** The options that may build or run the uncovered lines. */
+    public static List<String> advice(CoverageReport report) {
+        List<String> lines = new ArrayList<>();
+        Set<Knob> knobs = knobsWorthSetting(report);
+        for (Knob knob : knobs) {
+            lines.add(Output.oneLine("To test what it guards: " + knob.option()));
+        }
+        if (knobs.isEmpty() && !report.gaps().isEmpty()) {
+            lines.add("To run code that a setting guards: --set PATH=VALUE");
         }
         if (report.lines().stream().anyMatch(CoverageGate::mayNeedConfig)) {
             String options = missingOptions(report);
             String option = "--config FILE" + (options.isEmpty() ? "" : " with " + options);
             lines.addAll(wrap("", "To build code that the config leaves out: " + option));
         }
-        if (!report.gaps().isEmpty()) {
-            lines.add("To run it with your own litmus test, C file or selftest: check --run FILE");
-        }
-        lines.add("To accept untested code: --fail-under 0");
-        return String.join("\n", lines);
+        return lines;
     }
 
     private static List<String> describe(Gap gap) {

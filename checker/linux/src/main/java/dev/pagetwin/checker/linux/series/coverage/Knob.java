@@ -1,7 +1,6 @@
 package dev.pagetwin.checker.linux.series.coverage;
 
 import java.util.List;
-import java.util.Optional;
 import java.util.Set;
 
 /**
@@ -9,9 +8,7 @@ import java.util.Set;
  *
  * @param name as its kind spells it, such as {@code zswap.enabled}
  * @param state the variables, static keys and accessors through which code tests it
- * @param values the values that its source suggests: the words that it parses, and its upper limit
  * @param writers the functions that run when it is set
- * @param file its path in the guest; empty if none is known
  */
 public record Knob(
         Kind kind,
@@ -20,9 +17,7 @@ public record Knob(
         int line,
         boolean writable,
         Set<String> state,
-        List<String> values,
-        Set<String> writers,
-        String file) {
+        Set<String> writers) {
     /** How a knob is declared. */
     public enum Kind {
         SYSFS("sysfs file"),
@@ -42,23 +37,18 @@ public record Knob(
         public String text() {
             return text;
         }
-
-        /** Whether the kernel's command line sets it. */
-        public boolean isParameter() {
-            return this == MODULE_PARAMETER || this == BOOT_PARAMETER;
-        }
     }
 
-    Knob withFile(String found) {
-        return new Knob(kind, name, path, line, writable, state, values, writers, found);
-    }
-
-    /** The option that sets this knob, such as {@code --append zswap.enabled=VALUE}. Empty if none is known. */
-    public Optional<String> option() {
-        if (kind.isParameter()) {
-            return Optional.of("--append " + name + "=VALUE");
-        }
-        return file.isEmpty() ? Optional.empty() : Optional.of("--set " + file + "=VALUE");
+    /** The option that sets this knob, such as {@code --append zswap.enabled=VALUE}. The source does not show a file's directory. */
+    String option() {
+        String start = switch (kind) {
+            case SYSFS -> "--set /sys/.../";
+            case SYSCTL, PROC -> "--set /proc/sys/.../";
+            case DEBUGFS -> "--set /sys/kernel/debug/.../";
+            case CGROUP -> "--set /cgroup/programs/CONTROLLER.";
+            case MODULE_PARAMETER, BOOT_PARAMETER -> "--append ";
+        };
+        return start + name + "=VALUE";
     }
 
     /** Whether one of these paths or kernel parameters, each with or without its value, is this knob. */

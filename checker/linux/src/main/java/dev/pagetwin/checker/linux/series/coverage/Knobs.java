@@ -9,9 +9,7 @@ import dev.pagetwin.checker.linux.series.patch.Series;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashSet;
-import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.function.BiPredicate;
 import java.util.regex.Matcher;
@@ -21,10 +19,6 @@ import java.util.stream.Stream;
 
 /** Finds the knobs that a series adds, and the variables and functions behind each. */
 final class Knobs {
-
-    private static final Map<String, String> LIMITS =
-            Map.of("SYSCTL_TWO", "2", "SYSCTL_THREE", "3", "SYSCTL_FOUR", "4", "SYSCTL_ONE_HUNDRED", "100");
-    private static final Pattern COMPARES = Pattern.compile("sysfs_streq|strn?(case)?cmp");
 
     private static final Pattern WRITER = Pattern.compile("(store|write|set)_.*|.*_(store|write|set|handler|setup)");
     private static final Pattern READER = Pattern.compile("(.*_)?(show|read|get|open|release)(_.*)?");
@@ -126,31 +120,11 @@ final class Knobs {
                 declaration.line(),
                 writable,
                 writable ? state(declaration, writers) : Set.of(),
-                values(declaration, writers),
-                writers.stream().map(SourceFunction::name).collect(Collectors.toSet()),
-                "");
+                writers.stream().map(SourceFunction::name).collect(Collectors.toSet()));
     }
 
     private static boolean mayWrite(String handler) {
         return WRITER.matcher(handler).matches() || !READER.matcher(handler).matches();
-    }
-
-    /** The strings that a knob's handlers compare their input with, and the limits that its declaration names. */
-    private static List<String> values(KnobDeclaration declaration, List<SourceFunction> writers) {
-        Set<String> values = new LinkedHashSet<>();
-        writers.stream()
-                .flatMap(writer -> writer.body().stream())
-                .filter(unit -> unit.words().stream().anyMatch(COMPARES.asMatchPredicate()))
-                .flatMap(unit -> unit.words().stream())
-                .filter(word -> word.matches("\"[\\w+-]+\""))
-                .forEach(literal -> values.add(literal.replace("\"", "")));
-        for (String word : declaration.words()) {
-            String limit = LIMITS.get(word);
-            if (limit != null) {
-                values.add(limit);
-            }
-        }
-        return List.copyOf(values);
     }
 
     /** The new names through which code can read a knob: what its handlers store to, and the accessors of that. */

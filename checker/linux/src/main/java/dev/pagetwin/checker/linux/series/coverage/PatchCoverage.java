@@ -36,23 +36,8 @@ public final class PatchCoverage {
         this.tree = tree;
         this.table = table;
         this.probes = probes;
-        this.settings = new ArrayList<>(settings);
+        this.settings = List.copyOf(settings);
         this.knobs = Knobs.addedBy(series, tree, probes::isCompiled);
-    }
-
-    private PatchCoverage(PatchCoverage original) {
-        this.tree = original.tree;
-        this.table = original.table;
-        this.probes = original.probes;
-        this.settings = new ArrayList<>(original.settings);
-        this.knobs = new ArrayList<>(original.knobs);
-        this.changesCode = original.changesCode;
-        this.hunks.addAll(original.hunks);
-    }
-
-    /** A copy for another run. What {@link #found} and {@link #searchedWith} tell one does not reach the other. */
-    public PatchCoverage copy() {
-        return new PatchCoverage(this);
     }
 
     /**
@@ -102,24 +87,9 @@ public final class PatchCoverage {
         return changesCode;
     }
 
-    /** The knobs that the series adds. */
-    public List<Knob> knobs() {
-        return List.copyOf(knobs);
-    }
-
-    /** The new knobs that no search has set. */
-    public List<Knob> unsetKnobs() {
+    /** The new knobs that the run does not set. */
+    private List<Knob> unsetKnobs() {
         return knobs.stream().filter(knob -> !knob.isAmong(settings)).toList();
-    }
-
-    /** Notes where the guest has a knob. */
-    public void found(Knob knob, String file) {
-        knobs.replaceAll(known -> known.equals(knob) ? known.withFile(file) : known);
-    }
-
-    /** Records that a search has run with these files or kernel parameters set. */
-    public void searchedWith(List<String> moreSettings) {
-        settings.addAll(moreSettings);
     }
 
     /** For each other page table layout on which changed lines depend: the first such line, and how to test it. */

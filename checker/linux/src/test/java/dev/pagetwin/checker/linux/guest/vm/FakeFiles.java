@@ -10,8 +10,8 @@ import java.util.stream.Collectors;
 
 /**
  * The knobs of a fake guest, from further clauses of its image. {@code file PATH DEFAULT} takes 0 and 1. {@code if
- * PATH=VALUE CLAUSE} holds once that was written. With {@code runs N} the boot runs an instruction, and with
- * {@code warns} it warns. With {@code lacks PATH} the executor cannot write to a file, and with {@code refuses PATH} it
+ * PATH=VALUE CLAUSE} holds once that was written. With {@code runs N} the boot runs an instruction.
+ * With {@code lacks PATH} the executor cannot write to a file, and with {@code refuses PATH} it
  * cannot read one.
  */
 final class FakeFiles {
@@ -41,7 +41,7 @@ final class FakeFiles {
 
     FakeKernel kernel() {
         return FakeKernel.parse(clauses.stream()
-                .filter(clause -> !clause.matches("runs .*|lacks .*|refuses .*|warns"))
+                .filter(clause -> !clause.matches("runs .*|lacks .*|refuses .*"))
                 .collect(Collectors.joining(";")));
     }
 
@@ -59,7 +59,6 @@ final class FakeFiles {
         clauses.stream()
                 .filter(clause -> clause.startsWith("lacks "))
                 .forEach(clause -> answer.messages.add(0, FakeVm.error(ENOENT, clause.replace("lacks", "write to"))));
-        answer.console.append(clauses.contains("warns") ? "WARNING: at made/up.c:1 store+0x10/0x20\n" : "");
         return answer;
     }
 
@@ -69,9 +68,7 @@ final class FakeFiles {
             answer.messages.add(0, FakeVm.error((int) EINVAL, "read of " + path));
             return answer;
         }
-        String text = path.endsWith("/")
-                ? files.keySet().stream().filter(file -> file.startsWith(path)).collect(Collectors.joining("\n"))
-                : files.get(path);
+        String text = files.get(path);
         if (text == null) {
             return vm.answerRead(path);
         }

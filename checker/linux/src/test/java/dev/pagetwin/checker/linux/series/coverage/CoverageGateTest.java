@@ -119,7 +119,7 @@ class CoverageGateTest {
         assertThat(result.text()).isEqualTo("INCONCLUSIVE: only 1 of 4 changed lines ran, less than 75%");
         assertThat(result.detail())
                 .contains(
-                        "mm/a.c:8-10 in entry()", "last condition that ran: mm/a.c:7: if (x > 7)\n", "--fail-under 0");
+                        "mm/a.c:8-10 in entry()", "last condition that ran: mm/a.c:7: if (x > 7)\n", "--set PATH=VALUE", "--fail-under 0");
         assertThat(GATE.wantsMoreSearch(report)).isTrue();
         assertThat(Stream.of(0, 25, 26)
                         .map(percent -> judge(new CoverageGate(percent), report).verdict()))
@@ -151,12 +151,10 @@ class CoverageGateTest {
     @Test
     void aHelperThatNoValueOfAKnobHasReachedGates() throws IOException {
         ToyKernel kernel = kernel(SYSFS_KNOB);
-        PatchCoverage coverage = kernel.coverage(kernel.additions());
-        coverage.searchedWith(List.of("/sys/eager=1"));
-        coverage.found(coverage.knobs().get(0), "/sys/eager");
+        PatchCoverage coverage = kernel.coverage(kernel.additions(), "/sys/eager=1");
         TestResult result = judge(new CoverageGate(1), coverage.measure(kernel.ran("hot")));
         assertThat(result.verdict()).isEqualTo(Verdict.INCONCLUSIVE);
-        assertThat(result.detail()).contains("all of hurry()", "--set /sys/eager=VALUE");
+        assertThat(result.detail()).contains("all of hurry()", "--set /sys/.../eager=VALUE");
     }
 
     @Test
@@ -295,13 +293,11 @@ class CoverageGateTest {
     void aNewKnobIsNamedAndSettingItLeadsToAPass() throws IOException {
         ToyKernel kernel = kernel(SYSFS_KNOB);
         PatchCoverage coverage = kernel.coverage(kernel.additions());
-        assertThat(judge(GATE, coverage.measure(kernel.ran("hot"))).detail()).doesNotContain("--set");
-        coverage.found(coverage.knobs().get(0), "/sys/kernel/mm/eager");
         CoverageReport unset = coverage.measure(kernel.ran("hot"));
         TestResult result = judge(GATE, unset);
         assertThat(result.text()).matches("INCONCLUSIVE: the new knob eager guards \\d lines that never ran");
         assertThat(result.detail())
-                .containsSubsequence("all of hurry()", "mm/a.c:30: if (on)", "--set /sys/kernel/mm/eager=VALUE");
+                .containsSubsequence("all of hurry()", "mm/a.c:30: if (on)", "--set /sys/.../eager=VALUE");
         assertThat(judge(new CoverageGate(1), unset).verdict()).isEqualTo(Verdict.INCONCLUSIVE);
         assertThat(judge(new CoverageGate(0), unset).verdict()).isEqualTo(Verdict.PASS);
         assertThat(GATE.wantsMoreSearch(unset)).isFalse();
@@ -313,9 +309,9 @@ class CoverageGateTest {
 
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
-            struct ctl_table table[] = { { .procname = "go", .data = &on, .mode = 0644 } }; | depends on: go | vm.go=1
-            void init(void) { debugfs_create_bool("go", 0600, 0, &on); } | depends on: go | /sys/kernel/debug/go=1
-            struct cftype { void *name, *write; } files[] = { { .name = "go", .write = &on } }; | depends on: go | /cgroup/programs/memory.go=1
+            struct ctl_table table[] = { { .procname = "go", .data = &on, .mode = 0644 } }; | --set /proc/sys/.../go=VALUE | vm.go=1
+            void init(void) { debugfs_create_bool("go", 0600, 0, &on); } | --set /sys/kernel/debug/.../go=VALUE | /sys/kernel/debug/go=1
+            struct cftype { void *name, *write; } files[] = { { .name = "go", .write = &on } }; | --set /cgroup/programs/CONTROLLER.go=VALUE | /cgroup/programs/memory.go=1
             module_param(on, bool, 0444); | --append a.on=VALUE | /sys/module/a/parameters/on=1
             module_param_named(go_on, on, bool, 0644); | --append a.go_on=VALUE | a.go-on=1
             int parse(char *text) { on = *text; return 1; } __setup("go=", parse); | --append go=VALUE | go
@@ -516,7 +512,7 @@ class CoverageGateTest {
         CoverageReport report = measure(kernel);
         assertThat(report.functionsThatRan()).startsWith("f0(), f1(), ").endsWith(", f99()");
         assertThat(judge(GATE, report).message()).isEqualTo("10 changed functions never ran");
-        assertThat(judge(GATE, report).detail()).hasLineCount(12).contains("check --run FILE");
+        assertThat(judge(GATE, report).detail()).hasLineCount(13).contains("check --run FILE");
     }
 
     static TestResult judge(CoverageGate gate, CoverageReport report) {
