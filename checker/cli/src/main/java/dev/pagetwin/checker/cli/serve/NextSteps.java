@@ -114,7 +114,7 @@ final class NextSteps {
     }
 
     private void addStep(Op op, Machine machine) {
-        String line = StepCandidates.line(op);
+        String line = OpText.of(op);
         Rejection reason = op.guard(machine);
         if (reason == null) {
             add(

@@ -33,7 +33,8 @@ final class InferredBounds {
     private InferredBounds() {}
 
     /** The sizes by their names on a bounds line. They leave room for the settings, and omit optional defaults. */
-    static Map<String, Integer> of(List<WrittenStep> steps, Map<String, Word> settings) throws CexException {
+    static Map<String, Integer> of(List<WrittenLine> lines, Map<String, Word> settings) throws CexException {
+        List<WrittenStep> steps = WrittenLine.steps(lines);
         InferredBounds inferred = new InferredBounds();
         for (String name : List.of("mms", "vas", "pages", "slots", "granules")) {
             inferred.atLeast(name, 1);
@@ -56,7 +57,9 @@ final class InferredBounds {
         for (WrittenStep step : steps) {
             inferred.includeOmitted(step);
         }
-        inferred.leaveRoomForCalls(steps);
+        if (lines.stream().anyMatch(WrittenLine.FinishLine.class::isInstance)) {
+            inferred.leaveRoomToFinish(steps);
+        }
         int block = Math.max(inferred.folioPages(), inferred.sizes.getOrDefault("cont", 1));
         int devices = inferred.sizes.getOrDefault("devices", 1);
         inferred.roundUp("mms", 1, LARGEST.mms());
@@ -110,13 +113,10 @@ final class InferredBounds {
         }
     }
 
-    /** A whole call may fault pages in, and allocates only from the lower half of the frames, which is its NUMA node. */
-    private void leaveRoomForCalls(List<WrittenStep> steps) {
-        if (steps.stream().anyMatch(WrittenStep::isCall)) {
-            int addresses = sizes.getOrDefault("mms", 1) * sizes.getOrDefault("vas", 1);
-            int mapped = Math.min(addresses, steps.size() * folioPages());
-            atLeast("pages", 2 * (mapped + 2 * folioPages()));
-        }
+    /** To finish a call, the kernel may swap in or copy each page that is mapped. */
+    private void leaveRoomToFinish(List<WrittenStep> steps) {
+        int addresses = sizes.getOrDefault("mms", 1) * sizes.getOrDefault("vas", 1);
+        sizes.merge("pages", Math.min(addresses, steps.size() * folioPages()), Integer::sum);
     }
 
     /** The size that limits an argument; empty if none does. */

@@ -3,17 +3,30 @@ package dev.pagetwin.checker.model.script.steps;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.Result;
 import dev.pagetwin.spec.id.Advice;
+import dev.pagetwin.spec.op.Actor;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.Operation;
+import dev.pagetwin.spec.op.access.Ptrace;
+import dev.pagetwin.spec.op.shmem.Punch;
 import dev.pagetwin.spec.op.vma.Madvise;
+import dev.pagetwin.spec.op.vma.Mlock;
+import dev.pagetwin.spec.op.vma.Mprotect;
+import dev.pagetwin.spec.op.vma.Mremap;
+import dev.pagetwin.spec.op.vma.Munlock;
+import dev.pagetwin.spec.op.vma.Munmap;
 import dev.pagetwin.spec.state.Mm;
 import dev.pagetwin.spec.state.MmId;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** Compares what the lines of a step file did with what their author expected. */
 public final class LineResults {
+    /** The calls that change nothing only if the state already is what they ask for. */
+    private static final Set<Class<? extends Op>> NEVER_PASSED_OVER = Set.of(
+            Munmap.class, Mprotect.class, Mremap.class, Mlock.class, Munlock.class, Punch.class, Ptrace.Poke.class);
+
     private final List<String> withoutEffect = new ArrayList<>();
     private final List<String> failed = new ArrayList<>();
     private @Nullable String wrongResult;
@@ -32,14 +45,14 @@ public final class LineResults {
             failed.add(subject + " " + result.text());
         } else if (isRequest(step) && kernelState(before).equals(kernelState(after))) {
             boolean pageout = op instanceof Madvise madvise && madvise.advice() == Advice.PAGEOUT;
-            withoutEffect.add(subject + " changes nothing"
-                    + (pageout ? " (to swap, use the reclaim steps, or madvise.pageout in a .litmus file)" : ""));
+            withoutEffect.add(subject + " changes nothing" + (pageout ? " (to swap, use the reclaim steps)" : ""));
         }
     }
 
-    /** Whether a step asks the kernel for something that it may pass over. An access or a whole call does what it says. */
+    /** Whether a step asks the kernel for something that it may pass over. An access does what it says. */
     private static boolean isRequest(WrittenStep step) {
-        return WholeCalls.named(step.kind().name()) == null
+        return !NEVER_PASSED_OVER.contains(step.kind().type())
+                && step.kind().actor() != Actor.OBSERVATION
                 && !step.kind().kernelFunction().equals(Operation.HARDWARE);
     }
 

@@ -3,7 +3,6 @@ package dev.pagetwin.checker.model.script.steps;
 import dev.pagetwin.checker.model.cex.CexException;
 import dev.pagetwin.checker.model.cex.Choices;
 import dev.pagetwin.checker.model.cex.Line;
-import dev.pagetwin.checker.model.cex.OpText;
 import dev.pagetwin.checker.model.cex.RaceReader;
 import dev.pagetwin.checker.model.cex.ReplayCost;
 import dev.pagetwin.checker.model.cex.Texts;
@@ -71,7 +70,7 @@ public final class StepCandidates {
             Word given = step.arguments().get(arg.name());
             List<@Nullable Object> values = new ArrayList<>();
             if (given == null && step.kind().type() == Pin.class && arg.name().equals("write")) {
-                // The call of that name always pins for writing.
+                // A read pin would hide that the page lacks its COW fault.
                 values.add(true);
             } else if (given == null) {
                 values.addAll(defaults(arg, bounds));
@@ -96,7 +95,7 @@ public final class StepCandidates {
     public static Op read(String text, Machine machine) throws CexException {
         Words words = new Line("", Texts.printable(text), List.of(new Line.Piece(0, 1, 0))).words();
         Word name = words.next();
-        WrittenStep step = WrittenStep.parse(1, /* numbered= */ true, name, words);
+        WrittenStep step = WrittenStep.parse(1, name, words);
         if (step.expected() != null) {
             throw name.unexpected("a result", "only a step");
         }
@@ -119,12 +118,6 @@ public final class StepCandidates {
             return possible;
         }
         return List.of(choose(machine, null, op -> true));
-    }
-
-    /** The line for exactly this step. The name of a call alone would stand for all of that call. */
-    public static String line(Op op) {
-        String name = Ops.kindOf(op).name();
-        return (name + (WholeCalls.named(name) == null ? "" : WrittenStep.BEGIN) + " " + OpText.args(op)).strip();
     }
 
     private static List<@Nullable Object> defaults(OpKind.Arg arg, Bounds bounds) {
@@ -184,7 +177,8 @@ public final class StepCandidates {
         return Set.of("mm", "va", "device").contains(arg.name());
     }
 
-    private static String abbreviated(Op op) {
+    /** The name of a step, and its process, address and device unless they are the default. */
+    static String abbreviated(Op op) {
         StringBuilder text = new StringBuilder(Ops.kindOf(op).name());
         for (OpKind.Arg arg : Ops.kindOf(op).args()) {
             if (isLocation(arg) && arg.of(op) instanceof Id id && id.index() > 0) {

@@ -12,26 +12,40 @@ import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.LiveRun;
 import dev.pagetwin.checker.model.twin.NotApplicable;
 import dev.pagetwin.spec.Bounds;
+import dev.pagetwin.spec.op.catalog.Ops;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.Iterator;
 import java.util.List;
+import java.util.regex.Pattern;
 
-/** A hand-written file of model steps. {@code checker/docs/step-files.md} describes the format. */
+/** A file of model steps: a counterexample without its header, in which arguments and results are optional. {@code checker/docs/step-files.md} describes the format. */
 public final class StepFile {
     public static final String EXTENSION = ".steps";
+
+    /** The line before and after the steps of a counterexample. */
+    private static final String RULE = "---";
+
+    /** The rest of a wrapped line is indented, and begins with an argument or the result. */
+    private static final Pattern CONTINUATION = Pattern.compile(" +[a-z]*=");
 
     private final String name;
     private final StepSettings settings;
     private final Bounds bounds;
-    private final List<WrittenStep> steps;
+    private final List<WrittenLine> lines;
+
+    /** One for each of the lines that is a step. */
     private final List<StepCandidates> candidates = new ArrayList<>();
 
-    private StepFile(String name, StepSettings settings, List<WrittenStep> steps) throws CexException {
+    private StepFile(String name, StepSettings settings, List<WrittenLine> lines) throws CexException {
         this.name = name;
         this.settings = settings;
-        this.steps = steps;
-        this.bounds = settings.bounds(steps);
-        for (WrittenStep step : steps) {
+        this.lines = lines;
+        this.bounds = settings.bounds(lines);
+        for (WrittenStep step : WrittenLine.steps(lines)) {
+            if (WrittenStep.isBulk(step.kind()) && !settings.hasBounds()) {
+                throw new CexException(name, step.line(), 1, "a bulk step needs the bounds line of its counterexample");
+            }
             candidates.add(StepCandidates.of(step, bounds, name));
         }
     }
@@ -41,9 +55,9 @@ public final class StepFile {
         boolean hasStep = false;
         for (Line line : lines("", bytes)) {
             String keyword = keyword(line.words()).text();
-            if (WrittenStep.named(keyword) != null) {
+            if (Ops.named(keyword) != null) {
                 hasStep = true;
-            } else if (!StepSettings.KEYWORDS.contains(keyword)) {
+            } else if (!StepSettings.KEYWORDS.contains(keyword) && !keyword.equals(Finish.WORD)) {
                 return false;
             }
         }
@@ -56,13 +70,18 @@ public final class StepFile {
             throw new CexException(name, 1, 1, "the file has more than " + Texts.BYTES + " bytes");
         }
         StepSettings settings = new StepSettings(name);
-        List<WrittenStep> steps = new ArrayList<>();
+        List<WrittenLine> steps = new ArrayList<>();
         for (Line line : lines(name, bytes)) {
             Words words = line.words();
             Word keyword = keyword(words);
-            if (!StepSettings.KEYWORDS.contains(keyword.text())) {
-                boolean numbered = !line.words().next().equals(keyword);
-                steps.add(WrittenStep.parse(line.pieces().get(0).number(), numbered, keyword, words));
+            int number = line.pieces().get(0).number();
+            if (keyword.is(Finish.WORD)) {
+                if (words.hasMore()) {
+                    throw words.next().unexpected("nothing after " + Finish.WORD);
+                }
+                steps.add(new WrittenLine.FinishLine(number));
+            } else if (!StepSettings.KEYWORDS.contains(keyword.text())) {
+                steps.add(WrittenStep.parse(number, keyword, words));
             } else if (steps.isEmpty()) {
                 settings.read(keyword, words);
             } else {
@@ -75,19 +94,38 @@ public final class StepFile {
         return new StepFile(name, settings, steps);
     }
 
-    /** The lines that are not blank, without their comments. */
+    /** The lines that are not blank, without their comments. Wrapped lines are joined, and a counterexample's footer is left out. */
     private static List<Line> lines(String name, byte[] bytes) {
         List<Line> lines = new ArrayList<>();
         int number = 0;
         for (String row : new String(bytes, StandardCharsets.UTF_8).lines().toList()) {
             number++;
-            String text = row.split("#", 2)[0].replace('\t', ' ').stripTrailing();
-            if (!text.isEmpty()) {
-                lines.add(
-                        OldSteps.updated(new Line(name, Texts.printable(text), List.of(new Line.Piece(0, number, 0)))));
+            String text =
+                    Texts.printable(row.split("#", 2)[0].replace('\t', ' ').stripTrailing());
+            if (text.equals(RULE) && !lines.stream().allMatch(StepFile::isSetting)) {
+                break;
+            }
+            if (text.isEmpty() || text.equals(RULE)) {
+                continue;
+            }
+            if (!lines.isEmpty() && CONTINUATION.matcher(text).lookingAt()) {
+                lines.add(joined(lines.remove(lines.size() - 1), text, number));
+            } else {
+                lines.add(new Line(name, text, List.of(new Line.Piece(0, number, 0))));
             }
         }
-        return lines;
+        return lines.stream().map(OldSteps::updated).toList();
+    }
+
+    private static boolean isSetting(Line line) {
+        return StepSettings.KEYWORDS.contains(line.words().next().text());
+    }
+
+    private static Line joined(Line start, String continuation, int number) {
+        String rest = continuation.stripLeading();
+        List<Line.Piece> pieces = new ArrayList<>(start.pieces());
+        pieces.add(new Line.Piece(start.text().length() + 1, number, continuation.length() - rest.length()));
+        return new Line(start.file(), start.text() + " " + rest, pieces);
     }
 
     /** The first word after the optional step number. */
@@ -120,6 +158,18 @@ public final class StepFile {
      * @throws BadInput if a step is not possible, and the file does not expect that rejection
      */
     public LineResults runIn(LiveRun run) {
-        return new StepRun(name, steps, candidates, settings.release(), run).runLines();
+        StepRun steps = new StepRun(name, settings.release(), run);
+        Iterator<StepCandidates> ofSteps = candidates.iterator();
+        for (WrittenLine line : lines) {
+            if (steps.isOver()) {
+                break;
+            }
+            if (line instanceof WrittenStep step) {
+                steps.take(step, ofSteps.next());
+            } else {
+                steps.finish();
+            }
+        }
+        return steps.results();
     }
 }

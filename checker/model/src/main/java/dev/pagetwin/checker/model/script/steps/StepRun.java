@@ -1,145 +1,83 @@
 package dev.pagetwin.checker.model.script.steps;
 
 import dev.pagetwin.checker.common.result.BadInput;
-import dev.pagetwin.checker.litmus.plan.Choosing;
-import dev.pagetwin.checker.litmus.plan.PlanMove;
-import dev.pagetwin.checker.litmus.plan.UsualChoices;
 import dev.pagetwin.checker.model.cex.OpText;
-import dev.pagetwin.checker.model.script.CallInProgress;
 import dev.pagetwin.checker.model.twin.LiveRun;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.Result;
 import dev.pagetwin.spec.id.Rejection;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.compound.Raced;
-import dev.pagetwin.spec.op.swap.Swapoff;
 import dev.pagetwin.spec.preset.LinuxRelease;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.Predicate;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** Chooses the steps for each line of a {@link StepFile}. */
+/** Takes the lines of a {@link StepFile} in a run. */
 final class StepRun {
     private final String file;
-    private final List<WrittenStep> steps;
-    private final List<StepCandidates> candidates;
     private final @Nullable LinuxRelease release;
-    private final Choosing choosing;
+    private final Predicate<Op> inRelease;
     private final LiveRun run;
+    private final LineResults results = new LineResults();
 
-    StepRun(
-            String file,
-            List<WrittenStep> steps,
-            List<StepCandidates> candidates,
-            @Nullable LinuxRelease release,
-            LiveRun run) {
+    StepRun(String file, @Nullable LinuxRelease release, LiveRun run) {
         this.file = file;
-        this.steps = steps;
-        this.candidates = candidates;
         this.release = release;
-        this.choosing = release == null ? new UsualChoices(op -> true, /* isRecent= */ true) : UsualChoices.of(release);
+        this.inRelease = release == null ? op -> true : release::takes;
         this.run = run;
     }
 
-    /** Runs the lines up to the first divergence or wrong result. */
-    LineResults runLines() {
-        LineResults results = new LineResults();
-        for (int index = 0; index < steps.size() && !run.isOver() && results.wrongResult() == null; index++) {
-            WrittenStep step = steps.get(index);
-            Machine before = run.machine();
-            Op named = candidates.get(index).choose(before, step.expected(), choosing::takes);
-            int first = run.ops().size();
-            CallInProgress call = wholeCall(index, named);
-            if (call == null) {
-                take(step, named);
-            } else {
-                finish(step, call);
-            }
-            if (!run.isOver()) {
-                int place = run.ops().subList(first, run.ops().size()).lastIndexOf(named);
-                results.add(
-                        step,
-                        named,
-                        before,
-                        place < 0 ? Result.OK : run.results().get(first + place),
-                        run.machine());
-            }
-        }
+    /** Whether the run has diverged, or a line has given a wrong result. */
+    boolean isOver() {
+        return run.isOver() || results.wrongResult() != null;
+    }
+
+    LineResults results() {
         return results;
     }
 
-    /** The call that a line stands for, or null if it is one step. */
-    private @Nullable CallInProgress wholeCall(int index, Op named) {
-        WrittenStep step = steps.get(index);
-        Machine machine = run.machine();
-        boolean possible = named.guard(machine) == null;
-        if (!step.isCall()
-                || named instanceof Raced
-                || possible && (!WholeCalls.onlyBegins(named, machine) || isContinued(index, named))) {
-            return null;
-        }
-        CallInProgress whole = WholeCalls.of(named, machine, choosing);
-        if (whole == null && possible) {
-            throw new BadInput(place(step) + step.kind() + " lacks its further steps; add those, or write "
-                    + step.kind() + WrittenStep.BEGIN + " to leave the call in progress");
-        }
-        return whole;
+    void finish() {
+        Finish.in(run, inRelease);
     }
 
-    private void finish(WrittenStep step, CallInProgress call) {
-        PlanMove last = call.finishIn(run);
-        if (!run.isOver() && (last == null || last.leavesModel())) {
-            throw impossible(step, step.kind() + " cannot end after the choices of this design");
+    /** @throws BadInput if the step is not possible, and its line does not expect that rejection */
+    void take(WrittenStep step, StepCandidates candidates) {
+        Machine before = run.machine();
+        Op op = candidates.choose(before, step.expected(), inRelease);
+        requirePossible(step, op);
+        run.take(op);
+        if (!run.isOver()) {
+            results.add(step, op, before, run.twin().result(), run.machine());
         }
     }
 
-    /** Whether the file itself goes on with the call that a line begins. */
-    private boolean isContinued(int index, Op first) {
-        Machine inCall = first.apply(run.machine()).machine();
-        boolean ofProcess = !(first instanceof Swapoff);
-        Rejection withoutCall = ofProcess ? Rejection.NO_SUCH_CALL : Rejection.NO_SWAPOFF_RUNNING;
-        for (int later = index + 1; later < steps.size(); later++) {
-            WrittenStep step = steps.get(later);
-            if (Objects.equals(step.expected(), new Result.Rejected(Rejection.MMAP_LOCKED))) {
-                return true;
-            }
-            if (step.kind().rejections().contains(withoutCall)
-                    && (!ofProcess || step.mm().equals(steps.get(index).mm()))) {
-                return candidates
-                                .get(later)
-                                .choose(inCall, null, choosing::takes)
-                                .guard(inCall)
-                        != withoutCall;
-            }
-        }
-        return false;
-    }
-
-    private void take(WrittenStep step, Op op) {
+    private void requirePossible(WrittenStep step, Op op) {
         LinuxRelease kernel = release;
         if (kernel != null && !kernel.takes(op)) {
             throw impossible(step, OpText.of(op) + " is not possible: " + kernel.text() + " has no such step");
         }
         Rejection reason = op.guard(run.machine());
         if (reason != null && !Objects.equals(new Result.Rejected(reason), step.expected())) {
-            throw impossible(
-                    step,
-                    OpText.of(op) + " is not possible: " + reason.description() + " (rejected " + reason.text() + ")");
+            String advice = Refusals.advice(op, run.machine());
+            String problem =
+                    OpText.of(op) + " is not possible: " + reason.description() + " (rejected " + reason.text() + ")";
+            throw advice == null
+                    ? impossible(step, problem)
+                    : new BadInput(List.of(place(step) + problem, place(step) + advice));
         }
         if (op instanceof Raced raced && !raced.race().isPossible(run.machine())) {
             throw new BadInput(
                     place(step)
                             + "this race cannot happen; it needs a PTE of a running process, and for a load or store a CPU that manages the dirty bit");
         }
-        run.take(op);
     }
 
     private BadInput impossible(WrittenStep step, String reason) {
-        String pointer =
-                step.isCall() ? "; for the result of the call " + step.kind() + ", make it in a .litmus file" : "";
-        List<String> possible = StepCandidates.possible(run.machine(), choosing::takes);
+        List<String> possible = StepCandidates.possible(run.machine(), inRelease);
         return new BadInput(
-                List.of(place(step) + reason + pointer, place(step) + "possible here: " + String.join(", ", possible)));
+                List.of(place(step) + reason, place(step) + "possible here: " + String.join(", ", possible)));
     }
 
     private String place(WrittenStep step) {

@@ -54,11 +54,11 @@ final class StepSettings {
     }
 
     /** The given settings, completed from the preset or, without one, from the steps. */
-    Bounds bounds(List<WrittenStep> steps) throws CexException {
+    Bounds bounds(List<WrittenLine> lines) throws CexException {
         Preset base = preset;
         Map<String, String> defaults = new HashMap<>();
         if (base == null) {
-            InferredBounds.of(steps, sizes).forEach((name, size) -> defaults.put(name, size.toString()));
+            InferredBounds.of(lines, sizes).forEach((name, size) -> defaults.put(name, size.toString()));
         } else {
             defaults.putAll(pairs(Printer.bounds(base.bounds())));
         }
@@ -81,6 +81,11 @@ final class StepSettings {
             throw slotCache.unexpected("off, since " + release.text() + " has no swap slot cache");
         }
         return bounds;
+    }
+
+    /** Whether the file says anything about the size of the machine. */
+    boolean hasBounds() {
+        return preset != null || !sizes.isEmpty();
     }
 
     /** The release that the preset names, or null. */

@@ -9,6 +9,7 @@ import dev.pagetwin.spec.Result;
 import dev.pagetwin.spec.id.FolioLock;
 import dev.pagetwin.spec.id.Rejection;
 import dev.pagetwin.spec.id.SlotState;
+import dev.pagetwin.spec.id.SwapDeviceState;
 import dev.pagetwin.spec.op.Ends;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.access.Fault;
@@ -25,6 +26,7 @@ import dev.pagetwin.spec.op.large.Pmd;
 import dev.pagetwin.spec.op.migrate.Migrate;
 import dev.pagetwin.spec.op.shmem.Pageout;
 import dev.pagetwin.spec.op.shmem.Shmem;
+import dev.pagetwin.spec.op.swap.FreeSwap;
 import dev.pagetwin.spec.op.swap.Readahead;
 import dev.pagetwin.spec.op.swap.Reclaim;
 import dev.pagetwin.spec.op.swap.SwapIn;
@@ -39,6 +41,7 @@ import dev.pagetwin.spec.state.Pfn;
 import dev.pagetwin.spec.state.Pte;
 import dev.pagetwin.spec.state.SlotId;
 import dev.pagetwin.spec.state.Va;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -186,6 +189,45 @@ public class KernelGoals {
             }
             return first(m, offset == null ? new Unuse(mm, va) : new Shmem.Unuse(offset));
         };
+    }
+
+    /** Empties the device of a running swapoff, and ends that. No call may be in progress. */
+    public Goal finishSwapoff() {
+        return m -> {
+            for (SlotId slot : m.bounds().slotIds()) {
+                boolean toEmpty = m.deviceStateOf(slot) == SwapDeviceState.IN_SWAPOFF
+                        && m.slot(slot).state() != SlotState.FREE;
+                Op op = toEmpty ? emptyingStep(m, slot) : null;
+                if (op != null) {
+                    return op;
+                }
+            }
+            return first(
+                    m, m.bounds().deviceIds().stream().map(Swapoff.Finish::new).toArray(Op[]::new));
+        };
+    }
+
+    /** The next step of {@code try_to_unuse} for a slot in use, or null. */
+    private @Nullable Op emptyingStep(Machine m, SlotId slot) {
+        Pfn cached = m.cachedAt(slot);
+        if (cached == null) {
+            return withFrames(m, 0, page -> new Readahead(slot, page));
+        }
+        List<Op> steps = new ArrayList<>();
+        for (Offset offset : m.file().entries().keys()) {
+            if (slot.equals(m.file().swapped(offset))) {
+                steps.add(new Shmem.Unuse(offset));
+            }
+        }
+        for (MmId mm : m.mms().keys()) {
+            for (Va va : m.mm(mm).ptes().keys()) {
+                if (slot.equals(slotAt(m, mm, va))) {
+                    steps.add(new Unuse(mm, va));
+                }
+            }
+        }
+        steps.add(new FreeSwap(m.head(cached)));
+        return first(m, steps.toArray(Op[]::new));
     }
 
     /** The slot of the private or shmem page at an address, or null if that is not in swap. */

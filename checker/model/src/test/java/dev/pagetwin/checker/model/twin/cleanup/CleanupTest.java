@@ -93,7 +93,7 @@ class CleanupTest {
 
     @Test
     void aMissingStepIsAnErrorOfOurs() throws CexException {
-        LiveRun run = after("mmap; fault; fork.begin");
+        LiveRun run = after("mmap; fault; fork");
         KernelGoals incomplete = new KernelGoals(run.machine().bounds(), op -> !(op instanceof Fork.CopyPte));
         assertThatIllegalStateException()
                 .isThrownBy(new Cleanup(run, incomplete)::append)
@@ -112,7 +112,7 @@ class CleanupTest {
 
     @Test
     void aStepThatTheUserRulesOutIsNoError() throws CexException {
-        LiveRun run = after("mmap; fault; fork.begin").restrictedTo(op -> !(op instanceof Fork.CopyPte));
+        LiveRun run = after("mmap; fault; fork").restrictedTo(op -> !(op instanceof Fork.CopyPte));
         Cleanup.end(run);
         assertThat(Cleanup.leftOver(run.machine())).contains("A forking");
     }
