@@ -1,20 +1,10 @@
 package dev.pagetwin.checker.cli;
 
+import dev.pagetwin.checker.cli.options.Command;
 import dev.pagetwin.checker.cli.site.OpHelp;
-import dev.pagetwin.checker.common.host.Directories;
-import dev.pagetwin.checker.common.host.SetupException;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.result.Output;
 import dev.pagetwin.checker.common.text.Wrap;
-import dev.pagetwin.checker.linux.guest.calls.CallRow;
-import dev.pagetwin.checker.linux.guest.calls.CallTable;
-import dev.pagetwin.checker.linux.guest.calls.Promise;
-import dev.pagetwin.checker.linux.guest.setup.KernelCache;
-import dev.pagetwin.checker.linux.guest.setup.KernelImage;
-import dev.pagetwin.checker.linux.oracle.RuleRow;
-import dev.pagetwin.checker.linux.series.kbuild.BuildCache;
-import dev.pagetwin.checker.litmus.syscall.Arg;
-import dev.pagetwin.checker.litmus.syscall.CallType;
 import dev.pagetwin.checker.model.bug.SeededBug;
 import dev.pagetwin.checker.model.bug.SeededBugs;
 import dev.pagetwin.checker.model.cex.Printer;
@@ -38,13 +28,26 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Function;
-import java.util.stream.Stream;
 
 /** A list that {@code pagetwin list} prints, as text and as JSON. */
-record Catalog(List<String> lines, List<? extends Object> json) {
-    /** {@code modelled} if the model's steps have what it needs. */
-    private record Property(String name, String kind, String sentence, KernelCheck check, boolean modelled) {
-        List<String> lines() {
+public record Catalog(List<String> lines, List<? extends Object> json) {
+    /** An invariant, a monitor or a property of progress. */
+    public record Property(String name, String kind, String sentence, KernelCheck onKernels) {
+        /** All that is checked in the model. */
+        public static List<Property> all() {
+            List<Property> properties = new ArrayList<>();
+            Invariants.ALL.forEach(invariant -> properties.add(
+                    new Property(invariant.name(), "invariant", invariant.sentence(), invariant.onKernels())));
+            Monitors.DECLARED.forEach(monitor ->
+                    properties.add(new Property(monitor.name(), "monitor", monitor.sentence(), monitor.onKernels())));
+            for (Liveness progress : Liveness.values()) {
+                properties.add(new Property(progress.property(), "progress", progress.sentence(), progress.onKernels()));
+            }
+            return properties;
+        }
+
+        /** A heading, and a paragraph for the property and each part of its rationale. */
+        public List<String> lines() {
             List<String> lines = new ArrayList<>(List.of(name + " (" + kind + ")", sentence));
             Rationale rationale = HardwareRules.rationale(name);
             if (rationale != null) {
@@ -53,36 +56,35 @@ record Catalog(List<String> lines, List<? extends Object> json) {
                     lines.add("asks for review, and fails nothing");
                 }
             }
-            lines.add("checked by " + String.join(", ", targets()) + "; " + onKernels()
-                    + (modelled ? "" : "; for the model see list promises"));
             return lines;
         }
 
-        List<String> targets() {
-            return Stream.concat(
-                            modelled ? Stream.of("--design", "--source") : Stream.<String>empty(),
-                            kernelTargets().stream())
-                    .toList();
-        }
-
-        private List<String> kernelTargets() {
-            return switch (check.basis()) {
-                case ANY_KERNEL -> List.of("--kernel", "--linux");
-                case PAGES, SWAP_SLOTS, SAVED_TAGS, BUILT_KERNEL -> List.of("--linux");
-                case NONE -> List.of();
-            };
-        }
-
-        String onKernels() {
-            return (kernelTargets().isEmpty() ? "not on kernels: " : "on kernels ") + check.text();
+        /** The property for {@code --json}. */
+        public Record json() {
+            Rationale rationale = HardwareRules.rationale(name);
+            return new PropertyJson(
+                    name,
+                    kind,
+                    sentence,
+                    rationale == null ? "" : rationale.generalHarm(),
+                    rationale == null ? "" : rationale.source());
         }
     }
 
-    public static Catalog designs() {
+    /** Prints this list as a command's result. */
+    public void print(Command command, boolean asJson) {
+        if (asJson) {
+            command.printJson(json);
+        } else {
+            command.print(lines);
+        }
+    }
+
+    static Catalog designs() {
         return of(Designs.ALL, design -> List.of(design.name(), Designs.sentence(design)), DesignJson::of);
     }
 
-    public static Catalog presets(List<Preset> presets) {
+    static Catalog presets(List<Preset> presets) {
         return of(
                 presets,
                 preset -> List.of(
@@ -95,7 +97,7 @@ record Catalog(List<String> lines, List<? extends Object> json) {
                 PresetJson::of);
     }
 
-    public static Catalog bugs() {
+    static Catalog bugs() {
         return of(
                 SeededBugs.ALL,
                 bug -> List.of(
@@ -108,34 +110,8 @@ record Catalog(List<String> lines, List<? extends Object> json) {
                 BugJson::of);
     }
 
-    public static Catalog invariants() {
-        Map<String, Property> properties = new LinkedHashMap<>();
-        Invariants.ALL.forEach(invariant -> properties.put(
-                invariant.name(),
-                new Property(
-                        invariant.name(),
-                        "invariant",
-                        invariant.sentence(),
-                        invariant.onKernels(),
-                        /* modelled= */ true)));
-        Monitors.DECLARED.forEach(monitor -> properties.put(
-                monitor.name(),
-                new Property(
-                        monitor.name(), "monitor", monitor.sentence(), monitor.onKernels(), /* modelled= */ true)));
-        for (Liveness progress : Liveness.values()) {
-            properties.put(
-                    progress.property(),
-                    new Property(
-                            progress.property(),
-                            "progress",
-                            progress.sentence(),
-                            progress.onKernels(),
-                            /* modelled= */ true));
-        }
-        RuleRow.ALL.forEach(rule -> properties.putIfAbsent(
-                rule.name(),
-                new Property(rule.name(), "monitor", rule.sentence(), rule.onKernels(), /* modelled= */ false)));
-        return of(List.copyOf(properties.values()), Property::lines, PropertyJson::of);
+    static Catalog invariants() {
+        return of(Property.all(), Property::lines, Property::json);
     }
 
     /**
@@ -143,7 +119,7 @@ record Catalog(List<String> lines, List<? extends Object> json) {
      *
      * @throws BadInput if no operation has the word in its name
      */
-    public static Catalog ops(Bounds bounds, String word) {
+    static Catalog ops(Bounds bounds, String word) {
         List<OpKind> kinds =
                 Ops.KINDS.stream().filter(kind -> kind.name().contains(word)).toList();
         if (kinds.isEmpty()) {
@@ -152,89 +128,8 @@ record Catalog(List<String> lines, List<? extends Object> json) {
         return of(kinds, kind -> OpHelp.lines(kind, bounds), kind -> OperationJson.of(kind, bounds));
     }
 
-    /**
-     * The calls that have {@code word} in their name, with the values of each argument. The first value is the default.
-     *
-     * @throws BadInput if no call has the word in its name
-     */
-    public static Catalog calls(String word) {
-        List<CallRow> rows = CallTable.rows().stream()
-                .filter(row -> row.type().text().contains(word))
-                .toList();
-        if (rows.isEmpty()) {
-            throw new BadInput("list calls: found '" + word + "', expected a part of a call's name");
-        }
-        Catalog calls = of(rows, Catalog::text, CallJson::of);
-        calls.lines.add("every call but setup also takes");
-        Arg.COMMON.forEach(arg -> calls.lines.addAll(Wrap.words("  ", text(arg))));
-        return calls;
-    }
-
-    private static String text(Arg arg) {
-        return arg.text() + "=" + values(arg) + ": " + arg.meaning();
-    }
-
-    private static List<String> text(CallRow row) {
-        CallType type = row.type();
-        List<String> parts = new ArrayList<>();
-        parts.add(type.text() + (row.manPage().isEmpty() ? "" : ", see " + row.manPage()));
-        parts.add(row.meaning() + (type.invisible() ? " (no visible effect)" : ""));
-        type.args().stream().filter(arg -> !Arg.COMMON.contains(arg)).forEach(arg -> parts.add(text(arg)));
-        return parts;
-    }
-
-    /** What Linux promises about tags, and how far each promise is checked. The rules for page tables follow. */
-    public static Catalog promises() {
-        Catalog rules = of(
-                RuleRow.ALL,
-                rule -> List.of(String.format("%-35s %s", rule.name(), rule.bug()), rule.sentence(), rule.inModel()),
-                RuleJson::of);
-        Catalog abi = of(Promise.ALL, Catalog::text, PromiseJson::of);
-        List<Object> json = new ArrayList<>(abi.json);
-        json.addAll(rules.json);
-        return new Catalog(
-                Stream.concat(abi.lines.stream(), rules.lines.stream()).toList(), json);
-    }
-
-    private static List<String> text(Promise promise) {
-        String check =
-                promise.rule().isEmpty() ? "NOT CHECKED" : String.format("%-18s %s", promise.rule(), promise.bug());
-        List<String> parts = List.of(
-                String.format("%-16s %s", promise.name(), check), promise.text(), "not checked: " + promise.gap());
-        return parts.subList(0, promise.gap().isEmpty() ? 2 : 3);
-    }
-
-    /** @throws BadInput if the cache cannot be read */
-    public static Catalog kernels(KernelCache cache) {
-        try {
-            List<KernelImage> kernels = cache.kernels();
-            return new Catalog(
-                    kernels.isEmpty()
-                            ? List.of("no kernel in " + cache.root() + "; pagetwin setup gets some")
-                            : kernels.stream()
-                                    .map(kernel -> line(cache, kernel))
-                                    .toList(),
-                    kernels.stream().map(KernelImage::name).toList());
-        } catch (SetupException e) {
-            throw new BadInput("list kernels: " + e.getMessage());
-        }
-    }
-
-    public static Catalog builds(KernelCache cache) {
-        BuildCache builds = new BuildCache(cache.root());
-        List<BuildCache.Entry> entries = builds.list();
-        return entries.isEmpty()
-                ? new Catalog(List.of("no build in " + builds.root()), List.of())
-                : of(
-                        entries,
-                        entry -> List.of(
-                                entry.directory().toString(),
-                                Directories.megabytes(entry.bytes()) + ", " + entry.description()),
-                        BuildJson::of);
-    }
-
     /** The text of an item is a heading followed by paragraphs. */
-    static <T> Catalog of(List<T> items, Function<T, List<String>> text, Function<T, Record> json) {
+    public static <T> Catalog of(List<T> items, Function<T, List<String>> text, Function<T, Record> json) {
         List<String> lines = new ArrayList<>();
         for (T item : items) {
             List<String> parts = text.apply(item);
@@ -242,10 +137,6 @@ record Catalog(List<String> lines, List<? extends Object> json) {
             parts.stream().skip(1).forEach(part -> lines.addAll(Wrap.words("  ", part)));
         }
         return new Catalog(lines, items.stream().map(json).toList());
-    }
-
-    private static String values(Arg arg) {
-        return arg.words().isEmpty() ? arg.min() + ".." + arg.max() : String.join("|", arg.words());
     }
 
     private static Map<String, Integer> numbers(Bounds b) {
@@ -283,16 +174,6 @@ record Catalog(List<String> lines, List<? extends Object> json) {
         return preset.frozen().stream().sorted().toList();
     }
 
-    private static String line(KernelCache cache, KernelImage kernel) {
-        return kernel.name() + "  " + kernel.release() + "  " + cache.size(kernel);
-    }
-
-    private record BuildJson(String directory, String description, long bytes) {
-        static BuildJson of(BuildCache.Entry entry) {
-            return new BuildJson(entry.directory().toString(), entry.description(), entry.bytes());
-        }
-    }
-
     private record DesignJson(String name, String sentence) {
         static DesignJson of(Design design) {
             return new DesignJson(design.name(), Designs.sentence(design));
@@ -321,38 +202,7 @@ record Catalog(List<String> lines, List<? extends Object> json) {
         }
     }
 
-    private record PropertyJson(
-            String name,
-            String kind,
-            String sentence,
-            List<String> targets,
-            String onKernels,
-            String harm,
-            String source) {
-        static PropertyJson of(Property property) {
-            Rationale rationale = HardwareRules.rationale(property.name());
-            return new PropertyJson(
-                    property.name(),
-                    property.kind(),
-                    property.sentence(),
-                    property.targets(),
-                    property.onKernels(),
-                    rationale == null ? "" : rationale.generalHarm(),
-                    rationale == null ? "" : rationale.source());
-        }
-    }
-
-    private record RuleJson(String name, String sentence, String rule, String bug, String model) {
-        static RuleJson of(RuleRow rule) {
-            return new RuleJson(rule.name(), rule.sentence(), rule.name(), rule.bug(), rule.inModel());
-        }
-    }
-
-    private record PromiseJson(String name, String sentence, String rule, String bug, String unchecked) {
-        static PromiseJson of(Promise promise) {
-            return new PromiseJson(promise.name(), promise.text(), promise.rule(), promise.bug(), promise.gap());
-        }
-    }
+    private record PropertyJson(String name, String kind, String sentence, String harm, String source) {}
 
     private record OperationJson(String name, String meaning, String by, long inAll, Map<String, Integer> arguments) {
         static OperationJson of(OpKind kind, Bounds bounds) {
@@ -361,20 +211,6 @@ record Catalog(List<String> lines, List<? extends Object> json) {
                     .forEach(arg -> arguments.put(arg.name(), arg.domain(bounds).size()));
             return new OperationJson(
                     kind.name(), OpHelp.meaning(kind), Output.lower(kind.actor()), kind.count(bounds), arguments);
-        }
-    }
-
-    private record ArgumentJson(String values, String meaning) {}
-
-    private record CallJson(
-            String name, String meaning, String manPage, boolean invisible, Map<String, ArgumentJson> arguments) {
-        static CallJson of(CallRow row) {
-            Map<String, ArgumentJson> arguments = new LinkedHashMap<>();
-            for (Arg arg : row.type().args()) {
-                arguments.put(arg.text(), new ArgumentJson(values(arg), arg.meaning()));
-            }
-            return new CallJson(
-                    row.type().text(), row.meaning(), row.manPage(), row.type().invisible(), arguments);
         }
     }
 

@@ -1,26 +1,27 @@
 package dev.pagetwin.checker.cli;
 
 import dev.pagetwin.checker.cli.options.Command;
+import dev.pagetwin.checker.cli.options.CompareOptions;
 import dev.pagetwin.checker.cli.options.Converters;
 import dev.pagetwin.checker.cli.options.DesignOptions;
-import dev.pagetwin.checker.cli.options.EngineOptions;
+import dev.pagetwin.checker.cli.options.ExhaustiveOptions;
 import dev.pagetwin.checker.cli.options.Names;
-import dev.pagetwin.checker.cli.options.PresetOptions;
 import dev.pagetwin.checker.cli.options.Reports;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.result.Budget;
-import dev.pagetwin.checker.common.result.Output;
-import dev.pagetwin.checker.linux.cli.TargetOptions;
-import dev.pagetwin.checker.linux.run.ExploreRequest;
+import dev.pagetwin.checker.common.result.RunContext;
+import dev.pagetwin.checker.common.result.RunResult;
+import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.model.bug.SeededBug;
 import dev.pagetwin.checker.model.check.ExhaustiveCheck;
+import dev.pagetwin.checker.model.check.Explorer;
 import dev.pagetwin.checker.model.check.Failures;
-import dev.pagetwin.checker.model.check.RandomCheck;
 import dev.pagetwin.checker.model.explore.Question;
+import dev.pagetwin.checker.model.explore.engine.Options;
 import dev.pagetwin.checker.model.random.cluster.SearchCluster;
+import dev.pagetwin.checker.model.twin.Compare;
+import dev.pagetwin.checker.model.twin.Design;
 import java.nio.file.Path;
-import java.util.ArrayList;
-import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Mixin;
@@ -29,10 +30,9 @@ import picocli.CommandLine.Option;
 /** {@code pagetwin explore}. */
 @CommandLine.Command(
         name = "explore",
-        header = "Test every state of a small model, or a kernel's page states.",
+        header = "Test every state of a small model.",
         description = "Compares a design with the specification by breadth-first search, so a counterexample is "
-                + "as short as possible. With --kernel or --linux it searches the page states of a real kernel, and "
-                + "reports how a patch changes behaviour and costs.",
+                + "as short as possible.",
         footer = {
             "",
             "Examples:",
@@ -40,24 +40,17 @@ import picocli.CommandLine.Option;
             "  pagetwin explore --table results.tsv",
             "  pagetwin explore --bug unuse-forgets-restore --out found",
             "  pagetwin explore --preset small-mix --threads 8",
-            "  pagetwin explore --preset pairs --engine spark --master local[2]",
-            "  pagetwin explore --linux ~/linux --patch HEAD~1..HEAD --no-functional-change"
+            "  pagetwin explore --preset pairs --engine spark --master local[2]"
         })
 final class ExploreCommand extends Command {
-    private static final int KERNEL_DEPTH = 2;
+    @Mixin
+    private ExhaustiveOptions search = new ExhaustiveOptions();
 
     @Mixin
-    private PresetOptions presets = new PresetOptions();
+    private DesignOptions designs = new DesignOptions();
 
     @Mixin
-    private TargetOptions target = new TargetOptions();
-
-    @Option(
-            names = "--state",
-            paramLabel = "VALUES",
-            description =
-                    "For a kernel: start only from this state, such as backing=shared,folio=pmd or default; see list states. Repeatable.")
-    private List<String> states = new ArrayList<>();
+    private CompareOptions comparison = new CompareOptions();
 
     @Option(names = "--verbose", description = "Print all that was and was not reached.")
     private boolean verbose;
@@ -69,43 +62,27 @@ final class ExploreCommand extends Command {
     private boolean specOnly;
 
     @Option(
-            names = "--symmetry",
-            paramLabel = "on|off",
-            defaultValue = "on",
-            converter = Converters.Switch.class,
-            description = "Merge states that differ only in the numbering of processes, pages and swap slots. "
-                    + "Default: on, if the design allows it.")
-    private Converters.OnOff symmetry = Converters.OnOff.ON;
-
-    @Option(
             names = "--depth",
             paramLabel = "N",
-            defaultValue = "" + Question.ANY,
             converter = Converters.Count.class,
-            description = "Maximum number of steps. Default: unlimited. For a kernel 1, or " + KERNEL_DEPTH
-                    + " with --state.")
-    private int depth;
+            description = "Maximum number of steps. Default: unlimited.")
+    private int depth = Question.ANY;
 
     @Option(
-            names = "--max-states",
+            names = "--threads",
             paramLabel = "N",
             converter = Converters.Count.class,
-            description = "Leave a preset at the first depth with more than N states in all, as INCONCLUSIVE. "
-                    + "Default: unlimited.")
-    private @Nullable Integer maxStates;
+            description = "Search threads; state counts do not depend on them. Default: 2.")
+    private int threads = Options.defaults().workers();
 
     @Option(
-            names = "--table",
-            paramLabel = "FILE",
-            description = "Write the bounds, states and result of each preset as tab-separated values. "
-                    + "After an interrupt or a kill, the same command continues from the finished rows.")
-    private @Nullable Path table;
+            names = "--checkpoint",
+            paramLabel = "DIR",
+            description = "On Spark: a directory that all workers reach, to recover from a lost one.")
+    private @Nullable String checkpoint;
 
     @Mixin
-    private SearchOptions search = new SearchOptions();
-
-    @Mixin
-    private EngineOptions engine = new EngineOptions();
+    private ShardOptions engine = new ShardOptions();
 
     @Option(
             names = "--out",
@@ -119,58 +96,39 @@ final class ExploreCommand extends Command {
     /** @throws BadInput if the options conflict, the bug or design is unknown, or an output is not writable */
     @Override
     public Integer call() {
-        target.validate(
-                this, "--features", "--preset", "--bug", "--spec-only", "--symmetry", "--max-states", "--table");
-        if (target.wholeKernel()) {
-            return exploreKernel();
-        }
-        reject("unless a kernel is booted", "--state", "--resume");
-        DesignOptions choice = target.design();
         SeededBug wanted = bug == null ? null : Names.bug("--bug", bug);
-        checkWords(wanted);
-        Output.checkFile("--table", table);
-        return reports.run(this, Budget.DEFAULT, 0, null, out, context -> {
-            ExhaustiveCheck check = new ExhaustiveCheck(
-                    wanted == null ? choice.design() : wanted.design(),
-                    choice.compare(),
-                    wanted,
-                    presets.names(),
-                    specOnly,
-                    symmetry == Converters.OnOff.ON,
-                    depth,
-                    maxStates == null ? Long.MAX_VALUE : maxStates,
-                    table);
-            try (@Nullable SearchCluster cluster = search.connect(engine)) {
-                return check.run(
-                        search.explorer(),
-                        choice.on(cluster),
-                        search.words(cluster),
-                        verbose,
-                        Failures.writer(context),
-                        context);
-            }
-        });
+        rejectConflicts();
+        search.checkWritable();
+        return reports.run(this, Budget.DEFAULT, 0, null, out, context -> explore(wanted, context));
     }
 
-    private int exploreKernel() {
-        reject("on a kernel", "--shards");
-        int defaultDepth = states.isEmpty() ? 1 : KERNEL_DEPTH;
-        ExploreRequest request = new ExploreRequest(depth == Question.ANY ? defaultDepth : depth, states);
-        RandomCheck.Settings settings = new RandomCheck.Settings(List.of(), null, search.journal(), verbose, null);
-        return reports.run(this, Budget.DEFAULT, 0, search.threads(), out, context -> {
-            try (@Nullable SearchCluster cluster = engine.connect()) {
-                return target.openKernel(this, context, settings, cluster).explore(request, context);
-            }
-        });
-    }
-
-    private void checkWords(@Nullable SeededBug wanted) {
-        DesignOptions choice = target.design();
-        if (specOnly && (wanted != null || choice.given())) {
-            throw new BadInput("--spec-only: cannot be used with " + (wanted != null ? "--bug" : choice.option()));
+    private void rejectConflicts() {
+        if (specOnly && (bug != null || designs.given())) {
+            throw new BadInput("--spec-only: cannot be used with " + (bug != null ? "--bug" : designs.option()));
         }
-        if (wanted != null && choice.given()) {
-            throw new BadInput("--bug: cannot be used with " + choice.option());
+        if (bug != null && designs.given()) {
+            throw new BadInput("--bug: cannot be used with " + designs.option());
+        }
+        if (engine.isLocal() && checkpoint != null) {
+            throw new BadInput("--checkpoint: needs --engine spark");
+        }
+        if (!engine.isLocal() && commandLine().getParseResult().hasMatchedOption("--threads")) {
+            throw new BadInput("--threads: cannot be used with --engine spark");
+        }
+    }
+
+    private RunResult explore(@Nullable SeededBug wanted, RunContext context) {
+        Design chosen = designs.design();
+        Compare compare = comparison.of(chosen);
+        ExhaustiveCheck check = search.check(wanted == null ? chosen : wanted.design(), compare, wanted, specOnly, depth);
+        try (@Nullable SearchCluster cluster = engine.connect(checkpoint)) {
+            return check.run(
+                    new Explorer(Options.defaults().withWorkers(threads)),
+                    designs.on(cluster, compare),
+                    cluster == null ? Phrases.count(threads, "thread") : cluster.words(),
+                    verbose,
+                    Failures.writer(context),
+                    context);
         }
     }
 }

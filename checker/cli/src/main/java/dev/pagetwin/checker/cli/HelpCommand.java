@@ -3,9 +3,9 @@ package dev.pagetwin.checker.cli;
 import dev.pagetwin.checker.cli.options.Command;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.result.ExitCode;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import org.checkerframework.checker.nullness.qual.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Parameters;
 
@@ -16,21 +16,28 @@ import picocli.CommandLine.Parameters;
         description = "Without a command, lists the commands.",
         helpCommand = true,
         footer = {"", "Example:", "  pagetwin help check"})
-final class HelpCommand extends Command {
-    @Parameters(paramLabel = "COMMAND", arity = "0..1", description = "The command to describe.")
-    private @Nullable String name;
+public final class HelpCommand extends Command {
+    @Parameters(paramLabel = "COMMAND", arity = "0..2", description = "The command to describe.")
+    private List<String> names = new ArrayList<>();
 
     /** @throws BadInput if no command has this name */
     @Override
     public Integer call() {
-        CommandLine program = commandLine().getCommandSpec().root().commandLine();
-        Map<String, CommandLine> commands = program.getSubcommands();
-        String wanted = name;
-        CommandLine found = wanted == null ? program : commands.get(wanted);
-        if (found == null) {
-            throw BadInput.unknown("help", String.valueOf(wanted), "a command", List.copyOf(commands.keySet()), "help");
+        CommandLine found = commandLine().getParent();
+        for (String name : names) {
+            found = subcommand(found, name);
         }
         found.usage(out());
         return ExitCode.PASS;
+    }
+
+    private static CommandLine subcommand(CommandLine parent, String name) {
+        Map<String, CommandLine> commands = parent.getSubcommands();
+        CommandLine found = commands.get(name);
+        if (found == null) {
+            String help = parent.getCommandSpec().qualifiedName().replaceFirst("^pagetwin", "help");
+            throw BadInput.unknown("help", name, "a command", List.copyOf(commands.keySet()), help);
+        }
+        return found;
     }
 }

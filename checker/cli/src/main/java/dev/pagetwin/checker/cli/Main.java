@@ -16,7 +16,6 @@ import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Locale;
-import java.util.stream.Stream;
 import picocli.CommandLine;
 import picocli.CommandLine.Help;
 import picocli.CommandLine.ParameterException;
@@ -55,10 +54,12 @@ public final class Main {
         CommandLine line =
                 configured(Commands.parser(root, args), root).setOut(out).setErr(err);
         try {
-            // Kernel developers write LLVM=1, as they do for make.
-            int code = line.execute(Stream.of(args)
-                    .map(argument -> argument.replaceFirst("^LLVM=", "--llvm="))
-                    .toArray(String[]::new));
+            String moved = OldSpellings.error(List.of(args), line.getSubcommands().keySet());
+            if (moved != null) {
+                err.println("pagetwin: " + Output.oneLine(moved));
+                return ExitCode.BAD_INPUT;
+            }
+            int code = line.execute(args);
             root.unwritten().stream().distinct().forEach(text -> err.println("pagetwin: " + Output.oneLine(text)));
             return root.unwritten().isEmpty() || code == ExitCode.BISECT_SKIP ? code : ExitCode.BAD_INPUT;
         } catch (Throwable e) {
@@ -72,6 +73,9 @@ public final class Main {
 
     private static CommandLine configured(CommandLine line, Pagetwin root) {
         line.setColorScheme(Help.defaultColorScheme(Terminal.colours() ? Help.Ansi.ON : Help.Ansi.OFF));
+        if (!line.getSubcommands().containsKey(OldSpellings.SECOND_PROGRAM)) {
+            line.getCommandSpec().usageMessage().footer("", OldSpellings.POINTER);
+        }
         line.setUsageHelpWidth(Wrap.WIDTH);
         line.setParameterExceptionHandler((e, args) -> badUsage(e));
         line.setExecutionExceptionHandler((e, command, parsed) -> failed(root, command, e));
@@ -89,7 +93,7 @@ public final class Main {
 
     private static String usageError(ParameterException e) {
         if (e instanceof UnmatchedArgumentException u && !u.getUnmatched().isEmpty()) {
-            boolean command = e.getCommandLine().getParent() == null;
+            boolean command = !e.getCommandLine().getSubcommands().isEmpty();
             List<String> similar = u.getSuggestions();
             String guess = similar.isEmpty() ? "" : "; did you mean " + String.join(" or ", similar) + "?";
             String problem;

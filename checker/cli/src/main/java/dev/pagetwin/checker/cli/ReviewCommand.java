@@ -3,20 +3,13 @@ package dev.pagetwin.checker.cli;
 import dev.pagetwin.checker.cli.options.Command;
 import dev.pagetwin.checker.cli.options.Names;
 import dev.pagetwin.checker.cli.options.ProgressReporter;
-import dev.pagetwin.checker.cli.options.Reports;
 import dev.pagetwin.checker.common.result.BadInput;
-import dev.pagetwin.checker.common.result.Budget;
 import dev.pagetwin.checker.common.result.Output;
 import dev.pagetwin.checker.common.result.Progress;
-import dev.pagetwin.checker.common.result.RunResult;
 import dev.pagetwin.checker.common.result.Verdict;
-import dev.pagetwin.checker.linux.cli.TargetOptions;
-import dev.pagetwin.checker.linux.run.OpenKernel;
-import dev.pagetwin.checker.linux.run.UserTests;
 import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.cex.Counterexamples;
 import dev.pagetwin.checker.model.check.Explorer;
-import dev.pagetwin.checker.model.check.RandomCheck;
 import dev.pagetwin.checker.model.explore.Exploration;
 import dev.pagetwin.checker.model.explore.ExplorationResult;
 import dev.pagetwin.checker.model.explore.Question;
@@ -48,14 +41,11 @@ import picocli.CommandLine.Parameters;
         description = "Prints each answer as soon as it is known. A question is answered by its committed "
                 + "counterexample, or else by a search. The alternative designs are checked exhaustively. For tag-storage, compares the tag blocks needed with "
                 + "those reserved and races mprotect with migration, "
-                + "or compares allocation policies. With --kernel or --linux, runs each "
-                + "question as a litmus test, and shows the kernel's answer beside the model's for the series. "
-                + "The kernel then decides the exit code.",
+                + "or compares allocation policies.",
         footer = {
             "",
             "Examples:",
             "  pagetwin review adi --out answers",
-            "  pagetwin review adi --linux linux --patch series.mbox",
             "  pagetwin review tag-storage --policies --seed 1"
         })
 final class ReviewCommand extends Command {
@@ -75,28 +65,12 @@ final class ReviewCommand extends Command {
     @Mixin
     private PolicyOptions policies = new PolicyOptions();
 
-    @Mixin
-    private TargetOptions target = new TargetOptions();
-
-    @Mixin
-    private Reports reports = new Reports();
+    @Option(names = "--json", description = "Print results as JSON.")
+    private boolean json;
 
     /** @throws BadInput if the series is unknown, an option does not apply, or a file cannot be written */
     @Override
     public Integer call() {
-        target.validate(this);
-        if (!target.wholeKernel()) {
-            reject("in review", "--design", "--classpath", "--source");
-            reject(
-                    "without a kernel",
-                    "--patch",
-                    "--baseline",
-                    "--bisect",
-                    "--ktap",
-                    "--junit-xml",
-                    "--sarif",
-                    "--html");
-        }
         if (!policies.wanted(name)) {
             reject("without --policies", "--pages", "--ratio", "--block", "--ticks", "--seed");
         }
@@ -107,9 +81,6 @@ final class ReviewCommand extends Command {
         if (found == null) {
             List<String> known = Names.seriesNames();
             throw BadInput.unknown("review", name, "one of " + String.join(", ", known), known, "help review");
-        }
-        if (target.wholeKernel()) {
-            return onKernel(found);
         }
         Review review = posted ? found.withoutOthers() : found;
         if (out != null) {
@@ -123,25 +94,7 @@ final class ReviewCommand extends Command {
         return printVerdict(report::json, report.sentence(), report.verdict());
     }
 
-    private int onKernel(Review review) {
-        reject("with a kernel, which is compared with the series only", "--posted");
-        UserTests tests = target.tests(List.of(KernelReview.directory(review)), /* exhaustive= */ false);
-        target.acceptAnyCoverage(this);
-        return reports.run(this, Budget.DEFAULT, 0, null, out == null ? Path.of("") : out, context -> {
-            // The kernel goes first, so that a bad tree or series does not wait for the model's search.
-            RunResult kernel;
-            try (OpenKernel open = target.openKernel(this, context, RandomCheck.Settings.DEFAULT, null)
-                    .open()) {
-                kernel = open.run(tests, context);
-            }
-            List<Answer> model = new Answers(question -> explored(question, context.progress()), stop())
-                    .answerAll(review, review.series(), (concern, answer) -> write(answer));
-            return new KernelReview(review, model, tests.litmus()).combinedWith(kernel);
-        });
-    }
-
     private int tagStorage() {
-        reject("with " + name + ", which has no litmus tests", "--kernel", "--linux");
         reject("with " + name + ", which has no other designs to leave out", "--posted");
         if (policies.wanted(name)) {
             reject("with --policies", "--out");
@@ -182,7 +135,7 @@ final class ReviewCommand extends Command {
 
     /** Prints a part of the text report at once. */
     private void show(List<String> lines, ProgressReporter reporter) {
-        if (!reports.json() && !root().quiet()) {
+        if (!json && !root().quiet()) {
             reporter.clear();
             print(lines);
             out().flush();
@@ -191,7 +144,7 @@ final class ReviewCommand extends Command {
 
     /** Prints the JSON report or the last line, and returns the exit code. */
     private int printVerdict(Supplier<Record> document, String sentence, Verdict verdict) {
-        if (reports.json()) {
+        if (json) {
             printJson(document.get());
         } else {
             if (!root().quiet()) {
@@ -250,7 +203,7 @@ final class ReviewCommand extends Command {
     private void write(Answer answer) {
         Counterexample cex = answer.counterexample();
         if (cex != null && out != null) {
-            tryWrite(out.resolve(cex.id() + Counterexamples.EXTENSION), cex, reports.json());
+            tryWrite(out.resolve(cex.id() + Counterexamples.EXTENSION), cex, json);
         }
     }
 }

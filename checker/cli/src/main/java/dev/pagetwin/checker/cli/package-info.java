@@ -1,2 +1,2 @@
-/** The command line. It parses options and leaves the work to package {@code run}. */
+/** The commands of the first program. They parse options, and leave the work to {@code model.check}. */
 package dev.pagetwin.checker.cli;

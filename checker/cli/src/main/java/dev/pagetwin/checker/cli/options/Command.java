@@ -3,6 +3,7 @@ package dev.pagetwin.checker.cli.options;
 import dev.pagetwin.checker.common.report.Colours;
 import dev.pagetwin.checker.common.report.Json;
 import dev.pagetwin.checker.common.result.BadInput;
+import dev.pagetwin.checker.common.result.Baseline;
 import dev.pagetwin.checker.common.result.Verdict;
 import dev.pagetwin.checker.common.stop.Stop;
 import dev.pagetwin.checker.common.text.Wrap;
@@ -100,6 +101,21 @@ public abstract class Command implements Callable<Integer> {
 
     public ProgressReporter progressReporter(String work) {
         return ProgressReporter.of(root().progress(), work, err());
+    }
+
+    /** The words of this command after "pagetwin", as reports name it. */
+    public String name() {
+        return spec().qualifiedName().split(" ", 2)[1];
+    }
+
+    /** The headings under which the help lists the options. */
+    public OptionGroups optionGroups() {
+        return OptionGroups.OF_MODEL;
+    }
+
+    /** Reads the file of {@code --baseline}. Throws {@link BadInput} if it is unusable. */
+    protected Baseline readBaseline(Path file) {
+        return Baseline.read(file);
     }
 
     /** Whether the text report also lists tests that did not fail. */

@@ -31,14 +31,6 @@ public final class EngineOptions {
             description = "Spark master, such as spark://host:7077. Default: that of spark-submit, else local[2].")
     private @Nullable String master;
 
-    @Option(
-            names = "--shards",
-            paramLabel = "N",
-            converter = Converters.Count.class,
-            description = "Spark partitions. More than 64 may give another trace of the same length. Default: up to "
-                    + "twice the local threads, or 64 on a cluster; explore uses fewer while its levels are small.")
-    private @Nullable Integer shards;
-
     @Option(names = "--conf", paramLabel = "KEY=VALUE", description = "A Spark setting. Repeatable.")
     private List<String> conf = new ArrayList<>();
 
@@ -53,17 +45,19 @@ public final class EngineOptions {
      * @throws BadInput if the engine is unknown or not built, its options are invalid, or the cluster cannot be reached
      */
     public @Nullable SearchCluster connect() {
-        return connect(null, null);
+        return connect(null, null, null);
     }
 
     /**
      * The cluster, or null for a local search.
      *
+     * @param shards the number of partitions, or null for the engine's default
+     * @param checkpoint a directory that all workers reach, or null
      * @throws BadInput if the engine is unknown or not built, its options are invalid, or the cluster cannot be reached
      */
-    public @Nullable SearchCluster connect(@Nullable String checkpoint, @Nullable Duration checkpointInterval) {
+    public @Nullable SearchCluster connect(@Nullable Integer shards, @Nullable String checkpoint, @Nullable Duration checkpointInterval) {
         if (isLocal()) {
-            checkLocal();
+            checkLocal(shards);
             return null;
         }
         ClusterProvider found = engine.equals(SPARK) ? ClusterProvider.named(engine) : null;
@@ -73,16 +67,15 @@ public final class EngineOptions {
                             ? "this build has no Spark; run checker/pagetwin of a checkout, which builds it"
                             : "no such engine; use local or spark"));
         }
-        Integer parts = shards;
         try {
             return found.connect(
-                    new ClusterOptions(master, parts == null ? 0 : parts, checkpoint, checkpointInterval, settings()));
+                    new ClusterOptions(master, shards == null ? 0 : shards, checkpoint, checkpointInterval, settings()));
         } catch (ClusterException e) {
             throw new BadInput(String.valueOf(e.getMessage()));
         }
     }
 
-    private void checkLocal() {
+    private void checkLocal(@Nullable Integer shards) {
         String given;
         if (master != null) {
             given = "--master";

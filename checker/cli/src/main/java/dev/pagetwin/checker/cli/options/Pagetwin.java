@@ -105,7 +105,7 @@ public final class Pagetwin implements Callable<Integer> {
             return new String[] {name() + ", Java " + System.getProperty("java.version", "unknown")};
         }
 
-        static String name() {
+        public static String name() {
             Package own = Pagetwin.class.getPackage();
             String version = own == null ? null : own.getImplementationVersion();
             return "pagetwin " + (version == null ? "(not packaged)" : version);

@@ -6,7 +6,7 @@ import java.util.List;
 import picocli.CommandLine.Option;
 
 /** The models that a design is tested in. */
-final class PresetOptions {
+public final class PresetOptions {
     @Option(
             names = "--features",
             paramLabel = "A,B",
@@ -24,7 +24,7 @@ final class PresetOptions {
     private List<String> presets = new ArrayList<>();
 
     /** The names of the chosen presets and families; empty for the default. */
-    List<String> names() {
+    public List<String> names() {
         List<String> names = new ArrayList<>();
         for (String features : combinations) {
             names.add(PresetSelection.ofFeatures("--features", features).name());

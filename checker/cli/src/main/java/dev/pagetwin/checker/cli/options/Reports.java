@@ -16,7 +16,6 @@ import dev.pagetwin.checker.common.result.RunResult;
 import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.common.result.Verdict;
 import dev.pagetwin.checker.common.stop.Unsupported;
-import dev.pagetwin.checker.linux.triage.BaselineCheck;
 import dev.pagetwin.checker.model.check.Failures;
 import dev.pagetwin.checker.model.check.ImplementationBugs;
 import java.io.PrintWriter;
@@ -110,8 +109,8 @@ public final class Reports {
             Function<RunContext, RunResult> work) {
         command.pollsStop();
         checkWritable(out);
-        String name = command.commandLine().getCommandName();
-        Baseline known = baseline == null ? Baseline.NONE : Baseline.read(baseline, BaselineCheck::check);
+        String name = command.name();
+        Baseline known = baseline == null ? Baseline.NONE : command.readBaseline(baseline);
         if (bisect && known.recording()) {
             throw new BadInput("--baseline " + baseline + ": no such file; record it before --bisect");
         }

@@ -1,6 +1,5 @@
 package dev.pagetwin.checker.cli.options;
 
-import org.checkerframework.checker.nullness.qual.Nullable;
 import picocli.CommandLine.Option;
 
 /** The random seed option. */
@@ -9,15 +8,10 @@ public final class SeedOptions {
             names = "--seed",
             paramLabel = "N",
             converter = Converters.Seed.class,
-            description =
-                    "Random seed. Default: 0. On a kernel, --for picks a new seed, and --resume takes the saved one.")
-    private @Nullable Long seed;
+            description = "Random seed. Default: 0.")
+    private long seed;
 
     public long seed() {
-        return seedOr(0);
-    }
-
-    public long seedOr(long fallback) {
-        return seed == null ? fallback : seed;
+        return seed;
     }
 }

@@ -53,7 +53,7 @@ public record Flowcharts(ArrowTraces traces, List<SeenOnLinux> kernels) {
             text.append("    " + state.id() + "(\"" + state.label().replace(", ", ",<br>") + "\")\n");
         }
         for (Arrow arrow : inDrawingOrder(traces.arrows(diagram))) {
-            boolean dotted = diagram.whyNotCompared().isEmpty()
+            boolean dotted = !kernels.isEmpty() && diagram.whyNotCompared().isEmpty()
                     && seenOn(arrow, Sighting.ANY).isEmpty();
             text.append("    " + arrow.from().id() + (dotted ? " -.->" : " -->"));
             text.append("|\"" + label(arrow) + "\"| " + arrow.to().id() + "\n");
@@ -78,7 +78,7 @@ public record Flowcharts(ArrowTraces traces, List<SeenOnLinux> kernels) {
             // This diagram comes before the reader knows any operation, so it names Linux's functions.
             return ranked.stream()
                     .map(ArrowTrace::operation)
-                    .filter(operation -> !seenOn(arrow, operation.name()).isEmpty())
+                    .filter(operation -> kernels.isEmpty() || !seenOn(arrow, operation.name()).isEmpty())
                     .map(OpKind::kernelFunction)
                     .distinct()
                     .limit(NAMES_ON_ARROW)

@@ -4,7 +4,6 @@ import dev.pagetwin.checker.common.host.Resource;
 import dev.pagetwin.checker.common.report.Templates;
 import dev.pagetwin.checker.common.result.Progress;
 import dev.pagetwin.checker.common.text.Phrases;
-import dev.pagetwin.checker.linux.oracle.RuleRow;
 import dev.pagetwin.checker.model.bug.SeededBug;
 import dev.pagetwin.checker.model.bug.SeededBugs;
 import dev.pagetwin.checker.model.cex.Counterexample;
@@ -27,6 +26,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.ServiceLoader;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
@@ -39,7 +39,8 @@ public final class SpecSite {
 
     private static final String TITLE = "The pagetwin specification";
 
-    private final Flowcharts charts = new Flowcharts(ArrowTraces.recorded(), SeenOnLinux.recorded());
+    private final Flowcharts charts;
+    private final List<LinuxFindings.Rule> rulesForKernels = new ArrayList<>();
     private final Map<String, String> files = new TreeMap<>();
     private final Map<OpKind, RuleView> rules = new HashMap<>();
     private final Set<String> sourceFiles = new HashSet<>();
@@ -62,6 +63,12 @@ public final class SpecSite {
 
     private SpecSite(Progress progress) {
         this.progress = progress;
+        List<SeenOnLinux> recordings = new ArrayList<>();
+        for (LinuxFindings findings : ServiceLoader.load(LinuxFindings.class)) {
+            recordings.addAll(findings.recordings());
+            rulesForKernels.addAll(findings.rules());
+        }
+        this.charts = new Flowcharts(ArrowTraces.recorded(), recordings);
     }
 
     /** The content of each file, by its relative path. Deterministic. */
@@ -129,7 +136,7 @@ public final class SpecSite {
 
     private void addProperties(Map<String, Object> index) {
         Map<String, List<BrokenProperty>> kinds = BrokenProperty.byKind();
-        List<RuleRow> kernelRules = new ArrayList<>(RuleRow.ALL);
+        List<LinuxFindings.Rule> kernelRules = new ArrayList<>(rulesForKernels);
         Set<String> linked = new HashSet<>();
         for (List<BrokenProperty> properties : kinds.values()) {
             for (BrokenProperty property : properties) {
@@ -251,6 +258,7 @@ public final class SpecSite {
         Map<String, Object> model = new HashMap<String, Object>(content);
         model.put("title", title);
         model.put("root", page.equals(INDEX) ? "" : "../");
+        model.put("comparedWithLinux", !charts.kernels().isEmpty());
         model.put("menu", List.of(Diagram.values()));
         add(page, Templates.page(SpecSite.class, template, model, ""));
     }

@@ -8,11 +8,11 @@ import java.util.Collection;
 import java.util.List;
 
 /** What every check says about the code of a design that it has not judged. */
-final class DesignCoverage {
+public final class DesignCoverage {
     private DesignCoverage() {}
 
     /** The design's notes, unless a failure has cut the check short. */
-    static List<String> notes(Design design, boolean failed) {
+    public static List<String> notes(Design design, boolean failed) {
         return failed ? List.of() : design.notes();
     }
 
@@ -34,7 +34,7 @@ final class DesignCoverage {
     }
 
     /** A result for what the design needs for a PASS and did not get; none if nothing is missing. */
-    static List<TestResult> gaps(Design design) {
+    public static List<TestResult> gaps(Design design) {
         List<String> untested = design.untested();
         return untested.isEmpty() ? List.of() : List.of(ModelVerdicts.judge(new Gaps("coverage", untested)));
     }

@@ -11,7 +11,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 /** Sums up a run of the user's files on designs: counterexamples, step files or litmus tests. */
-final class FileResults {
+public final class FileResults {
     /** A single file is listed above the scope, with its name and a message of up to two lines. */
     private static final int LINES_OF_FILE = 3;
 
@@ -20,7 +20,7 @@ final class FileResults {
     private FileResults() {}
 
     /** Counts the results, for the last line. */
-    static String counts(List<TestResult> tests) {
+    public static String counts(List<TestResult> tests) {
         RunResult result = new RunResult(tests, List.of());
         if (result.hasFailed()) {
             long failed = tests.stream().filter(TestResult::isNewFailure).count();
@@ -50,7 +50,7 @@ final class FileResults {
     }
 
     /** Adds the scope to the results, and the designs' notes for JSON. A failure gets neither. */
-    static RunResult of(List<TestResult> tests, String tested, List<Design> designs, String conclusion) {
+    public static RunResult of(List<TestResult> tests, String tested, List<Design> designs, String conclusion) {
         if (tests.stream().anyMatch(TestResult::isNewFailure)) {
             return new RunResult(tests, List.of(), conclusion, null, null);
         }

@@ -6,6 +6,7 @@ import dev.pagetwin.checker.common.result.RunContext;
 import dev.pagetwin.checker.common.result.RunResult;
 import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.common.text.Phrases;
+import dev.pagetwin.checker.linux.oracle.Failure;
 import dev.pagetwin.checker.model.bug.input.CexFiles;
 import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.cex.Counterexamples;
@@ -72,16 +73,14 @@ public final class RandomCheck {
      *
      * @param presets names of presets; empty for all that exercise the design
      * @param counterexamples the directory of the user's files to replay, or null
-     * @param resume the directory of a kernel's resumable run, or null
      * @param remote the cluster to search on, or null
      */
     public record Settings(
             List<String> presets,
             @Nullable Path counterexamples,
-            @Nullable Path resume,
             boolean verbose,
             @Nullable Remote remote) {
-        public static final Settings DEFAULT = new Settings(List.of(), null, null, /* verbose= */ false, null);
+        public static final Settings DEFAULT = new Settings(List.of(), null, /* verbose= */ false, null);
     }
 
     RandomCheck(@Nullable Design given, Compare compare, Settings settings, RunContext context) {

@@ -77,7 +77,7 @@ final class Replays {
             CexFiles.Input input = CexFiles.input(path);
             if (input.hasSystemCalls()) {
                 return ModelVerdicts.judge(
-                        new Inapplicable(input.name(), "a program of system calls needs --kernel or --linux"));
+                        new Inapplicable(input.name(), "a program of system calls needs pagetwin linux replay"));
             }
             CexFile file = input.steps();
             Design given = target;

@@ -58,19 +58,6 @@ public final class StepFileRunner {
                 && StepFile.hasOnlySteps(CexFiles.input(file).bytes());
     }
 
-    /**
-     * Rejects model steps that were given to a kernel, before the kernel is fetched, built or booted.
-     *
-     * @throws BadInput if a file has the extension of model steps
-     */
-    public static void rejectOnKernel(List<Path> files) {
-        for (Path file : files) {
-            if (file.toString().endsWith(StepFile.EXTENSION)) {
-                throw new BadInput(file + ": model steps do not run with --kernel or --linux; write a litmus test");
-            }
-        }
-    }
-
     TestResult run(Path path, boolean isOnlyFile) {
         try {
             return runSteps(

@@ -29,14 +29,14 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code pagetwin conform}. */
+/** {@code pagetwin linux conform}. */
 @CommandLine.Command(
         name = "conform",
         hidden = true,
         header = "Check the model against a stock kernel.",
         description = "Makes the same calls on Linux and in the model. The model must reach every page state and "
                 + "every change of state that Linux shows. This tests pagetwin, not the kernel.",
-        footer = {"", "Example:", "  pagetwin conform --kernel 6.12"})
+        footer = {"", "Example:", "  pagetwin linux conform --kernel 6.12"})
 final class ConformCommand extends Command {
     /** The name of the workloads that CI runs. */
     private static final String RECORDED = "recorded";
@@ -63,12 +63,11 @@ final class ConformCommand extends Command {
     private @Nullable Path recording;
 
     /**
-     * @throws BadInput if an option does not apply, or the model does not follow the kernel's release
+     * @throws BadInput if a workload is unknown, or the model does not follow the kernel's release
      * @throws Unsupported if the guest does not start, crashes or cannot be observed
      */
     @Override
     public Integer call() {
-        reject("with conform", "--fail-fast", "--strategy");
         Output.checkFile("--record", recording);
         if (recording != null && !names.isEmpty() && !names.contains(RECORDED)) {
             throw new BadInput("--record: needs " + RECORDED + ", not only " + String.join(", ", names));

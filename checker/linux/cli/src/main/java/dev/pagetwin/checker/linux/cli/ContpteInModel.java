@@ -40,8 +40,8 @@ import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Predicate;
 
-/** The part of {@code check --linux} that does what {@code check --source contpte.c} does, and excuses the failures of the base. */
-public final class ContpteInModel implements ModelCheck {
+/** The part of {@code linux check --tree} that does what {@code linux check --source contpte.c} does, and excuses the failures of the base. */
+final class ContpteInModel implements ModelCheck {
     private static final String NAME = "contpte.c in the model";
 
     /** @throws Unsupported without clang, or if either version of the file needs more than our stub headers have */
@@ -117,7 +117,7 @@ public final class ContpteInModel implements ModelCheck {
 
     private static List<String> summary(SourceDesign design, RunResult result, List<String> reviewNotes) {
         if (result.hasFailed()) {
-            return List.of("contpte.c fails on the model's hardware; replay that with --source " + FILE);
+            return List.of("contpte.c fails on the model's hardware; replay that with pagetwin linux replay --source " + FILE);
         }
         List<String> lines = new ArrayList<>(List.of("contpte.c has no new failure on the model's hardware"));
         lines.addAll(design.notes());

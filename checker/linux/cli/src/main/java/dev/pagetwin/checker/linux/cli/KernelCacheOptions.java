@@ -8,7 +8,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 import picocli.CommandLine.Option;
 
 /** The kernel cache option. */
-public final class KernelCacheOptions {
+final class KernelCacheOptions {
     @Option(
             names = "--cache",
             paramLabel = "DIR",
@@ -17,7 +17,7 @@ public final class KernelCacheOptions {
     private @Nullable Path directory;
 
     /** @throws BadInput if the options and the environment give no usable cache directory */
-    public KernelCache cache() {
+    KernelCache cache() {
         try {
             return directory == null ? KernelCache.standard() : KernelCache.at(directory);
         } catch (SetupException e) {

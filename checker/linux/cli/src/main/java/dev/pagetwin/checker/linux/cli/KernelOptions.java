@@ -11,24 +11,19 @@ import dev.pagetwin.checker.linux.guest.setup.KernelCache;
 import dev.pagetwin.checker.linux.guest.setup.Mirror;
 import dev.pagetwin.checker.linux.guest.setup.Setup;
 import dev.pagetwin.checker.linux.guest.vm.Setting;
-import dev.pagetwin.checker.linux.search.Strategy;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.EnumSet;
-import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /** The options that select a kernel image. */
-public final class KernelOptions {
+final class KernelOptions {
     @Option(
             names = "--kernel",
             paramLabel = "IMAGE|VERSION",
@@ -53,40 +48,8 @@ public final class KernelOptions {
                     "Write a file below /sys, /proc/sys or /cgroup/programs, before swap devices are made. Repeatable.")
     private List<String> settings = new ArrayList<>();
 
-    @Option(names = "--fail-fast", description = "End the search on a kernel at the first new failure.")
-    private boolean failFast;
-
-    @Option(
-            names = "--strategy",
-            paramLabel = "NAME",
-            completionCandidates = StrategyNames.class,
-            split = ",",
-            description = "Search a kernel only in this way: ${COMPLETION-CANDIDATES}. Repeatable.")
-    private List<String> strategies = new ArrayList<>();
-
     @Mixin
     private SetupOptions host = new SetupOptions();
-
-    public boolean failFast() {
-        return failFast;
-    }
-
-    /**
-     * All, unless the user has named some.
-     *
-     * @throws BadInput if {@code --strategy} names an unknown strategy
-     */
-    public Set<Strategy> strategies() {
-        Set<Strategy> chosen = EnumSet.allOf(Strategy.class);
-        List<String> names = chosen.stream().map(Strategy::toString).toList();
-        for (String name : strategies) {
-            if (!names.contains(name)) {
-                throw new BadInput("--strategy: found " + name + ", expected one of " + String.join(", ", names));
-            }
-        }
-        chosen.removeIf(strategy -> !strategies.isEmpty() && !strategies.contains(strategy.toString()));
-        return chosen;
-    }
 
     /**
      * Fetches and builds what the selected kernel needs. That is reported on stderr, so stdout stays repeatable.
@@ -94,7 +57,7 @@ public final class KernelOptions {
      * @throws BadInput if no kernel is selected, a stock kernel is given {@code --modules}, or setup fails
      * @throws Unsupported if setup is interrupted
      */
-    public Setup.Prepared prepare(KernelCache cache, Command command, Progress progress) {
+    Setup.Prepared prepare(KernelCache cache, Command command, Progress progress) {
         if (!given()) {
             throw new BadInput("--kernel is required: an image or a version");
         }
@@ -113,7 +76,7 @@ public final class KernelOptions {
         }
     }
 
-    public Setup setup(KernelCache cache, Command command, Progress progress) {
+    Setup setup(KernelCache cache, Command command, Progress progress) {
         Consumer<String> say = line -> {
             command.err().println(line);
             command.err().flush();
@@ -121,7 +84,7 @@ public final class KernelOptions {
         return host.setup(cache, say, progress, command.stop());
     }
 
-    public Mirror mirror() {
+    Mirror mirror() {
         return host.mirror();
     }
 
@@ -134,7 +97,7 @@ public final class KernelOptions {
     }
 
     /** The values of {@code --kernel} that are paths. */
-    public List<Path> paths() {
+    List<Path> paths() {
         return kernel.stream()
                 .filter(value -> BuiltKernel.names(List.of(value)))
                 .map(Path::of)
@@ -146,7 +109,7 @@ public final class KernelOptions {
      *
      * @throws BadInput if a kernel is named twice, or {@code --modules} could belong to several
      */
-    public Map<String, KernelOptions> byKernel() {
+    Map<String, KernelOptions> byKernel() {
         if (kernel.size() < 2 || kernel.stream().allMatch(name -> name.endsWith(".deb"))) {
             return Map.of(String.join(" ", kernel), this);
         }
@@ -169,12 +132,12 @@ public final class KernelOptions {
     }
 
     /** Whether a version was given, and not a path. */
-    public boolean stock() {
+    boolean stock() {
         return given() && !BuiltKernel.names(kernel);
     }
 
     /** These options as a shell takes them. */
-    public String words() {
+    String words() {
         return (words("--kernel", kernel)
                         + word("--modules", modules)
                         + word("--append", append)
@@ -193,14 +156,7 @@ public final class KernelOptions {
                 : " " + option + " " + (text.matches("[\\w./=+-]+") ? text : "'" + text.replace("'", "'\\''") + "'");
     }
 
-    public boolean given() {
+    boolean given() {
         return !kernel.isEmpty();
-    }
-
-    static final class StrategyNames implements Iterable<String> {
-        @Override
-        public Iterator<String> iterator() {
-            return Stream.of(Strategy.values()).map(Strategy::toString).iterator();
-        }
     }
 }

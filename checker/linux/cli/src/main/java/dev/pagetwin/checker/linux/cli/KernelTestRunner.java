@@ -18,17 +18,19 @@ final class KernelTestRunner implements TestRunner {
 
     private final Command command;
     private final TargetOptions target;
+    private final ColumnOptions columns;
     private final Settings settings;
     private final Reporter reporter;
     private final KeptKernel kernel;
     private boolean watches;
 
-    KernelTestRunner(Command command, TargetOptions target, Settings settings, Reporter reporter) {
+    KernelTestRunner(Command command, TargetOptions target, ColumnOptions columns, Settings settings, Reporter reporter) {
         this.command = command;
         this.target = target;
+        this.columns = columns;
         this.settings = settings;
         this.reporter = reporter;
-        this.kernel = new KeptKernel(context -> target.openForTests(command, context));
+        this.kernel = new KeptKernel(context -> target.openForTests(command, context, columns.areNamed(target.sources()) ? columns.load(target.sources()) : List.of()));
     }
 
     @Override
@@ -69,6 +71,11 @@ final class KernelTestRunner implements TestRunner {
     }
 
     private void validateOptions() {
+        if (target.sources().treeToBuild() != null) {
+            command.reject("with --tree", "--design", "--classpath", "--strict");
+        } else if (!columns.areNamed(target.sources())) {
+            command.reject("with --kernel", "--classpath", "--strict");
+        }
         target.validate(command);
         target.acceptAnyCoverage(command);
     }

@@ -11,32 +11,32 @@ import java.nio.file.Path;
 import org.checkerframework.checker.nullness.qual.Nullable;
 import picocli.CommandLine.Option;
 
-/** The options that only apply to a kernel built from {@code --linux}. */
-public final class LinuxOptions {
-    public static final String[] OPTIONS = {
+/** The options that only apply to a kernel built from {@code --tree}. */
+final class LinuxOptions {
+    static final String[] OPTIONS = {
         "--config", "--llvm", "--debug", "--lockdep", "--no-lockdep", "--fail-under", "--lcov", "--no-functional-change"
     };
 
     @Option(
             names = "--config",
             paramLabel = "FILE",
-            description = "A config fragment or a full config for --linux, or android for Android's memory options.")
+            description = "A config fragment or a full config for --tree, or android for Android's memory options.")
     private @Nullable Path config;
 
     @Option(
             names = "--llvm",
             paramLabel = "VALUE",
             description =
-                    "Build --linux with clang: 1, a suffix such as -19, or DIRECTORY/. As with make, LLVM=VALUE works as an argument or in the environment.")
+                    "Build --tree with clang: 1, a suffix such as -19, or DIRECTORY/. As with make, LLVM=VALUE works as an argument or in the environment.")
     private @Nullable String llvm;
 
-    @Option(names = "--debug", description = "Build --linux with KASAN and lockdep.")
+    @Option(names = "--debug", description = "Build --tree with KASAN and lockdep.")
     private boolean debug;
 
     @Option(
             names = "--lockdep",
             description =
-                    "Build --linux with lockdep. By default, check adds a search with it if the series changes locking.")
+                    "Build --tree with lockdep. By default, check adds a search with it if the series changes locking.")
     private boolean lockdep;
 
     @Option(names = "--no-lockdep", description = "Leave out the search with lockdep, and its second build.")
@@ -46,21 +46,21 @@ public final class LinuxOptions {
             names = "--fail-under",
             paramLabel = "PERCENT",
             description =
-                    "Exit 3 if fewer of the changed lines ran (default: 75, but 0 in run, replay and review). 0 accepts any untested code.")
+                    "Exit 3 if fewer of the changed lines ran (default: 75, but 0 in run and replay). 0 accepts any untested code.")
     private int failUnder = 75;
 
     @Option(names = "--lcov", paramLabel = "FILE", description = "Write the coverage of the changed lines as lcov.")
     private @Nullable Path lcov;
 
-    @Option(names = "--no-functional-change", description = "With --linux: fail if the patch changes any behaviour.")
+    @Option(names = "--no-functional-change", description = "With --tree: fail if the patch changes any behaviour.")
     private boolean noFunctionalChange;
 
-    public @Nullable Path config() {
+    @Nullable Path config() {
         return config;
     }
 
     /** Sets {@code --fail-under} to 0. */
-    public void acceptAnyCoverage() {
+    void acceptAnyCoverage() {
         failUnder = 0;
     }
 
@@ -69,7 +69,7 @@ public final class LinuxOptions {
      *
      * @throws BadInput if they are not installed
      */
-    public @Nullable Llvm llvm() {
+    @Nullable Llvm llvm() {
         String value = llvmValue(llvm);
         return value == null ? null : Llvm.find(value);
     }
@@ -84,9 +84,9 @@ public final class LinuxOptions {
      * @throws BadInput if the tree is not a directory, {@code --fail-under} is not 0 to 100, {@code --lcov} is not
      *     writable, or the debug options conflict
      */
-    public LinuxTarget.Request request(Path tree, @Nullable Path patch, KernelOptions kernel, boolean verbose) {
+    LinuxTarget.Request request(Path tree, @Nullable Path patch, KernelOptions kernel, KernelSearchChoice search) {
         if (!Files.isDirectory(tree)) {
-            throw new BadInput("--linux " + tree + ": no such directory; give a Linux source tree");
+            throw new BadInput("--tree " + tree + ": no such directory; give a Linux source tree");
         }
 
         if (failUnder < 0 || failUnder > 100) {
@@ -94,7 +94,7 @@ public final class LinuxOptions {
         }
         Output.checkFile("--lcov", lcov);
         DebugOptions debugOptions = debugOptions();
-        String words = KernelOptions.word("--linux", tree)
+        String words = KernelOptions.word("--tree", tree)
                 + KernelOptions.word("--patch", patch)
                 + KernelOptions.word("--config", config)
                 + KernelOptions.word("--llvm", llvmValue(llvm))
@@ -111,8 +111,8 @@ public final class LinuxOptions {
                 words.strip(),
                 failUnder,
                 lcov,
-                verbose,
-                kernel.failFast(),
+                search.verbose(),
+                search.failFast(),
                 noFunctionalChange);
     }
 

@@ -9,10 +9,10 @@ import picocli.CommandLine;
 import picocli.CommandLine.Model.OptionSpec;
 
 /** The lines of a report that say how to run its command again. */
-public final class Rerun {
+final class Rerun {
     /** The options that can change what a command on a kernel finds. The others concern only this machine, or the output. */
     private static final List<String> OPTIONS = List.of(
-            "--linux",
+            "--tree",
             "--patch",
             "--config",
             "--debug",
@@ -39,7 +39,7 @@ public final class Rerun {
     private Rerun() {}
 
     /** The version of pagetwin, and the command with those of its options that matter. */
-    public static List<String> lines(Command command) {
+    static List<String> lines(Command command) {
         CommandLine.ParseResult given = command.commandLine().getParseResult();
         StringBuilder line = new StringBuilder(given.commandSpec().qualifiedName());
         for (String name : OPTIONS) {
@@ -47,7 +47,7 @@ public final class Rerun {
                 line.append(words(name, given.matchedOption(name)));
             }
         }
-        if (given.hasMatchedOption("--linux")) {
+        if (!given.hasMatchedOption("--kernel")) {
             line.append(KernelOptions.word(
                     "--llvm", LinuxOptions.llvmValue(given.<@Nullable String>matchedOptionValue("--llvm", null))));
         }

@@ -6,7 +6,6 @@ import dev.pagetwin.checker.cli.options.Reports;
 import dev.pagetwin.checker.linux.cli.watch.Watch;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.result.Budget;
-import dev.pagetwin.checker.model.check.StepFileRunner;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -16,27 +15,26 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code pagetwin run}: its options choose a {@link TestRunner}. */
+/** {@code pagetwin linux run}: its options choose a {@link TestRunner}. */
 @CommandLine.Command(
         name = "run",
         header = "Run litmus tests on a design or a kernel, or your programs.",
-        description = "A litmus test is a file of calls (see pagetwin list calls). 'for NAME in 1,4..7' gives $NAME "
+        description = "A litmus test is a file of calls (see pagetwin linux list calls). 'for NAME in 1,4..7' gives $NAME "
                 + "each value, fail-nth=* injects every failure, and delay=* tries every preemption point of a race. "
                 + "A line 'any' stands for every call, and 'any 2' for up to two. Without a kernel, the test runs on the model. "
                 + "The result is a table of outcomes, with a column for each --design and --kernel, or for the base and --patch. All checks apply. "
-                + "A program is a C file, an arm64 binary or a selftest of the tree; quote it with its other C files and arguments. "
-                + "Without a kernel, a .steps file of model steps runs on the reference, --design or --source.",
+                + "A program is a C file, an arm64 binary or a selftest of the tree; quote it with its other C files and arguments.",
         footer = {
             "",
             "Examples:",
-            "  pagetwin run mremap.litmus",
-            "  pagetwin run --design adi --kernel 6.12 mremap.litmus",
-            "  pagetwin run --kernel 6.12 --kernel 7.3 refault.litmus",
-            "  pagetwin run --watch --linux . mremap.litmus",
-            "  pagetwin run --linux linux --patch series.mbox counterexamples/litmus",
-            "  pagetwin run --linux linux tools/testing/selftests/mm/cow 'mine.c -n 3'"
+            "  pagetwin linux run mremap.litmus",
+            "  pagetwin linux run --design adi --kernel 6.12 mremap.litmus",
+            "  pagetwin linux run --kernel 6.12 --kernel 7.3 refault.litmus",
+            "  pagetwin linux run --watch --tree . mremap.litmus",
+            "  pagetwin linux run --tree linux --patch series.mbox checker/linux/counterexamples/litmus",
+            "  pagetwin linux run --tree linux tools/testing/selftests/mm/cow 'mine.c -n 3'"
         })
-final class RunCommand extends Command {
+final class RunCommand extends TargetCommand {
     @Parameters(
             paramLabel = "FILE|DIR",
             arity = "1..*",
@@ -51,7 +49,7 @@ final class RunCommand extends Command {
 
     @Option(
             names = "--watch",
-            description = "Keep the guests, and run a test again when it is saved. With --linux, also follow the tree.")
+            description = "Keep the guests, and run a test again when it is saved. With --tree, also follow the tree.")
     private boolean watch;
 
     @Option(
@@ -71,9 +69,12 @@ final class RunCommand extends Command {
     private TargetOptions target = new TargetOptions();
 
     @Mixin
+    private ColumnOptions columns = new ColumnOptions();
+
+    @Mixin
     private Reports reports = new Reports();
 
-    /** @throws BadInput if the options conflict, a program has no kernel, or a kernel is given model steps */
+    /** @throws BadInput if the options conflict, a program has no kernel, or a test is malformed */
     @Override
     public Integer call() {
         if (watch) {
@@ -92,14 +93,12 @@ final class RunCommand extends Command {
     private TestRunner runner() {
         TestRunner.Reporter reporter = work -> reports.run(this, Budget.DEFAULT, 0, threads, out, work);
         if (target.wholeKernel()) {
-            StepFileRunner.rejectOnKernel(files);
             return new KernelTestRunner(
-                    this, target, new KernelTestRunner.Settings(exhaustive, threads, out), reporter);
+                    this, target, columns, new KernelTestRunner.Settings(exhaustive, threads, out), reporter);
         }
-        boolean onlySteps = files.stream().allMatch(StepFileRunner::accepts);
         target.validate(this);
-        reject(onlySteps ? "with model steps" : "without a kernel", "--exhaustive", "--threads");
-        return new ModelTestRunner(target, onlySteps, reporter);
+        reject("without a kernel", "--exhaustive", "--threads");
+        return new ModelTestRunner(target, columns, reporter);
     }
 
     @Override

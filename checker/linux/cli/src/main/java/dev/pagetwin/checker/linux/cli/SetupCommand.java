@@ -21,7 +21,7 @@ import picocli.CommandLine;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** {@code pagetwin setup}. */
+/** {@code pagetwin linux setup}. */
 @CommandLine.Command(
         name = "setup",
         header = "Download QEMU and stock arm64 kernels.",
@@ -30,9 +30,9 @@ import picocli.CommandLine.Option;
         footer = {
             "",
             "Examples:",
-            "  pagetwin setup",
-            "  pagetwin setup --tree linux",
-            "  pagetwin setup --kernel 6.12 --cache /var/tmp/kernels"
+            "  pagetwin linux setup",
+            "  pagetwin linux setup --tree linux",
+            "  pagetwin linux setup --kernel 6.12 --cache /var/tmp/kernels"
         })
 final class SetupCommand extends Command {
     private static final String[] FETCH_OPTIONS = {
@@ -77,7 +77,7 @@ final class SetupCommand extends Command {
                     "Download nothing. Print the Kconfig fragment that your own kernel needs, or the options missing from FILE.")
     private @Nullable String kconfig;
 
-    @Option(names = "--clean", description = "Download nothing. Delete all that pagetwin list builds shows.")
+    @Option(names = "--clean", description = "Download nothing. Delete all that pagetwin linux list builds shows.")
     private boolean clean;
 
     /**

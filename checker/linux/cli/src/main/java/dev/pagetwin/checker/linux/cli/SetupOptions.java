@@ -10,7 +10,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 import picocli.CommandLine.Option;
 
 /** Where Debian's packages are fetched from, and whether builds and guests are confined. */
-public final class SetupOptions {
+final class SetupOptions {
     @Option(
             names = "--mirror",
             paramLabel = "URL",
@@ -26,12 +26,12 @@ public final class SetupOptions {
             description = "Run kbuild and QEMU without bubblewrap. A series can then run any command as you.")
     private boolean unconfined;
 
-    public Mirror mirror() {
+    Mirror mirror() {
         return new Mirror(mirror, Mirror.KEYRING, expired);
     }
 
     /** {@code say} gets a line for each item that is fetched or built. */
-    public Setup setup(KernelCache cache, Consumer<String> say, Progress progress, Stop stop) {
+    Setup setup(KernelCache cache, Consumer<String> say, Progress progress, Stop stop) {
         Setup setup = new Setup(cache, mirror(), say, activity -> progress.at(activity, 0, 0), stop);
         return unconfined ? setup.withoutSandbox() : setup;
     }

@@ -25,7 +25,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 
-/** {@code pagetwin list states}. */
+/** {@code pagetwin linux list states}. */
 final class StateList {
     private StateList() {}
 

@@ -1,10 +1,6 @@
 package dev.pagetwin.checker.linux.cli;
 
-import dev.pagetwin.checker.cli.CheckCommand;
-import dev.pagetwin.checker.cli.ShrinkCommand;
 import dev.pagetwin.checker.cli.options.Command;
-import dev.pagetwin.checker.cli.options.DesignOptions;
-import dev.pagetwin.checker.common.cluster.Cluster;
 import dev.pagetwin.checker.common.host.SetupException;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.result.RunContext;
@@ -23,26 +19,19 @@ import dev.pagetwin.checker.linux.search.replay.KernelInput;
 import dev.pagetwin.checker.linux.series.kbuild.ProgramBuilder;
 import dev.pagetwin.checker.linux.series.patch.Overlay;
 import dev.pagetwin.checker.litmus.check.LitmusDesigns;
-import dev.pagetwin.checker.model.bug.input.CexFiles;
-import dev.pagetwin.checker.model.cex.Counterexamples;
-import dev.pagetwin.checker.model.check.DesignTarget;
-import dev.pagetwin.checker.model.check.Explorer;
-import dev.pagetwin.checker.model.check.RandomCheck;
-import dev.pagetwin.checker.model.check.Remote;
-import dev.pagetwin.checker.model.random.cluster.SearchCluster;
+import dev.pagetwin.checker.model.script.steps.StepFile;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import org.checkerframework.checker.nullness.qual.Nullable;
 import picocli.CommandLine.Mixin;
 
-/** The options that select a {@link Target}. */
+/** The options that select a {@link Target}: a kernel tree, a kernel image, or C files on the model. */
 final class TargetOptions {
     @Mixin
-    private DesignOptions design = new DesignOptions();
+    private SourceOptions sources = new SourceOptions();
 
     @Mixin
     private KernelOptions kernel = new KernelOptions();
@@ -53,81 +42,69 @@ final class TargetOptions {
     @Mixin
     private LinuxOptions linux = new LinuxOptions();
 
-    /** Rejects the options that the selected target would ignore. */
-    void validate(Command command, String... inProcessOnly) {
-        if (kernel.given() && command instanceof RunCommand && design.isNamed()) {
-            if (design.tree() != null) {
-                command.reject("with --kernel", "--linux");
+    /**
+     * Takes the current directory as the tree if no option names a target, and rejects the options that the target would
+     * ignore.
+     *
+     * @param onlyForSource the command's own options that need {@code --source}
+     * @throws BadInput if there is no target, and the current directory is no kernel tree
+     */
+    void choose(Command command, String... onlyForSource) {
+        if (!wholeKernel() && !sources.hasFiles()) {
+            if (!Files.isRegularFile(Path.of("Kconfig"))) {
+                throw new BadInput(command.name() + ": the current directory is not the top of a Linux source tree; "
+                        + "go there, or give --tree, --kernel or --source");
             }
-        } else if (kernel.given()) {
-            command.reject("with --kernel", DesignOptions.OPTIONS);
-            command.reject("with --kernel", inProcessOnly);
-        } else if (design.tree() != null) {
-            command.reject("with --linux", "--design", "--classpath", "--strict", "--modules");
-            command.reject("with --linux", inProcessOnly);
-        } else {
+            sources.useTree(Path.of("."));
+        }
+        if (kernel.given()) {
+            command.reject("with --kernel", "--source", "--tree", "--patch");
+        }
+        if (wholeKernel()) {
+            command.reject("without --source", "--strict");
+            command.reject("without --source", onlyForSource);
+        }
+        validate(command);
+    }
+
+    /** Rejects those of these options that the target would ignore. */
+    void validate(Command command) {
+        if (!kernel.given()) {
             command.reject("without --kernel", "--modules");
-            command.reject(
-                    "unless a kernel is booted",
-                    "--cache",
-                    "--append",
-                    "--set",
-                    "--mirror",
-                    "--allow-expired",
-                    "--no-sandbox",
-                    "--strategy",
-                    "--fail-fast");
+        } else if (!sources.hasFiles()) {
+            command.reject("with --kernel", "--tree", "--patch");
         }
-        if (design.tree() == null) {
-            command.reject("unless --linux builds a kernel", LinuxOptions.OPTIONS);
-        }
-        if (!(command instanceof CheckCommand)) {
-            command.reject("outside check", "--fail-fast", "--strategy");
-        }
-        if (command instanceof ShrinkCommand) {
-            command.reject("in shrink", "--no-functional-change", "--strict");
-        }
-    }
-
-    Target open(Command command, RunContext context, RandomCheck.Settings settings, @Nullable Explorer exhaustive) {
         if (!wholeKernel()) {
-            return new DesignTarget(design.selected(), design.compare(), settings, exhaustive);
+            command.reject(
+                    "unless a kernel is booted", "--cache", "--append", "--set", "--mirror", "--allow-expired", "--no-sandbox");
         }
-        return openKernel(command, context, settings, null);
+        if (sources.treeToBuild() == null) {
+            command.reject("unless --tree builds a kernel", LinuxOptions.OPTIONS);
+        }
     }
 
-    /** The target of {@code --kernel} or {@code --linux}. */
-    WholeKernel openKernel(
-            Command command, RunContext context, RandomCheck.Settings settings, @Nullable Cluster cluster) {
-        Path tree = design.tree();
-        SearchSettings search = searchSettings(command, settings, cluster);
-        Path directory = settings.counterexamples();
-        List<Path> regressions = command instanceof CheckCommand
-                ? CexFiles.below(directory == null ? Counterexamples.directory() : directory)
-                : List.of();
-        if (tree != null) {
-            return new LinuxTarget(
-                    linux.request(tree, design.patch(), kernel, settings.verbose()),
-                    kernel.setup(cache.cache(), command, context.progress()).buildingWith(linux.llvm()),
-                    search,
-                    regressions,
-                    new ContpteInModel());
+    /** The target of {@code --kernel} or {@code --tree}. */
+    WholeKernel openKernel(Command command, RunContext context, KernelSearchChoice search) {
+        Path tree = sources.treeToBuild();
+        if (tree == null) {
+            return image(kernel, command, context, search);
         }
-        return image(kernel, command, context, search, regressions, settings.verbose());
+        return new LinuxTarget(
+                linux.request(tree, sources.patch(), kernel, search),
+                kernel.setup(cache.cache(), command, context.progress()).buildingWith(linux.llvm()),
+                searchSettings(command, search),
+                search.regressions(),
+                new ContpteInModel());
     }
 
-    /** The kernel of {@code run}, or the kernels and designs that it compares. */
-    OpenKernel openForTests(Command command, RunContext context) {
-        List<LitmusDesigns.Judged> designs = design.isNamed() ? design.columns() : List.of();
+    /** The kernel of {@code run}, or the kernels that it compares with each other and with these designs. */
+    OpenKernel openForTests(Command command, RunContext context, List<LitmusDesigns.Judged> designs) {
         Map<String, KernelOptions> named = kernel.byKernel();
         if (named.size() == 1 && designs.isEmpty()) {
-            return openKernel(command, context, RandomCheck.Settings.DEFAULT, null)
-                    .open();
+            return openKernel(command, context, KernelSearchChoice.NONE).open();
         }
-        SearchSettings search = searchSettings(command, RandomCheck.Settings.DEFAULT, null);
         Map<String, KernelTarget> targets = new LinkedHashMap<>();
-        named.forEach((name, options) ->
-                targets.put(name, image(options, command, context, search, List.of(), /* verbose= */ false)));
+        named.forEach((name, options) -> targets.put(name, image(options, command, context, KernelSearchChoice.NONE)));
         return new KernelComparison(
                 targets,
                 designs.isEmpty()
@@ -135,49 +112,48 @@ final class TargetOptions {
                         : (tables, tests, run) -> new LitmusDesigns(designs, run).runBeside(tests, tables));
     }
 
-    private SearchSettings searchSettings(Command command, RandomCheck.Settings settings, @Nullable Cluster cluster) {
+    private SearchSettings searchSettings(Command command, KernelSearchChoice search) {
         boolean seeded = command.commandLine().getParseResult().hasMatchedOption("--seed");
         return new SearchSettings(
                 cache.cache(),
                 kernel.mirror(),
                 seeded,
-                kernel.strategies(),
-                settings.resume(),
-                cluster,
+                search.strategies(),
+                search.journal(),
+                search.cluster(),
                 Rerun.lines(command));
     }
 
-    private KernelTarget image(
-            KernelOptions options,
-            Command command,
-            RunContext context,
-            SearchSettings search,
-            List<Path> regressions,
-            boolean verbose) {
+    private KernelTarget image(KernelOptions options, Command command, RunContext context, KernelSearchChoice search) {
         Setup.Prepared prepared = options.prepare(cache.cache(), command, context.progress());
         return new KernelTarget(
                 prepared.vm(),
                 null,
                 options.words(),
                 options.stock() ? KernelTarget.knownIn(prepared.image().name()) : List.of(),
-                search,
-                regressions,
-                verbose,
-                options.failFast());
+                searchSettings(command, search),
+                search.regressions(),
+                search.verbose(),
+                search.failFast());
     }
 
     /** Reads the user's tests, before a kernel is fetched, built or booted. */
     UserTests tests(List<Path> files, boolean exhaustive) {
-        if (files.contains(Path.of("-")) && Path.of("-").equals(design.patch())) {
+        if (files.contains(Path.of("-")) && Path.of("-").equals(sources.patch())) {
             throw new BadInput("--patch: cannot read standard input, which holds the test");
         }
-        return UserTests.read(files, exhaustive, design.tree());
+        for (Path file : files) {
+            if (file.toString().endsWith(StepFile.EXTENSION)) {
+                throw new BadInput(file + ": found model steps, expected a litmus test; pagetwin replay runs steps");
+            }
+        }
+        return UserTests.read(files, exhaustive, sources.treeToBuild());
     }
 
     /** The inputs of {@code --watch}: these tests, and the files that the kernel is made from. */
     Watch.Inputs watched(List<Path> tests) {
         List<Path> kernelFiles = new ArrayList<>(kernel.paths());
-        Path patch = design.patch();
+        Path patch = sources.patch();
         if (patch != null) {
             kernelFiles.add(patch);
         }
@@ -185,10 +161,10 @@ final class TargetOptions {
         if (config != null) {
             kernelFiles.add(config);
         }
-        return new Watch.Inputs(tests, design.tree(), kernelFiles);
+        return new Watch.Inputs(tests, sources.treeToBuild(), kernelFiles);
     }
 
-    /** With {@code --linux}, programs are compiled later, when the series has been read. */
+    /** With {@code --tree}, programs are compiled later, when the series has been read. */
     UserTests compile(UserTests tests, Command command, RunContext context) {
         if (!kernel.given()) {
             return tests;
@@ -208,12 +184,12 @@ final class TargetOptions {
         }
     }
 
-    DesignOptions design() {
-        return design;
+    SourceOptions sources() {
+        return sources;
     }
 
     boolean wholeKernel() {
-        return kernel.given() || design.tree() != null;
+        return kernel.given() || sources.treeToBuild() != null;
     }
 
     /** Rejects a missing or malformed counterexample before a kernel is fetched, built or booted. */
@@ -222,12 +198,7 @@ final class TargetOptions {
             return;
         }
         if (KernelInputs.read(file) instanceof KernelInput.Calls && !wholeKernel()) {
-            throw new BadInput(file + ": a program of system calls needs --kernel or --linux");
+            throw new BadInput(file + ": a program of system calls needs --kernel or --tree");
         }
-    }
-
-    @Nullable
-    Remote on(@Nullable SearchCluster cluster) {
-        return wholeKernel() ? null : design.on(cluster);
     }
 }

@@ -6,7 +6,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.function.Function;
 
-/** Runs the files of {@code pagetwin run} on its target: once, or with {@code --watch} after each save. */
+/** Runs the files of {@code pagetwin linux run} on its target: once, or with {@code --watch} after each save. */
 interface TestRunner extends AutoCloseable {
     /** Does some work, prints its report, and returns its exit code. */
     @FunctionalInterface

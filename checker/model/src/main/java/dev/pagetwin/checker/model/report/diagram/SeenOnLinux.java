@@ -1,6 +1,5 @@
 package dev.pagetwin.checker.model.report.diagram;
 
-import dev.pagetwin.checker.common.host.Resource;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -15,17 +14,10 @@ import java.util.TreeSet;
  * @param programs for each sighting, the shortest calls that showed it, separated by semicolons
  */
 public record SeenOnLinux(String kernel, Map<Sighting, String> programs) {
-    private static final List<String> FILES = List.of("linux-6.12.tsv", "linux-7.3.tsv");
     private static final String HEADER = "arrow\toperation\tcalls, recorded by pagetwin linux conform --record on ";
 
-    /** The committed recordings. */
-    public static List<SeenOnLinux> recorded() {
-        return FILES.stream()
-                .map(file -> parse(Resource.text(SeenOnLinux.class, file)))
-                .toList();
-    }
-
-    private static SeenOnLinux parse(String text) {
+    /** Reads the {@link #text} of a recording. */
+    public static SeenOnLinux parse(String text) {
         List<String> lines = text.lines().toList();
         Map<Sighting, String> programs = new HashMap<>();
         for (String line : lines.subList(1, lines.size())) {

@@ -26,7 +26,7 @@ final class TreeWatch implements AutoCloseable {
         try {
             tree = given.toRealPath();
         } catch (IOException e) {
-            throw new BadInput("--linux " + given + ": no such directory; give a Linux source tree");
+            throw new BadInput("--tree " + given + ": no such directory; give a Linux source tree");
         }
         events.add(tree);
         for (Path top : DirectoryEvents.entries(tree)) {

@@ -21,7 +21,7 @@ public final class Watch {
      * The files to follow.
      *
      * @param tests the arguments of {@code run}
-     * @param tree the source tree of {@code --linux}, or null
+     * @param tree the source tree of {@code --tree}, or null
      * @param kernelFiles with a tree, its config and its series; else images, packages and build trees
      */
     public record Inputs(List<Path> tests, @Nullable Path tree, List<Path> kernelFiles) {}

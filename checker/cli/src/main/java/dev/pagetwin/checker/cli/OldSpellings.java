@@ -1,0 +1,132 @@
+package dev.pagetwin.checker.cli;
+
+import dev.pagetwin.checker.model.script.steps.StepFile;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/** The command lines of version 3.0 that have moved, most of them to the second program, and what to type for each now. */
+final class OldSpellings {
+    static final String SECOND_PROGRAM = "linux";
+
+    /** For the help of a jar that has only the first program. The launcher of a checkout builds the second at its first use. */
+    static final String POINTER = "To test Linux's own code, see pagetwin linux --help.";
+
+    private static final Set<String> MOVED_COMMANDS = Set.of("run", "setup", "conform");
+    private static final Set<String> MOVED_LISTS = Set.of("calls", "states", "promises", "kernels", "builds");
+
+    /** The commands that both programs have. One of the {@link #MOVED_OPTIONS} means that of the second. */
+    private static final Set<String> SPLIT_COMMANDS = Set.of("check", "explore", "replay", "shrink", "show", "list");
+
+    private static final Pattern MOVED_OPTIONS = Pattern.compile("LLVM=.*|--(linux|tree|kernel|source|patch|c|modules"
+            + "|append|set|cache|mirror|allow-expired|no-sandbox|config|llvm|debug|lockdep|no-lockdep|fail-under|lcov"
+            + "|no-functional-change|fail-fast|strategy|run|resume|state|trace|gdb|before|debug-info)(=.*)?");
+
+    private static final Pattern MOVED_FILES =
+            Pattern.compile("(?:checker/)?(counterexamples/(?:known|litmus|released|syscalls)(?:/.*)?|example/\\w+\\.litmus)");
+
+    private static final Set<String> REVIEWS_WITH_LITMUS_TESTS = Set.of("adi", "mte-2020", "contpte");
+
+    /** The words before the command, which are global options. */
+    private final List<String> globalOptions;
+
+    private final String command;
+    private final List<String> arguments;
+
+    private OldSpellings(List<String> args, int commandIndex) {
+        this.globalOptions = args.subList(0, commandIndex);
+        this.command = args.get(commandIndex);
+        this.arguments = args.subList(commandIndex + 1, args.size());
+    }
+
+    /**
+     * Returns the one line of error for an old spelling, or for a command of the second program if this build lacks it.
+     * Returns null for any other command line.
+     *
+     * @param commands the commands that the parser has for these arguments
+     */
+    static @Nullable String error(List<String> args, Set<String> commands) {
+        int index = 0;
+        while (index < args.size() && args.get(index).startsWith("-")) {
+            index += args.get(index).equals("--progress") ? 2 : 1;
+        }
+        if (index >= args.size()) {
+            return null;
+        }
+        OldSpellings line = new OldSpellings(args, index);
+        if (line.topic().equals(SECOND_PROGRAM) && !commands.contains(SECOND_PROGRAM)) {
+            return "linux: this build lacks the second program; it needs a checkout with checker/linux, or the release archive";
+        }
+        List<String> current = line.currentSpelling();
+        if (current.equals(args)) {
+            return null;
+        }
+        String removed = args.contains("--trace") ? "--trace was removed in version 4.0" : "this has moved in version 4.0";
+        return removed + "; run: pagetwin " + current.stream().map(OldSpellings::quoted).collect(Collectors.joining(" "));
+    }
+
+    /** The command, or for {@code help} the one that it asks about. */
+    private String topic() {
+        return command.equals("help") && !arguments.isEmpty() ? arguments.get(0) : command;
+    }
+
+    private List<String> currentSpelling() {
+        List<String> words = new ArrayList<>(globalOptions);
+        List<String> rest = new ArrayList<>(arguments);
+        String series = arguments.stream().filter(REVIEWS_WITH_LITMUS_TESTS::contains).findFirst().orElse(null);
+        if (command.equals("run") && hasFile(StepFile.EXTENSION) && !hasMovedOption()) {
+            words.add("replay");
+        } else if (command.equals("review") && series != null && hasMovedOption()) {
+            words.addAll(List.of(SECOND_PROGRAM, "run"));
+            rest.remove(series);
+            rest.add("checker/linux/counterexamples/litmus/" + series);
+        } else if (command.equals("run") && hasFile(StepFile.EXTENSION)) {
+            words.addAll(List.of(SECOND_PROGRAM, "replay"));
+        } else if (command.equals("replay") && hasFile(".litmus")) {
+            words.addAll(List.of(SECOND_PROGRAM, "run"));
+        } else if (hasMovedToSecondProgram()) {
+            words.addAll(List.of(SECOND_PROGRAM, command));
+        } else {
+            words.add(command);
+        }
+        if (words.contains(SECOND_PROGRAM)) {
+            rest.remove("--trace");
+            rest.replaceAll(OldSpellings::currentArgument);
+        }
+        words.addAll(rest);
+        return words;
+    }
+
+    private boolean hasMovedToSecondProgram() {
+        return MOVED_COMMANDS.contains(topic())
+                || command.equals("list") && arguments.stream().limit(1).anyMatch(MOVED_LISTS::contains)
+                || command.equals("show") && hasFile(".litmus")
+                || SPLIT_COMMANDS.contains(command) && hasMovedOption();
+    }
+
+    private boolean hasMovedOption() {
+        return arguments.stream().anyMatch(MOVED_OPTIONS.asMatchPredicate());
+    }
+
+    private boolean hasFile(String extension) {
+        return arguments.stream().anyMatch(argument -> argument.endsWith(extension));
+    }
+
+    private static String currentArgument(String argument) {
+        Matcher file = MOVED_FILES.matcher(argument);
+        if (file.matches() && !Files.exists(Path.of(argument))) {
+            return "checker/linux/" + file.group(1);
+        }
+        return argument.replaceFirst("^--linux(?==|$)", "--tree");
+    }
+
+    private static String quoted(String word) {
+        return word.matches("[\\w./=+,:@-]+") ? word : "'" + word.replace("'", "'\\''") + "'";
+    }
+}

@@ -1,0 +1,67 @@
+package dev.pagetwin.checker.cli.options;
+
+import dev.pagetwin.checker.common.result.BadInput;
+import dev.pagetwin.checker.common.result.Output;
+import dev.pagetwin.checker.model.bug.SeededBug;
+import dev.pagetwin.checker.model.check.ExhaustiveCheck;
+import dev.pagetwin.checker.model.explore.Question;
+import dev.pagetwin.checker.model.twin.Compare;
+import dev.pagetwin.checker.model.twin.Design;
+import java.nio.file.Path;
+import org.checkerframework.checker.nullness.qual.Nullable;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/** The options of an exhaustive search of a design, apart from its depth. */
+public final class ExhaustiveOptions {
+    @Mixin
+    private PresetOptions presets = new PresetOptions();
+
+    @Option(
+            names = "--symmetry",
+            paramLabel = "on|off",
+            defaultValue = "on",
+            converter = Converters.Switch.class,
+            description = "Merge states that differ only in the numbering of processes, pages and swap slots. "
+                    + "Default: on, if the design allows it.")
+    private Converters.OnOff symmetry = Converters.OnOff.ON;
+
+    @Option(
+            names = "--max-states",
+            paramLabel = "N",
+            converter = Converters.Count.class,
+            description = "Leave a preset at the first depth with more than N states in all, as INCONCLUSIVE. "
+                    + "Default: unlimited.")
+    private @Nullable Integer maxStates;
+
+    @Option(
+            names = "--table",
+            paramLabel = "FILE",
+            description = "Write the bounds, states and result of each preset as tab-separated values. "
+                    + "After an interrupt or a kill, the same command continues from the finished rows.")
+    private @Nullable Path table;
+
+    /** @throws BadInput if the file of {@code --table} cannot be written */
+    public void checkWritable() {
+        Output.checkFile("--table", table);
+    }
+
+    /**
+     * The search that these options describe.
+     *
+     * @param bug the only failure that counts, or null
+     * @param depth the most steps, or {@link Question#ANY}
+     */
+    public ExhaustiveCheck check(Design design, Compare compare, @Nullable SeededBug bug, boolean specOnly, int depth) {
+        return new ExhaustiveCheck(
+                design,
+                compare,
+                bug,
+                presets.names(),
+                specOnly,
+                symmetry == Converters.OnOff.ON,
+                depth,
+                maxStates == null ? Long.MAX_VALUE : maxStates,
+                table);
+    }
+}

@@ -1,0 +1,73 @@
+package dev.pagetwin.checker.cli.options;
+
+import dev.pagetwin.checker.common.result.BadInput;
+import dev.pagetwin.checker.common.result.Budget;
+import dev.pagetwin.checker.common.result.RunContext;
+import dev.pagetwin.checker.common.result.Target;
+import dev.pagetwin.checker.model.bug.input.CexFiles;
+import dev.pagetwin.checker.model.check.DesignTarget;
+import dev.pagetwin.checker.model.check.Explorer;
+import dev.pagetwin.checker.model.check.RandomCheck;
+import dev.pagetwin.checker.model.explore.engine.Options;
+import dev.pagetwin.checker.model.twin.Compare;
+import dev.pagetwin.checker.model.twin.Design;
+import java.nio.file.Path;
+import java.util.function.Function;
+import org.checkerframework.checker.nullness.qual.Nullable;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** The input and the output of a command that shrinks a counterexample, and how far it goes. */
+public final class ShrinkOptions {
+    @Parameters(paramLabel = "FILE", description = "The counterexample.")
+    private Path file = Path.of("");
+
+    @Option(names = "--out", paramLabel = "DIR", description = "Output directory. Default: overwrite the input.")
+    private @Nullable Path out;
+
+    @Option(
+            names = "--exhaustive",
+            description = "Search all shorter runs to prove the length minimal. Only for files that compare state.")
+    private boolean exhaustive;
+
+    @Mixin
+    private Reports reports = new Reports();
+
+    @Option(
+            names = "--threads",
+            paramLabel = "N",
+            converter = Converters.Count.class,
+            description = "Threads for --exhaustive. Default: 2.")
+    private int threads = Options.defaults().workers();
+
+    /**
+     * The file to shrink.
+     *
+     * @throws BadInput if an option does not apply, or standard input has no {@code --out}
+     */
+    public Path input(Command command) {
+        command.reject("with shrink", "--baseline", "--bisect");
+        if (!exhaustive) {
+            command.reject("without --exhaustive", "--threads");
+        }
+        if (out == null && file.toString().equals("-")) {
+            throw new BadInput("shrink: --out is required when the input is stdin");
+        }
+        return CexFiles.named(file);
+    }
+
+    /** The target that shrinks on a design, or for null on the design that the file names. */
+    public Target onDesign(@Nullable Design design) {
+        Explorer explorer = exhaustive ? new Explorer(Options.defaults().withWorkers(threads)) : null;
+        // The file says how it was judged, so this comparison is not used.
+        return new DesignTarget(design, Compare.STATE, RandomCheck.Settings.DEFAULT, explorer);
+    }
+
+    /** Shrinks the {@link #input} on a target, reports the result and returns the exit code. */
+    public int run(Command command, Path input, Function<RunContext, Target> target) {
+        Path directory = out == null ? input.resolveSibling("") : out;
+        return reports.run(
+                command, Budget.DEFAULT, 0, null, directory, context -> target.apply(context).shrink(input, context));
+    }
+}

@@ -1,0 +1,193 @@
+package dev.pagetwin.checker.linux.cli;
+
+import dev.pagetwin.checker.cli.options.BudgetOptions;
+import dev.pagetwin.checker.cli.options.CompareOptions;
+import dev.pagetwin.checker.cli.options.Converters;
+import dev.pagetwin.checker.cli.options.EngineOptions;
+import dev.pagetwin.checker.cli.options.PresetOptions;
+import dev.pagetwin.checker.cli.options.Reports;
+import dev.pagetwin.checker.common.result.BadInput;
+import dev.pagetwin.checker.common.result.Output;
+import dev.pagetwin.checker.linux.oracle.LinuxCounterexamples;
+import dev.pagetwin.checker.linux.run.SearchSettings;
+import dev.pagetwin.checker.linux.run.UserTests;
+import dev.pagetwin.checker.linux.search.Strategy;
+import dev.pagetwin.checker.model.bug.input.CexFiles;
+import dev.pagetwin.checker.model.check.DesignTarget;
+import dev.pagetwin.checker.model.check.RandomCheck;
+import dev.pagetwin.checker.model.random.cluster.SearchCluster;
+import dev.pagetwin.checker.model.twin.Design;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.EnumSet;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Set;
+import java.util.SplittableRandom;
+import java.util.stream.Stream;
+import org.checkerframework.checker.nullness.qual.Nullable;
+import picocli.CommandLine;
+import picocli.CommandLine.ArgGroup;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/** {@code pagetwin linux check}. */
+@CommandLine.Command(
+        name = "check",
+        header = "Test a patch series, a kernel or a C file.",
+        description = "Runs random memory management operations on a target, and compares it with the "
+                + "specification. A failure is shrunk, and written as a counterexample (.cex). The target is "
+                + "--tree, --kernel or --source; by default, the tree in the current directory.",
+        footer = {
+            "",
+            "Examples:",
+            "  pagetwin linux check",
+            "  pagetwin linux check --tree ~/linux --patch series.mbox",
+            "  pagetwin linux check --source arch/arm64/mm/mteswap.c",
+            "  pagetwin linux check --for 8h --resume ~/campaign"
+        })
+final class CheckCommand extends TargetCommand {
+    /** A campaign draws its seed below this, so that the seed is easy to type again. */
+    private static final int CAMPAIGN_SEEDS = 1_000_000;
+
+    @ArgGroup
+    private BudgetOptions budgetOptions = new BudgetOptions();
+
+    @Option(
+            names = "--seed",
+            paramLabel = "N",
+            converter = Converters.Seed.class,
+            description =
+                    "Random seed. Default: 0. On a kernel, --for picks a new seed, and --resume takes the saved one.")
+    private @Nullable Long seed;
+
+    @Mixin
+    private PresetOptions presets = new PresetOptions();
+
+    @Option(
+            names = "--resume",
+            paramLabel = "DIR",
+            description = "For a kernel: save each result in DIR, and continue the run saved there.")
+    private @Nullable Path resume;
+
+    @Option(
+            names = "--threads",
+            paramLabel = "N",
+            converter = Converters.Count.class,
+            description = "Search threads; results do not depend on them. Default: one per CPU. "
+                    + "For a kernel on Spark: the number of guests.")
+    private @Nullable Integer threads;
+
+    @Mixin
+    private TargetOptions target = new TargetOptions();
+
+    @Mixin
+    private CompareOptions comparison = new CompareOptions();
+
+    @Option(names = "--fail-fast", description = "End the search on a kernel at the first new failure.")
+    private boolean failFast;
+
+    @Option(
+            names = "--strategy",
+            paramLabel = "NAME",
+            completionCandidates = StrategyNames.class,
+            split = ",",
+            description = "Search a kernel only in this way: ${COMPLETION-CANDIDATES}. Repeatable.")
+    private List<String> strategies = new ArrayList<>();
+
+    @Option(
+            names = "--counterexamples",
+            paramLabel = "DIR",
+            description = "Counterexamples to replay. Default: the committed ones, which a C file always gets.")
+    private @Nullable Path counterexamples;
+
+    @Option(
+            names = "--run",
+            paramLabel = "FILE",
+            description = "Also run this test, as pagetwin linux run does. Its lines count for coverage. Repeatable.")
+    private List<Path> tests = new ArrayList<>();
+
+    @Option(
+            names = "--out",
+            paramLabel = "DIR",
+            description = "Directory for new counterexamples. Default: the current one.")
+    private Path out = Path.of("");
+
+    @Option(names = "--verbose", description = "Print all that was tested, with coverage tables.")
+    private boolean verbose;
+
+    @Mixin
+    private EngineOptions engine = new EngineOptions();
+
+    @Mixin
+    private Reports reports = new Reports();
+
+    /** @throws BadInput if the options conflict, the target cannot be loaded, or an output directory is not writable */
+    @Override
+    public Integer call() {
+        target.choose(this, "--features", "--preset");
+        return target.wholeKernel() ? checkKernel() : checkSource();
+    }
+
+    private int checkSource() {
+        reject("unless a kernel is booted", "--run", "--resume", "--strategy", "--fail-fast");
+        reject("with --source, whose files are only here", "--engine", "--master", "--conf");
+        return reports.run(this, budgetOptions.budget(), seed == null ? 0 : seed, threads, out, context -> {
+            Design design = target.sources().design();
+            RandomCheck.Settings settings = new RandomCheck.Settings(presets.names(), counterexamples, verbose, null);
+            return new DesignTarget(design, comparison.of(design), settings, null).check(context);
+        });
+    }
+
+    private int checkKernel() {
+        UserTests own = target.tests(tests, /* exhaustive= */ false);
+        if (resume != null) {
+            // Reject an unwritable directory before a kernel is built.
+            Output.checkWritable(resume);
+        }
+        return reports.run(this, budgetOptions.budget(), kernelSeed(), threads, out, context -> {
+            try (@Nullable SearchCluster cluster = engine.connect()) {
+                KernelSearchChoice search =
+                        new KernelSearchChoice(regressions(), strategies(), failFast, verbose, resume, cluster);
+                return target.openKernel(this, context, search).check(target.compile(own, this, context), context);
+            }
+        });
+    }
+
+    private long kernelSeed() {
+        if (seed != null) {
+            return seed;
+        }
+        // Only a campaign is meant to differ from the last run.
+        boolean campaign = budgetOptions.budget().time() != null;
+        return campaign ? new SplittableRandom().nextInt(CAMPAIGN_SEEDS) : SearchSettings.DEFAULT_SEED;
+    }
+
+    private List<Path> regressions() {
+        return counterexamples == null ? LinuxCounterexamples.withThoseOfModel() : CexFiles.below(counterexamples);
+    }
+
+    /**
+     * All, unless the user has named some.
+     *
+     * @throws BadInput if {@code --strategy} names an unknown strategy
+     */
+    private Set<Strategy> strategies() {
+        Set<Strategy> chosen = EnumSet.allOf(Strategy.class);
+        List<String> names = chosen.stream().map(Strategy::toString).toList();
+        for (String name : strategies) {
+            if (!names.contains(name)) {
+                throw new BadInput("--strategy: found " + name + ", expected one of " + String.join(", ", names));
+            }
+        }
+        chosen.removeIf(strategy -> !strategies.isEmpty() && !strategies.contains(strategy.toString()));
+        return chosen;
+    }
+
+    static final class StrategyNames implements Iterable<String> {
+        @Override
+        public Iterator<String> iterator() {
+            return Stream.of(Strategy.values()).map(Strategy::toString).iterator();
+        }
+    }
+}

@@ -1,0 +1,48 @@
+package dev.pagetwin.checker.linux.cli;
+
+import dev.pagetwin.checker.cli.options.CompareOptions;
+import dev.pagetwin.checker.cli.options.DesignOptions;
+import dev.pagetwin.checker.common.result.BadInput;
+import dev.pagetwin.checker.litmus.check.LitmusDesigns;
+import dev.pagetwin.checker.model.twin.Design;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import picocli.CommandLine.Mixin;
+
+/** The options that choose the designs on which litmus tests run. Each design is a column of the table of outcomes. */
+final class ColumnOptions {
+    @Mixin
+    private DesignOptions designs = new DesignOptions();
+
+    @Mixin
+    private CompareOptions comparison = new CompareOptions();
+
+    /** Whether {@code --design} or {@code --source} names a design. */
+    boolean areNamed(SourceOptions sources) {
+        return !designs.names().isEmpty() || sources.hasFiles();
+    }
+
+    /**
+     * Loads the designs; the default is the reference.
+     *
+     * @throws BadInput if the options conflict, or a design is given twice, cannot be loaded or does not compile
+     */
+    List<LitmusDesigns.Judged> load(SourceOptions sources) {
+        List<String> names = designs.names();
+        Design compiled = sources.compiledInsteadOf(designs);
+        if (names.isEmpty()) {
+            Design design = compiled == null ? designs.design() : compiled;
+            return List.of(new LitmusDesigns.Judged(design.name(), design, comparison.of(design)));
+        }
+        List<LitmusDesigns.Judged> columns = new ArrayList<>();
+        for (String name : names) {
+            if (Collections.frequency(names, name) > 1) {
+                throw new BadInput("--design: " + name + " is given twice");
+            }
+            Design design = designs.load(name);
+            columns.add(new LitmusDesigns.Judged(name, design, comparison.of(design)));
+        }
+        return columns;
+    }
+}

@@ -1,0 +1,149 @@
+package dev.pagetwin.checker.linux.cli;
+
+import dev.pagetwin.checker.cli.options.CompareOptions;
+import dev.pagetwin.checker.cli.options.Converters;
+import dev.pagetwin.checker.cli.options.EngineOptions;
+import dev.pagetwin.checker.cli.options.ExhaustiveOptions;
+import dev.pagetwin.checker.cli.options.Reports;
+import dev.pagetwin.checker.common.result.BadInput;
+import dev.pagetwin.checker.common.result.Budget;
+import dev.pagetwin.checker.common.result.Output;
+import dev.pagetwin.checker.common.text.Phrases;
+import dev.pagetwin.checker.linux.run.ExploreRequest;
+import dev.pagetwin.checker.model.check.Explorer;
+import dev.pagetwin.checker.model.check.Failures;
+import dev.pagetwin.checker.model.explore.Question;
+import dev.pagetwin.checker.model.explore.engine.Options;
+import dev.pagetwin.checker.model.random.cluster.SearchCluster;
+import dev.pagetwin.checker.model.twin.Design;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import org.checkerframework.checker.nullness.qual.Nullable;
+import picocli.CommandLine;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/** {@code pagetwin linux explore}. */
+@CommandLine.Command(
+        name = "explore",
+        header = "Test a kernel's page states, or a C file in every state.",
+        description = "Searches the page states of a real kernel breadth first, and reports how a patch changes "
+                + "its behaviour. With --source, compares C files with the specification in every state of a small "
+                + "model. The default target is the tree in the current directory.",
+        footer = {
+            "",
+            "Examples:",
+            "  pagetwin linux explore --tree ~/linux --patch HEAD~1..HEAD --no-functional-change",
+            "  pagetwin linux explore --source arch/arm64/mm/mteswap.c --features swapoff,mremap"
+        })
+final class ExploreCommand extends TargetCommand {
+    /** The depth on a kernel if the user has chosen the start states. */
+    private static final int DEPTH_FROM_CHOSEN_STATES = 2;
+
+    @Mixin
+    private TargetOptions target = new TargetOptions();
+
+    @Mixin
+    private ExhaustiveOptions search = new ExhaustiveOptions();
+
+    @Mixin
+    private CompareOptions comparison = new CompareOptions();
+
+    @Option(
+            names = "--state",
+            paramLabel = "VALUES",
+            description =
+                    "For a kernel: start only from this state, such as backing=shared,folio=pmd or default; see pagetwin linux list states. Repeatable.")
+    private List<String> states = new ArrayList<>();
+
+    @Option(names = "--verbose", description = "Print all that was and was not reached.")
+    private boolean verbose;
+
+    @Option(
+            names = "--depth",
+            paramLabel = "N",
+            converter = Converters.Count.class,
+            description = "Maximum number of calls. Default: 1, or " + DEPTH_FROM_CHOSEN_STATES
+                    + " with --state. For --source, of steps, and by default unlimited.")
+    private @Nullable Integer depth;
+
+    @Option(
+            names = "--threads",
+            paramLabel = "N",
+            converter = Converters.Count.class,
+            description = "Search threads; state counts do not depend on them. Default: one per CPU, or 2 for --source.")
+    private @Nullable Integer threads;
+
+    @Option(names = "--checkpoint", paramLabel = "DIR", description = "For a kernel: save each result in DIR.")
+    private @Nullable Path checkpoint;
+
+    @Option(names = "--resume", paramLabel = "DIR", description = "For a kernel: continue from the checkpoint in DIR.")
+    private @Nullable Path resume;
+
+    @Mixin
+    private EngineOptions engine = new EngineOptions();
+
+    @Option(
+            names = "--out",
+            paramLabel = "DIR",
+            description = "Directory for the counterexample. Default: the current one.")
+    private Path out = Path.of("");
+
+    @Mixin
+    private Reports reports = new Reports();
+
+    /** @throws BadInput if the options conflict, the target cannot be loaded, or an output is not writable */
+    @Override
+    public Integer call() {
+        target.choose(this, "--features", "--preset", "--symmetry", "--max-states", "--table");
+        return target.wholeKernel() ? exploreKernel() : exploreSource();
+    }
+
+    private int exploreSource() {
+        reject("unless a kernel is booted", "--state", "--checkpoint", "--resume");
+        reject("with --source, whose files are only here", "--engine", "--master", "--conf");
+        search.checkWritable();
+        int workers = threads == null ? Options.defaults().workers() : threads;
+        int mostSteps = depth == null ? Question.ANY : depth;
+        return reports.run(this, Budget.DEFAULT, 0, null, out, context -> {
+            Design design = target.sources().design();
+            return search.check(design, comparison.of(design), null, /* specOnly= */ false, mostSteps)
+                    .run(
+                            new Explorer(Options.defaults().withWorkers(workers)),
+                            null,
+                            Phrases.count(workers, "thread"),
+                            verbose,
+                            Failures.writer(context),
+                            context);
+        });
+    }
+
+    private int exploreKernel() {
+        int defaultDepth = states.isEmpty() ? 1 : DEPTH_FROM_CHOSEN_STATES;
+        ExploreRequest request = new ExploreRequest(depth == null ? defaultDepth : depth, states);
+        Path journal = journal();
+        return reports.run(this, Budget.DEFAULT, 0, threads, out, context -> {
+            try (@Nullable SearchCluster cluster = engine.connect()) {
+                return target.openKernel(this, context, KernelSearchChoice.ofExploration(verbose, journal, cluster))
+                        .explore(request, context);
+            }
+        });
+    }
+
+    /** The directory in which the search saves each result, or null. */
+    private @Nullable Path journal() {
+        if (resume != null && checkpoint != null) {
+            throw new BadInput("--resume: cannot be used with --checkpoint");
+        }
+        if (resume != null && !Files.isDirectory(resume)) {
+            throw new BadInput("--resume " + resume + ": no such directory");
+        }
+        Path directory = checkpoint == null ? resume : checkpoint;
+        if (directory != null) {
+            Output.checkWritable(directory);
+        }
+        return directory;
+    }
+}

@@ -1,0 +1,127 @@
+package dev.pagetwin.checker.linux.cli;
+
+import dev.pagetwin.checker.cli.options.CompareOptions;
+import dev.pagetwin.checker.cli.options.Reports;
+import dev.pagetwin.checker.common.result.BadInput;
+import dev.pagetwin.checker.common.result.Budget;
+import dev.pagetwin.checker.linux.run.DebugRequest;
+import dev.pagetwin.checker.model.bug.input.CexFiles;
+import dev.pagetwin.checker.model.check.FileCheck;
+import dev.pagetwin.checker.model.check.StepFileRunner;
+import dev.pagetwin.checker.model.script.steps.StepFile;
+import dev.pagetwin.checker.model.twin.Design;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import org.checkerframework.checker.nullness.qual.Nullable;
+import picocli.CommandLine;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** {@code pagetwin linux replay}. */
+@CommandLine.Command(
+        name = "replay",
+        header = "Run counterexamples on a kernel or a C file.",
+        description = "Each file gives PASS, FAIL, or SKIP with a reason; the run is INCONCLUSIVE if all are "
+                + "skipped. The target is --tree, --kernel or --source; by default, the tree in the current "
+                + "directory. Only --source takes a .steps file.",
+        footer = {"", "Example:", "  pagetwin linux replay --kernel 6.12 checker/linux/counterexamples/syscalls"})
+final class ReplayCommand extends TargetCommand {
+    @Parameters(
+            paramLabel = "FILE|DIR",
+            arity = "1..*",
+            description = "Files, mails that have one in them, directories, names of bugs, or - for standard input.")
+    private List<Path> files = new ArrayList<>();
+
+    @Option(names = "--gdb", description = "Stop before the failing call, and print the command that attaches gdb.")
+    private boolean gdb;
+
+    @Option(names = "--before", paramLabel = "CALL", description = "With --gdb: stop before the call of this number.")
+    private @Nullable Integer before;
+
+    @Option(
+            names = "--debug-info",
+            paramLabel = "PATH",
+            split = ",",
+            description =
+                    "With --gdb: the C files or directories of the tree that get types and variables (default: the mm files and changed files that the program runs).")
+    private List<Path> debugInfo = new ArrayList<>();
+
+    @Option(names = "--verbose", description = "With --source, list the result of every file.")
+    private boolean verbose;
+
+    private boolean hasOneFile;
+
+    @Mixin
+    private TargetOptions target = new TargetOptions();
+
+    @Mixin
+    private CompareOptions comparison = new CompareOptions();
+
+    @Mixin
+    private Reports reports = new Reports();
+
+    /**
+     * @throws BadInput if the options conflict, a file does not suit the target, or {@code --gdb} is given several
+     *     files
+     */
+    @Override
+    public Integer call() {
+        target.choose(this);
+        target.acceptAnyCoverage(this);
+        List<Path> inputs = CexFiles.files(files);
+        hasOneFile = inputs.size() == 1;
+        if (target.wholeKernel()) {
+            reject("on a kernel, where every file is listed", "--verbose");
+            rejectStepFiles(inputs);
+        }
+        if (hasOneFile && (target.wholeKernel() || !StepFileRunner.accepts(inputs.get(0)))) {
+            target.checkInput(inputs.get(0));
+        }
+        DebugRequest debug = debugRequest(inputs.size());
+        return reports.run(this, Budget.DEFAULT, 0, null, null, context -> {
+            if (target.wholeKernel()) {
+                return target.openKernel(this, context, KernelSearchChoice.NONE).replay(inputs, debug, context);
+            }
+            Design design = target.sources().design();
+            return new FileCheck(design, comparison.of(design), context).run(inputs);
+        });
+    }
+
+    private static void rejectStepFiles(List<Path> inputs) {
+        for (Path file : inputs) {
+            if (file.toString().endsWith(StepFile.EXTENSION)) {
+                throw new BadInput(file + ": model steps do not run with --kernel or --tree; write a litmus test");
+            }
+        }
+    }
+
+    private DebugRequest debugRequest(int inputs) {
+        if (!target.wholeKernel()) {
+            reject("unless a kernel is booted", "--gdb");
+        }
+        if (!gdb) {
+            reject("without --gdb", "--before", "--debug-info");
+            return DebugRequest.NONE;
+        }
+        if (inputs != 1) {
+            throw new BadInput("--gdb: takes one counterexample, not " + inputs);
+        }
+        if (target.sources().treeToBuild() == null) {
+            reject("unless --tree builds a kernel", "--debug-info");
+        }
+        return new DebugRequest(
+                new DebugRequest.Gdb(
+                        before, debugInfo.stream().map(Path::normalize).toList(), line -> {
+                            err().println(line);
+                            err().flush();
+                        }));
+    }
+
+    @Override
+    protected boolean listsEveryTest() {
+        // With --quiet, the listing has only the failures.
+        return hasOneFile || verbose || target.wholeKernel() || root().quiet();
+    }
+}

@@ -1,0 +1,43 @@
+package dev.pagetwin.checker.linux.cli;
+
+import dev.pagetwin.checker.cli.options.ShrinkOptions;
+import dev.pagetwin.checker.common.result.BadInput;
+import dev.pagetwin.checker.common.result.RunContext;
+import dev.pagetwin.checker.common.result.Target;
+import java.nio.file.Path;
+import picocli.CommandLine;
+import picocli.CommandLine.Mixin;
+
+/** {@code pagetwin linux shrink}. */
+@CommandLine.Command(
+        name = "shrink",
+        header = "Minimize the counterexample of a kernel or a C file.",
+        description = "Removes and simplifies calls or steps while the failure stays the same. The target is "
+                + "--tree, --kernel or --source; by default, the tree in the current directory.",
+        footer = {"", "Example:", "  pagetwin linux shrink --patch series.mbox long.cex --out shrunk"})
+final class ShrinkCommand extends TargetCommand {
+    @Mixin
+    private ShrinkOptions shrinking = new ShrinkOptions();
+
+    @Mixin
+    private TargetOptions target = new TargetOptions();
+
+    /**
+     * @throws BadInput if an option does not apply, the file is unreadable or malformed, or standard input has no
+     *     {@code --out}
+     */
+    @Override
+    public Integer call() {
+        target.choose(this, "--exhaustive");
+        reject("with shrink", "--lcov", "--fail-under", "--no-functional-change");
+        Path input = shrinking.input(this);
+        target.checkInput(input);
+        return shrinking.run(this, input, this::open);
+    }
+
+    private Target open(RunContext context) {
+        return target.wholeKernel()
+                ? target.openKernel(this, context, KernelSearchChoice.NONE)
+                : shrinking.onDesign(target.sources().design());
+    }
+}

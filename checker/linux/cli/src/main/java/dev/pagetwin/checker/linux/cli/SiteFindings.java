@@ -1,0 +1,22 @@
+package dev.pagetwin.checker.linux.cli;
+
+import dev.pagetwin.checker.cli.site.LinuxFindings;
+import dev.pagetwin.checker.linux.oracle.RuleRow;
+import dev.pagetwin.checker.linux.oracle.conform.Recordings;
+import dev.pagetwin.checker.model.report.diagram.SeenOnLinux;
+import java.util.List;
+
+/** Supplies the recorded arrows and the rules for page tables to {@code pagetwin spec}. */
+public final class SiteFindings implements LinuxFindings {
+    @Override
+    public List<SeenOnLinux> recordings() {
+        return Recordings.committed();
+    }
+
+    @Override
+    public List<Rule> rules() {
+        return RuleRow.ALL.stream()
+                .map(row -> new Rule(row.name(), row.sentence(), row.bug(), row.modelBug(), row.model()))
+                .toList();
+    }
+}

@@ -1,0 +1,129 @@
+package dev.pagetwin.checker.linux.cli;
+
+import dev.pagetwin.checker.cli.options.DesignOptions;
+import dev.pagetwin.checker.common.result.BadInput;
+import dev.pagetwin.checker.common.result.Output;
+import dev.pagetwin.checker.common.stop.Unsupported;
+import dev.pagetwin.checker.csource.SourceDesign;
+import dev.pagetwin.checker.csource.wasm.SourceException;
+import dev.pagetwin.checker.linux.series.patch.Series;
+import dev.pagetwin.checker.linux.series.patch.SeriesReader;
+import dev.pagetwin.checker.model.twin.Design;
+import java.io.PrintWriter;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import org.checkerframework.checker.nullness.qual.Nullable;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Spec;
+
+/** The options that name kernel sources: a tree, a patch series, and C files that run on the model. */
+final class SourceOptions {
+    @Option(
+            names = "--source",
+            paramLabel = "FILE.c",
+            split = ",",
+            description = "Test kernel C files such as mteswap.c. clang compiles them for a sandbox, where they "
+                    + "replace that part of the reference implementation."
+                    + " --tree then only gives files and headers, and --patch has no default.")
+    private List<Path> sources = new ArrayList<>();
+
+    @Option(
+            names = "--tree",
+            paramLabel = "TREE",
+            description = "The kernel tree. Commands that test a whole kernel build a copy of it.")
+    private @Nullable Path tree;
+
+    @Option(
+            names = "--patch",
+            paramLabel = "SERIES",
+            description = "Apply patches to a copy of --tree: a diff, an mbox, a directory, a git range, or - for "
+                    + "standard input. Default: the tree's uncommitted changes.")
+    private @Nullable Path patch;
+
+    @Spec(Spec.Target.MIXEE)
+    private @Nullable CommandSpec command;
+
+    private @Nullable Design compiled;
+
+    /** Whether {@code --source} is given. */
+    boolean hasFiles() {
+        return !sources.isEmpty();
+    }
+
+    /** The tree to build as a whole kernel, or null. */
+    @Nullable
+    Path treeToBuild() {
+        return hasFiles() ? null : tree;
+    }
+
+    void useTree(Path directory) {
+        tree = directory;
+    }
+
+    @Nullable
+    Path patch() {
+        return patch;
+    }
+
+    /**
+     * Compiles the C files for a command that also takes a Java design. Returns null without {@code --source}.
+     *
+     * @throws BadInput if the options conflict, or the files do not compile
+     */
+    @Nullable
+    Design compiledInsteadOf(DesignOptions java) {
+        if (hasFiles() && java.given()) {
+            throw new BadInput("--source with " + java.option() + ": expected one of them");
+        }
+        if (hasFiles()) {
+            return design();
+        }
+        if (tree != null) {
+            throw new BadInput("--tree: needs --source, since this command builds no kernel");
+        }
+        if (patch != null) {
+            throw new BadInput("--patch: needs --tree or --source");
+        }
+        return null;
+    }
+
+    /**
+     * Compiles the C files, once.
+     *
+     * @throws BadInput if they do not compile
+     * @throws Unsupported if they need something that the stubs lack
+     */
+    Design design() {
+        try {
+            Path series = patch;
+            Design loaded = compiled != null
+                    ? compiled
+                    : SourceDesign.of(new SourceDesign.Request(
+                            sources, tree, series == null ? null : top -> patched(top, series)));
+
+            compiled = loaded;
+            return loaded;
+        } catch (SourceException e) {
+            throw e.isLimit() ? new Unsupported(e.lines()) : new BadInput(e.lines());
+        }
+    }
+
+    private Map<String, String> patched(Path tree, Path patch) {
+        Series series = SeriesReader.read(tree, patch.toString(), System.in);
+        if (!series.base().files().isEmpty()) {
+            throw new BadInput(
+                    patch + ": has another base than the tree; with --source, the series must apply to the tree");
+        }
+        if (command != null) {
+            PrintWriter err = command.commandLine().getErr();
+            series.notes().forEach(note -> err.println("pagetwin: " + Output.oneLine(patch + ": " + note)));
+        }
+        Map<String, String> texts = new TreeMap<>();
+        series.patched().files().forEach((name, entry) -> texts.put(name, entry.text()));
+        return texts;
+    }
+}

@@ -1,0 +1,2 @@
+/** The commands of {@code pagetwin linux}. Start with {@code LinuxCommands}. */
+package dev.pagetwin.checker.linux.cli;
