@@ -14,7 +14,6 @@ final class FakePages {
     private static final long PRESENT = 1L << 63;
     private static final long SWAPPED = 1L << 62;
     private static final long VALID_PAGE = 3;
-    private static final long CONTIGUOUS = 1L << 52;
     private static final long THP = 1L << 22;
     /** Valid, user, young and writable. */
     private static final long USER_PAGE = VALID_PAGE | 1 << 6 | 1 << 10 | 1L << 51;

@@ -111,7 +111,6 @@ public final class FakeVm implements Vm {
         CorrectAnswers correct = new CorrectAnswers(program.setup());
         FakePages pages = new FakePages(program.setup());
         Map<String, Integer> events = new TreeMap<>();
-        int blocks = 0;
         boolean sleeps = calls.stream().anyMatch(call -> call.type() == CallType.SLEEP);
         for (int index = 0; index < calls.size(); index++) {
             long instructions = FakeKernel.CALL_DURATION;
@@ -150,7 +149,7 @@ public final class FakeVm implements Vm {
                 answer.messages.add(new Message(
                         Protocol.Message.TEXT,
                         index,
-                        ("\ffile\nst_blocks " + blocks).getBytes(StandardCharsets.US_ASCII)));
+                        "\ffile\nst_blocks 0".getBytes(StandardCharsets.US_ASCII)));
             } else if (calls.get(index).type() == CallType.OBSERVE) {
                 observe(answer, program, index, pages, events);
             }
