@@ -18,7 +18,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  */
 public record CoverageGate(int failUnder) {
 
-    /** Whether more search could turn the result into a pass. What a new knob guards is left to another search. */
+    /** Whether more search could turn the result into a pass. No search reaches what a new knob guards. */
     public boolean wantsMoreSearch(CoverageReport report) {
         Set<ChangedLine> guarded = Set.copyOf(linesBehindKnobs(report));
         CoverageReport rest = report.with(
@@ -112,18 +112,30 @@ public record CoverageGate(int failUnder) {
     public static String explain(CoverageReport report) {
         List<String> lines = new ArrayList<>();
         report.gaps().forEach(gap -> lines.addAll(describe(gap)));
-        for (Knob knob : knobsWorthSetting(report)) {
-            knob.option().ifPresent(option -> lines.add(Output.oneLine("To test what it guards: " + option)));
-        }
-        String options = missingOptions(report);
-        if (!options.isEmpty()) {
-            lines.addAll(wrap("", "To build code that the config leaves out: --config FILE with " + options));
-        }
+        lines.addAll(advice(report));
         if (!report.gaps().isEmpty()) {
             lines.add("To run it with your own litmus test, C file or selftest: check --run FILE");
         }
         lines.add("To accept untested code: --fail-under 0");
         return String.join("\n", lines);
+    }
+
+    /** The options that may build or run the uncovered lines. */
+    public static List<String> advice(CoverageReport report) {
+        List<String> lines = new ArrayList<>();
+        Set<Knob> knobs = knobsWorthSetting(report);
+        for (Knob knob : knobs) {
+            lines.add(Output.oneLine("To test what it guards: " + knob.option()));
+        }
+        if (knobs.isEmpty() && !report.gaps().isEmpty()) {
+            lines.add("To run code that a setting guards: --set PATH=VALUE");
+        }
+        if (report.lines().stream().anyMatch(CoverageGate::mayNeedConfig)) {
+            String options = missingOptions(report);
+            String option = "--config FILE" + (options.isEmpty() ? "" : " with " + options);
+            lines.addAll(wrap("", "To build code that the config leaves out: " + option));
+        }
+        return lines;
     }
 
     private static List<String> describe(Gap gap) {
@@ -147,6 +159,11 @@ public record CoverageGate(int failUnder) {
             }
         }
         return knobs;
+    }
+
+    /** Code behind {@code IS_ENABLED()} looks like any other that the compiler has removed, so that counts too. */
+    private static boolean mayNeedConfig(ChangedLine line) {
+        return line.status() == Status.NOT_BUILT && line.reason().kind() != Reason.Kind.NO_BASE;
     }
 
     /** The config lines that would build more of the series, separated by commas. */

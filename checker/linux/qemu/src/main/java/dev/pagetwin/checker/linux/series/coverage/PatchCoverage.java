@@ -7,8 +7,6 @@ import dev.pagetwin.checker.linux.guest.setup.Toolchain;
 import dev.pagetwin.checker.linux.series.coverage.ChangedLine.Status;
 import dev.pagetwin.checker.linux.series.coverage.HunkProbes.Site;
 import dev.pagetwin.checker.linux.series.kbuild.Build;
-import dev.pagetwin.checker.linux.series.kbuild.Formula;
-import dev.pagetwin.checker.linux.series.kbuild.Guards;
 import dev.pagetwin.checker.linux.series.patch.Series;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -38,23 +36,8 @@ public final class PatchCoverage {
         this.tree = tree;
         this.table = table;
         this.probes = probes;
-        this.settings = new ArrayList<>(settings);
+        this.settings = List.copyOf(settings);
         this.knobs = Knobs.addedBy(series, tree, probes::isCompiled);
-    }
-
-    private PatchCoverage(PatchCoverage original) {
-        this.tree = original.tree;
-        this.table = original.table;
-        this.probes = original.probes;
-        this.settings = new ArrayList<>(original.settings);
-        this.knobs = new ArrayList<>(original.knobs);
-        this.changesCode = original.changesCode;
-        this.hunks.addAll(original.hunks);
-    }
-
-    /** A copy for another run. What {@link #found} and {@link #searchedWith} tell one does not reach the other. */
-    public PatchCoverage copy() {
-        return new PatchCoverage(this);
     }
 
     /**
@@ -104,24 +87,9 @@ public final class PatchCoverage {
         return changesCode;
     }
 
-    /** The knobs that the series adds. */
-    public List<Knob> knobs() {
-        return List.copyOf(knobs);
-    }
-
-    /** The new knobs that no search has set. */
-    public List<Knob> unsetKnobs() {
+    /** The new knobs that the run does not set. */
+    private List<Knob> unsetKnobs() {
         return knobs.stream().filter(knob -> !knob.isAmong(settings)).toList();
-    }
-
-    /** Notes where the guest has a knob. */
-    public void found(Knob knob, String file) {
-        knobs.replaceAll(known -> known.equals(knob) ? known.withFile(file) : known);
-    }
-
-    /** Records that a search has run with these files or kernel parameters set. */
-    public void searchedWith(List<String> moreSettings) {
-        settings.addAll(moreSettings);
     }
 
     /** For each other page table layout on which changed lines depend: the first such line, and how to test it. */
@@ -216,13 +184,11 @@ public final class PatchCoverage {
         return site.probe().ran(executed) ? line : line.notRun(Reason.NONE);
     }
 
-    private Reason whyAbsent(String path, Site site) {
+    private static Reason whyAbsent(String path, Site site) {
         if (OTHER_ARCHITECTURE.matcher(path).matches()) {
             return Reason.of(Reason.Kind.ARCHITECTURE, List.of());
         }
-        Formula lineGuard = SourceFile.isSource(path) ? Guards.ofLine(tree.file(path), site.line()) : Formula.TRUE;
-        Formula guard = new Formula.All(List.of(site.probe().guard(), lineGuard));
-        return tree.reason(Probe.absent(site.probe().missing(), guard));
+        return site.probe().missing();
     }
 
     /** The status of each line, given the instructions that ran, and what kept the other lines from running. */

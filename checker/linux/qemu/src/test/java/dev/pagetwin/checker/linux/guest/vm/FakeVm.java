@@ -111,7 +111,6 @@ public final class FakeVm implements Vm {
         CorrectAnswers correct = new CorrectAnswers(program.setup());
         FakePages pages = new FakePages(program.setup());
         Map<String, Integer> events = new TreeMap<>();
-        int blocks = 0;
         boolean sleeps = calls.stream().anyMatch(call -> call.type() == CallType.SLEEP);
         for (int index = 0; index < calls.size(); index++) {
             long instructions = FakeKernel.CALL_DURATION;
@@ -137,8 +136,7 @@ public final class FakeVm implements Vm {
                 seen = spoiled(seen, bug);
                 monitor(answer, index, bug);
                 pages.strike(bug);
-                blocks += bug.effect() == Effect.KEPT_BLOCK ? 1 : 0;
-                boolean slow = bug.effect() == Effect.SLOW || bug.effect() == Effect.UNDISTURBED_SLOW && !sleeps;
+                boolean slow = bug.effect() == Effect.SLOW;
                 instructions += slow ? bug.amount() : 0;
                 if (bug.effect() == Effect.COUNT || bug.effect() == Effect.UNDISTURBED_COUNT && !sleeps) {
                     events.merge(bug.subject(), bug.amount(), Integer::sum);
@@ -151,17 +149,14 @@ public final class FakeVm implements Vm {
                 answer.messages.add(new Message(
                         Protocol.Message.TEXT,
                         index,
-                        ("\ffile\nst_blocks " + blocks).getBytes(StandardCharsets.US_ASCII)));
+                        "\ffile\nst_blocks 0".getBytes(StandardCharsets.US_ASCII)));
             } else if (calls.get(index).type() == CallType.OBSERVE) {
                 observe(answer, program, index, pages, events);
             }
             answer.send(
                     Protocol.Message.COST,
                     index,
-                    instructions,
-                    0,
-                    0,
-                    seen.pages().size(),
+                    instructions, 0, seen.pages().size(),
                     0);
             complete(answer, calls, index, seen, profile);
         }
