@@ -1,12 +1,14 @@
 package dev.pagetwin.checker.cli;
 
+import dev.pagetwin.checker.cli.options.Command;
+import dev.pagetwin.checker.common.result.BadInput;
+import dev.pagetwin.checker.model.bug.input.CexFiles;
 import dev.pagetwin.checker.model.script.steps.StepFile;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
-import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.checkerframework.checker.nullness.qual.Nullable;
@@ -29,7 +31,7 @@ final class OldSpellings {
             + "|no-functional-change|fail-fast|strategy|run|resume|state|trace|gdb|before|debug-info)(=.*)?");
 
     private static final Pattern MOVED_FILES =
-            Pattern.compile("(?:checker/)?(counterexamples/(?:known|litmus|released|syscalls)(?:/.*)?|example/\\w+\\.litmus)");
+            Pattern.compile("counterexamples/(known|litmus|released|syscalls)(/.*)?|checker/example/\\w+\\.litmus");
 
     private static final Set<String> REVIEWS_WITH_LITMUS_TESTS = Set.of("adi", "mte-2020", "contpte");
 
@@ -71,6 +73,19 @@ final class OldSpellings {
         return removed + "; run: pagetwin " + current.stream().map(OldSpellings::quoted).collect(Collectors.joining(" "));
     }
 
+    /**
+     * Rejects a kernel's counterexample, which the commands of version 3.0 took. Other input, and what can be read only
+     * once, is left to the command.
+     *
+     * @throws BadInput if the file has system calls
+     */
+    static void rejectSystemCalls(Command command, Path file) {
+        if (Files.isRegularFile(file) && CexFiles.input(file).hasSystemCalls()) {
+            throw new BadInput(file + ": is a kernel's counterexample; run: pagetwin " + SECOND_PROGRAM + " "
+                    + command.name() + " " + quoted(file.toString()));
+        }
+    }
+
     /** The command, or for {@code help} the one that it asks about. */
     private String topic() {
         return command.equals("help") && !arguments.isEmpty() ? arguments.get(0) : command;
@@ -107,7 +122,7 @@ final class OldSpellings {
         return MOVED_COMMANDS.contains(topic())
                 || command.equals("list") && arguments.stream().limit(1).anyMatch(MOVED_LISTS::contains)
                 || command.equals("show") && hasFile(".litmus")
-                || SPLIT_COMMANDS.contains(command) && hasMovedOption();
+                || SPLIT_COMMANDS.contains(command) && (hasMovedOption() || arguments.stream().anyMatch(OldSpellings::isMovedFile));
     }
 
     private boolean hasMovedOption() {
@@ -118,10 +133,14 @@ final class OldSpellings {
         return arguments.stream().anyMatch(argument -> argument.endsWith(extension));
     }
 
+    /** Whether an argument is the old path of one of our files. A user's own file may have the same path. */
+    private static boolean isMovedFile(String argument) {
+        return MOVED_FILES.matcher(argument).matches() && !Files.exists(Path.of(argument));
+    }
+
     private static String currentArgument(String argument) {
-        Matcher file = MOVED_FILES.matcher(argument);
-        if (file.matches() && !Files.exists(Path.of(argument))) {
-            return "checker/linux/" + file.group(1);
+        if (isMovedFile(argument)) {
+            return "checker/linux/" + argument.replaceFirst("^checker/", "");
         }
         return argument.replaceFirst("^--linux(?==|$)", "--tree");
     }

@@ -59,6 +59,9 @@ final class ReplayCommand extends Command {
     @Override
     public Integer call() {
         List<Path> inputs = CexFiles.files(files);
+        if (inputs.size() == 1) {
+            OldSpellings.rejectSystemCalls(this, inputs.get(0));
+        }
         // The steps of a step file, with their results, are its answer.
         listsEveryFile = inputs.size() == 1 || inputs.stream().allMatch(StepFileRunner::accepts);
         designs.rehearse(inputs);

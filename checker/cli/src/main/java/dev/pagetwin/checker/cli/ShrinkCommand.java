@@ -4,6 +4,7 @@ import dev.pagetwin.checker.cli.options.Command;
 import dev.pagetwin.checker.cli.options.DesignOptions;
 import dev.pagetwin.checker.cli.options.ShrinkOptions;
 import dev.pagetwin.checker.common.result.BadInput;
+import java.nio.file.Path;
 import picocli.CommandLine;
 import picocli.CommandLine.Mixin;
 
@@ -27,6 +28,8 @@ final class ShrinkCommand extends Command {
      */
     @Override
     public Integer call() {
-        return shrinking.run(this, shrinking.input(this), context -> shrinking.onDesign(designs.selected()));
+        Path input = shrinking.input(this);
+        OldSpellings.rejectSystemCalls(this, input);
+        return shrinking.run(this, input, context -> shrinking.onDesign(designs.selected()));
     }
 }

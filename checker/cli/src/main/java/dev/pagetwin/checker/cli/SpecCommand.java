@@ -2,6 +2,7 @@ package dev.pagetwin.checker.cli;
 
 import dev.pagetwin.checker.cli.options.Command;
 import dev.pagetwin.checker.cli.options.ProgressReporter;
+import dev.pagetwin.checker.cli.site.LinuxFindings;
 import dev.pagetwin.checker.cli.site.SpecMarkdown;
 import dev.pagetwin.checker.cli.site.SpecSite;
 import dev.pagetwin.checker.common.host.Directories;
@@ -76,6 +77,11 @@ final class SpecCommand extends Command {
         }
         ArrowTraces traces = search ? searchArrows(arrows) : ArrowTraces.recorded();
         Path page = checkout.resolve(SpecMarkdown.PAGE);
+        if (LinuxFindings.supplied().isEmpty()) {
+            out().println(page + ": left as it is, since its diagram names what Linux was seen to do, "
+                    + "and this build lacks the second program");
+            return;
+        }
         Output.write(page, SpecMarkdown.updated(read(page), traces));
         reportWritten(page);
     }

@@ -6,6 +6,8 @@ import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.cex.OpText;
 import dev.pagetwin.checker.model.explain.Hunt;
 import dev.pagetwin.checker.model.report.RecordedRun;
+import dev.pagetwin.checker.model.script.steps.Finish;
+import dev.pagetwin.checker.model.script.steps.Refusals;
 import dev.pagetwin.checker.model.script.steps.StepCandidates;
 import dev.pagetwin.checker.model.script.steps.Transcript;
 import dev.pagetwin.checker.model.twin.Compare;
@@ -15,6 +17,7 @@ import dev.pagetwin.checker.model.twin.cleanup.Cleanup;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.id.Rejection;
 import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.op.catalog.Finishing;
 import dev.pagetwin.spec.op.catalog.OpKind;
 import dev.pagetwin.spec.op.catalog.Ops;
 import dev.pagetwin.spec.op.compound.Raced;
@@ -44,8 +47,8 @@ final class ChosenRun {
     }
 
     /**
-     * Takes what the user has chosen: a whole call as in a litmus test, or one step as in a file of steps. A line with a
-     * number in front is always one step.
+     * Takes what the user has chosen: a line of a step file, or one of the opening's {@link Moves}. A line with a number
+     * in front is always one step.
      *
      * @param page the name of the chosen page, which gives the process and address that the line omits; may be empty
      * @throws BadInput if the line is malformed or not possible
@@ -53,8 +56,13 @@ final class ChosenRun {
     void choose(String line, String page) {
         requireNoFailure();
         Surroundings near = Surroundings.of(this, page);
-        if (WholeCall.isCall(line)) {
-            WholeCall.parse(line, near).makeIn(run);
+        if (line.equals(Finish.WORD)) {
+            finish();
+            return;
+        }
+        Moves.Move move = opening.moves().parse(line, near);
+        if (move != null) {
+            move.makeIn(run);
             requireRoomFor(0);
             return;
         }
@@ -64,12 +72,22 @@ final class ChosenRun {
         Op op = read(near.complete(step, arguments, "mm", "va"));
         Rejection reason = op.guard(run.machine());
         if (reason != null) {
-            throw new BadInput(OpText.of(op) + " is not possible: " + reason.description());
+            String advice = Refusals.advice(op, run.machine());
+            throw new BadInput(
+                    OpText.of(op) + " is not possible: " + reason.description() + (advice == null ? "" : "; " + advice));
         }
         if (op instanceof Raced raced && !raced.race().isPossible(run.machine())) {
             throw refusal("this race cannot happen; it needs a PTE of a running process");
         }
         take(op);
+    }
+
+    private void finish() {
+        if (Finishing.unfinished(run.machine()).isEmpty()) {
+            throw new BadInput(Finish.WORD + " is not possible: nothing is in progress");
+        }
+        Finish.in(run, op -> true);
+        requireRoomFor(0);
     }
 
     private Op read(String text) {
@@ -106,28 +124,35 @@ final class ChosenRun {
         return copy;
     }
 
-    /** A copy in which every call has ended. */
+    /** A copy in which every call has ended, except a swapoff. */
     ChosenRun withCallsFinished() {
         ChosenRun copy = upTo(run.ops().size());
         Cleanup.of(copy.run).finishCalls();
         return copy;
     }
 
-    /** The steps of a call on the specification. Empty if it is not possible now, or would make the run too long for a page. */
-    List<Op> stepsOf(WholeCall call) {
+    /** The steps of a move on the specification. Empty if it is not possible now. */
+    List<Op> stepsOf(Moves.Move move) {
         try {
-            List<Op> steps = call.steps(machine());
-            return run.ops().size() + steps.size() <= opening.mostSteps() ? steps : List.of();
+            return move.steps(machine());
         } catch (BadInput notPossible) {
             return List.of();
         }
     }
 
-    /** A copy with one more call. Where the design chooses otherwise than the specification, that may not get to its end. */
-    ChosenRun then(WholeCall call) {
+    /** A copy with one more move. */
+    ChosenRun then(Moves.Move move) {
         ChosenRun copy = upTo(run.ops().size());
-        call.tryIn(copy.run);
+        try {
+            move.makeIn(copy.run);
+        } catch (BadInput stuck) {
+            // The design has chosen otherwise than the specification. The steps so far are still worth judging.
+        }
         return copy;
+    }
+
+    boolean fitsOnPage() {
+        return run.ops().size() <= opening.mostSteps();
     }
 
     /** Call only if the run {@link #hasFailed}. */

@@ -3,15 +3,12 @@ package dev.pagetwin.checker.cli.serve;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.stop.Stop;
 import dev.pagetwin.checker.common.text.Phrases;
-import dev.pagetwin.checker.litmus.syscall.CallType;
 import dev.pagetwin.checker.model.twin.ModelSize;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.op.Op;
-import dev.pagetwin.spec.state.MmId;
 import dev.pagetwin.spec.state.Va;
 import java.util.ArrayList;
 import java.util.HashSet;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Consumer;
@@ -19,8 +16,8 @@ import java.util.stream.Collectors;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The result of "Search from here". It tries the calls of a litmus test's {@code any} around the chosen page, breadth first, and
- * gives each run its cleanup. Only a race needs single steps: one call stops half-way, and another runs there.
+ * The result of "Search from here". It tries the opening's {@link Moves} around the chosen page, breadth first, and gives
+ * each run its cleanup. In a race, one move stops half-way, and another runs there.
  *
  * @param failed the run up to the failure, or null if there was none
  * @param message what was found, or how far the search has looked
@@ -37,24 +34,26 @@ record NearestFailure(@Nullable ChosenRun failed, String message) {
     static NearestFailure search(
             ChosenRun run, Surroundings near, long mostEntries, Consumer<String> progress, Stop stop) {
         run.requireNoFailure();
+        Moves moves = run.opening().moves();
         Search search =
-                new Search(near, mostEntries / ModelSize.entries(run.opening().bounds()), progress, stop);
+                new Search(moves, near, mostEntries / ModelSize.entries(run.opening().bounds()), progress, stop);
         ChosenRun failed = search.from(run);
         if (failed == null) {
             return new NearestFailure(
                     null,
-                    search.howFar() + ", with the calls of 'any' at "
+                    search.howFar() + ", with the " + moves.noun() + "s at "
                             + near.addresses().stream().map(Va::symbol).collect(Collectors.joining(", "))
                             + ". Of the runs that leave the specification in one state, only the first went on.");
         }
         return new NearestFailure(
                 failed,
                 "Near " + near.name() + ", the nearest failure from step "
-                        + run.ops().size() + " is at step " + failed.ops().size() + ". Distance is counted in calls.");
+                        + run.ops().size() + " is at step " + failed.ops().size() + ".");
     }
 
     /** The state of one search. */
     private static final class Search {
+        private final Moves moves;
         private final Surroundings near;
         private final long mostRuns;
         private final Consumer<String> progress;
@@ -66,14 +65,15 @@ record NearestFailure(@Nullable ChosenRun failed, String message) {
         /** What has been tried in full. */
         private String finished = "in the first runs";
 
-        Search(Surroundings near, long mostRuns, Consumer<String> progress, Stop stop) {
+        Search(Moves moves, Surroundings near, long mostRuns, Consumer<String> progress, Stop stop) {
+            this.moves = moves;
             this.near = near;
             this.mostRuns = mostRuns;
             this.progress = progress;
             this.stop = stop;
         }
 
-        /** Returns the first run that fails, or null. Races come after the pairs of calls, which cost about as much. */
+        /** Returns the first run that fails, or null. Races come after the pairs of moves, which cost about as much. */
         @Nullable
         ChosenRun from(ChosenRun start) {
             List<ChosenRun> level = new ArrayList<>();
@@ -81,53 +81,48 @@ record NearestFailure(@Nullable ChosenRun failed, String message) {
             ChosenRun settled = start.withCallsFinished();
             add(settled, level);
             List<ChosenRun> halfWay = new ArrayList<>(stopsBetween(start, settled));
-            for (int calls = 1; !level.isEmpty() && !isOver(); calls++) {
+            for (int depth = 1; !level.isEmpty() && !isOver(); depth++) {
                 List<ChosenRun> next = new ArrayList<>();
                 for (ChosenRun before : level) {
-                    for (ChosenRun after : callsAfter(before, next)) {
-                        if (calls == 1) {
+                    for (ChosenRun after : movesAfter(before, next)) {
+                        if (depth == 1) {
                             halfWay.addAll(stopsBetween(before, after));
                         }
                     }
                 }
-                finish("within " + Phrases.count(calls, "call") + (calls > 2 ? ", nor in a race of two" : ""));
-                if (calls == 2) {
-                    halfWay.forEach(suspended -> callsAfter(suspended, new ArrayList<>()));
-                    finish("within 2 calls, nor in a race of two");
+                finish("within " + Phrases.count(depth, moves.noun()) + (depth > 2 ? ", nor in a race of two" : ""));
+                if (depth == 2) {
+                    halfWay.forEach(suspended -> movesAfter(suspended, new ArrayList<>()));
+                    finish("within " + Phrases.count(depth, moves.noun()) + ", nor in a race of two");
                 }
                 level = next;
             }
             return failed;
         }
 
-        /** Makes each call after a run, and returns the runs that reach a new state. They are also added to {@code level}. */
-        private List<ChosenRun> callsAfter(ChosenRun before, List<ChosenRun> level) {
+        /** Makes each move after a run, and returns the runs that reach a new state. They are also added to {@code level}. */
+        private List<ChosenRun> movesAfter(ChosenRun before, List<ChosenRun> level) {
+            if (isOver()) {
+                return List.of();
+            }
             int known = level.size();
-            // Many calls take the same steps.
+            // Many moves take the same steps.
             Set<List<Op>> tried = new HashSet<>(Set.of(List.of()));
-            for (WholeCall call : isOver() ? Set.<WholeCall>of() : calls(before.machine())) {
-                if (!isOver() && tried.add(before.stepsOf(call))) {
-                    add(before.then(call), level);
+            // A failure does not end this loop, since a later move may fail in fewer steps.
+            for (Moves.Move move : moves.searched(near.in(before.machine()))) {
+                if (!isSpent() && tried.add(before.stepsOf(move))) {
+                    add(before.then(move), level);
                 }
             }
             return level.subList(known, level.size());
         }
 
-        private Set<WholeCall> calls(Machine machine) {
-            Set<WholeCall> calls = new LinkedHashSet<>();
-            for (Va va : near.addresses()) {
-                for (MmId mm : machine.mms().keys()) {
-                    for (CallType type : CallType.values()) {
-                        calls.addAll(WholeCall.forms(type, mm, new Surroundings(machine, mm, va)));
-                    }
-                }
-            }
-            return calls;
-        }
-
         /** Judges a run and its cleanup. If the specification's state is new, the run is added to a level. */
         private void add(ChosenRun run, List<ChosenRun> level) {
             runs++;
+            if (!run.fitsOnPage()) {
+                return;
+            }
             if (run.hasFailed()) {
                 failWith(run);
                 return;
@@ -139,7 +134,8 @@ record NearestFailure(@Nullable ChosenRun failed, String message) {
         }
 
         private void failWith(ChosenRun run) {
-            if (failed == null && run.hasFailed()) {
+            ChosenRun shortest = failed;
+            if (run.hasFailed() && (shortest == null || run.ops().size() < shortest.ops().size())) {
                 failed = run;
             }
         }
@@ -155,7 +151,11 @@ record NearestFailure(@Nullable ChosenRun failed, String message) {
         }
 
         private boolean isOver() {
-            return failed != null || runs >= mostRuns || stop.requested();
+            return failed != null || isSpent();
+        }
+
+        private boolean isSpent() {
+            return runs >= mostRuns || stop.requested();
         }
 
         private void finish(String tried) {

@@ -2,9 +2,7 @@ package dev.pagetwin.checker.cli.serve;
 
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.text.Phrases;
-import dev.pagetwin.checker.litmus.syscall.CallType;
 import dev.pagetwin.checker.model.cex.OpText;
-import dev.pagetwin.checker.model.script.steps.StepCandidates;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.id.Rejection;
 import dev.pagetwin.spec.op.Op;
@@ -13,15 +11,14 @@ import dev.pagetwin.spec.op.catalog.Ops;
 import dev.pagetwin.spec.state.MmId;
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.Stream;
-import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** The calls and steps that a state offers, grouped by who acts, and the reason for each one that it does not. */
+/** The steps and {@link Moves} that a state offers, grouped by who acts, and the reason for each one that it does not. */
 final class NextSteps {
     /** The rest can be typed. */
     private static final int MOST_FORMS = 8;
@@ -67,10 +64,12 @@ final class NextSteps {
 
     private final Map<String, Group> groups = new LinkedHashMap<>();
     private final List<String> refusals = new ArrayList<>();
+    private final Set<String> moveNames = new HashSet<>();
 
     private NextSteps() {}
 
-    static NextSteps of(Surroundings near) {
+    static NextSteps of(ChosenRun run, Surroundings near) {
+        Moves moves = run.opening().moves();
         NextSteps next = new NextSteps();
         Machine machine = near.machine();
         List<MmId> processes = new ArrayList<>(machine.mms().keys());
@@ -78,43 +77,33 @@ final class NextSteps {
         Stream.of(RECLAIM, SWAP, MIGRATION).forEach(next::group);
         for (MmId mm : processes) {
             next.group(process(mm));
-            for (CallType type : CallType.values()) {
-                next.addCalls(WholeCall.forms(type, mm, near), mm, machine);
-            }
+            next.addMoves(moves.offered(mm, near), mm, machine);
         }
-        Map<String, List<@Nullable Object>> values = new HashMap<>();
-        for (OpKind kind : Ops.KINDS) {
-            StepCandidates candidates = StepCandidates.of(
-                    kind,
-                    arg -> values.computeIfAbsent(arg.name() + arg.type() + arg.nullable(), key -> near.valuesOf(arg)));
-            candidates.possibleOrNearest(machine).forEach(op -> next.addStep(op, machine));
+        for (Op op : near.steps()) {
+            // A move may have the name of a step. The step then needs its number.
+            boolean isAmbiguous = next.moveNames.contains(Ops.kindOf(op).name());
+            next.addStep(op, (isAmbiguous ? run.ops().size() + 1 + " " : "") + OpText.of(op), machine);
         }
         return next;
     }
 
-    private void addCalls(List<WholeCall> forms, MmId mm, Machine machine) {
-        for (WholeCall form : forms) {
+    private void addMoves(List<Moves.Move> moves, MmId mm, Machine machine) {
+        for (Moves.Move move : moves) {
+            String name = move.line().split(" ", 2)[0];
+            moveNames.add(name);
             try {
-                String steps = Phrases.first(
-                        4,
-                        form.steps(machine).stream()
-                                .map(op -> Ops.kindOf(op).name())
-                                .distinct()
-                                .toList());
-                add(
-                        group(process(mm)).calls(),
-                        form.call().type().text(),
-                        form.call().toString(),
-                        "",
-                        "the whole call: " + steps);
+                List<String> steps = move.steps(machine).stream()
+                        .map(op -> Ops.kindOf(op).name())
+                        .distinct()
+                        .toList();
+                add(group(process(mm)).calls(), name, move.line(), "", "the whole call: " + Phrases.first(4, steps));
             } catch (BadInput refused) {
                 refusals.addAll(refused.lines());
             }
         }
     }
 
-    private void addStep(Op op, Machine machine) {
-        String line = OpText.of(op);
+    private void addStep(Op op, String line, Machine machine) {
         Rejection reason = op.guard(machine);
         if (reason == null) {
             add(
@@ -162,6 +151,11 @@ final class NextSteps {
         return groups.values().stream()
                 .filter(group -> !group.calls().isEmpty() || !group.steps().isEmpty())
                 .toList();
+    }
+
+    /** Whether the page takes anything but steps. */
+    boolean hasMoves() {
+        return !moveNames.isEmpty();
     }
 
     List<String> refusals() {

@@ -2,21 +2,16 @@ package dev.pagetwin.checker.cli.serve;
 
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.stop.Unsupported;
-import dev.pagetwin.checker.litmus.Litmus;
 import dev.pagetwin.checker.model.bug.SeededBug;
 import dev.pagetwin.checker.model.bug.SeededBugs;
 import dev.pagetwin.checker.model.bug.input.CexFiles;
-import dev.pagetwin.checker.litmus.LitmusFiles;
-import dev.pagetwin.checker.model.cex.CexException;
 import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.cex.DesignField;
 import dev.pagetwin.checker.model.cex.shrink.SizedRun;
 import dev.pagetwin.checker.model.check.DesignTarget;
 import dev.pagetwin.checker.model.check.StepFileRunner;
-import dev.pagetwin.checker.litmus.check.DesignColumn;
 import dev.pagetwin.checker.model.design.Designs;
-import dev.pagetwin.checker.litmus.run.CaseRunner;
-import dev.pagetwin.checker.model.script.steps.StepFile;
+import dev.pagetwin.checker.model.script.steps.TakenSteps;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.LiveRun;
@@ -38,8 +33,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * @param bug the id of the design's seeded bug, or null
  * @param steps the steps of the first page
+ * @param moves what the page takes besides steps, and what its search tries
  */
-public record Opening(Design design, @Nullable String bug, Compare compare, Bounds bounds, List<Op> steps) {
+public record Opening(Design design, @Nullable String bug, Compare compare, Bounds bounds, List<Op> steps, Moves moves) {
     private static final int MOST_STEPS = 1_000;
 
     /** A page has the state after each step. This limits their PTEs, frames and slots together. */
@@ -49,28 +45,50 @@ public record Opening(Design design, @Nullable String bug, Compare compare, Boun
     private static final Bounds EMPTY_MACHINE =
             new Bounds(3, 12, 24, 8, 2, 16, 16, Profile.DEFAULT).withOrder(2).withOffsets(2);
 
+    private Opening(Design design, @Nullable String bug, Compare compare, Bounds bounds, List<Op> steps) {
+        this(design, bug, compare, bounds, steps, Moves.STEPS);
+    }
+
     /**
-     * Reads a counterexample, a file of steps or a litmus test; without a file, the machine is empty.
+     * Reads a counterexample or a step file; without a file, the machine is empty.
      *
      * @param selected null for the design of a counterexample, and else for the reference
      * @throws BadInput if the file is malformed, or does not suit the design
-     * @throws Unsupported if the run is too long for a page, or the model lacks a call of the test
+     * @throws Unsupported if the run is too long for a page
      */
     public static Opening of(@Nullable Path file, @Nullable Design selected, Compare compare) {
         Design design = selected == null ? Designs.reference() : selected;
         if (file == null) {
             return new Opening(design, null, compare, emptyMachine(design), List.of()).checked();
         }
-        if (file.toString().endsWith(Litmus.EXTENSION)) {
-            return ofLitmus(LitmusFiles.read(CexFiles.named(file)), design, compare)
-                    .checked()
-                    .withRoom();
-        }
         CexFiles.Input input = CexFiles.input(file);
-        Opening opening = StepFileRunner.accepts(file)
-                ? ofSteps(input, design, compare)
-                : ofCounterexample(input, selected, compare);
-        return opening.checked().withRoom();
+        requireModelSteps(input);
+        if (StepFileRunner.accepts(input)) {
+            LiveRun run = TakenSteps.of(input.name(), input.bytes(), design, compare).run();
+            return ofRun(new SizedRun(run.machine().bounds(), List.copyOf(run.ops())), design, compare);
+        }
+        return ofCounterexample(input, selected, compare).checked().withRoom();
+    }
+
+    /** Opens steps that the caller has chosen. Throws as {@link #of} does. */
+    public static Opening ofRun(SizedRun run, Design design, Compare compare) {
+        return new Opening(design, null, compare, run.bounds(), run.ops()).checked().withRoom();
+    }
+
+    /** The same first page, with the caller's moves. */
+    public Opening with(Moves further) {
+        return new Opening(design, bug, compare, bounds, steps, further);
+    }
+
+    /** @throws BadInput if the input has system calls in place of steps */
+    public static void requireModelSteps(CexFiles.Input input) {
+        if (input.name().endsWith(".litmus")) {
+            throw new BadInput(input.name() + ": found a litmus test, expected a counterexample or a step file");
+        }
+        if (input.hasSystemCalls()) {
+            throw new BadInput(input.name()
+                    + ": is a kernel's counterexample, which the model cannot run; pagetwin linux show prints it");
+        }
     }
 
     private static Bounds emptyMachine(Design design) {
@@ -81,31 +99,7 @@ public record Opening(Design design, @Nullable String bug, Compare compare, Boun
         return design.skipReason(plain.withCont(4)) == null ? plain.withCont(4) : plain;
     }
 
-    private static Opening ofLitmus(Litmus written, Design design, Compare compare) {
-        Litmus test = written.forPageSize(DesignColumn.PAGE_SIZE);
-        Litmus.Case first = test.cases().get(0);
-        SizedRun run = new CaseRunner(design, compare).example(test, first.withProgram(first.withoutReadBack()));
-        return new Opening(design, null, compare, run.bounds(), run.ops());
-    }
-
-    private static Opening ofSteps(CexFiles.Input input, Design design, Compare compare) {
-        try {
-            StepFile file = StepFile.parse(input.name(), input.bytes());
-            LiveRun run = file.boot(design, compare);
-            file.runIn(run);
-            return new Opening(design, null, compare, file.bounds(design), List.copyOf(run.ops()));
-        } catch (NotApplicable reason) {
-            throw new BadInput(input.name() + ": " + reason.getMessage());
-        } catch (CexException e) {
-            throw new BadInput(String.valueOf(e.getMessage()));
-        }
-    }
-
     private static Opening ofCounterexample(CexFiles.Input input, @Nullable Design selected, Compare compare) {
-        if (input.hasSystemCalls()) {
-            throw new BadInput(input.name()
-                    + ": is a kernel's counterexample, which the model cannot run; put its calls into a litmus test");
-        }
         Counterexample cex = input.steps().counterexample();
         if (selected != null) {
             DesignField.requireSameParameters(cex, selected);
@@ -148,7 +142,7 @@ public record Opening(Design design, @Nullable String bug, Compare compare, Boun
         Bounds wider = new Bounds(
                 Math.max(bounds.mms(), Math.min(bounds.mms() + 1, EMPTY_MACHINE.mms())),
                 Math.min(Va.MAX, bounds.vas() + block),
-                // Calls allocate from the lower half of the frames, which is their NUMA node.
+                // A caller's moves may allocate only from the lower half of the frames, their NUMA node.
                 ModelSize.isLarge(bounds) ? bounds.pages() : 2 * (bounds.pages() + folio),
                 bounds.devices() == 1 ? Math.min(SlotId.MAX, bounds.slots() + folio) : bounds.slots(),
                 bounds.granules(),
@@ -178,6 +172,11 @@ public record Opening(Design design, @Nullable String bug, Compare compare, Boun
     }
 
     int mostSteps() {
+        return mostSteps(bounds);
+    }
+
+    /** The length of the longest run whose states fit on a page. */
+    public static int mostSteps(Bounds bounds) {
         return Math.min(MOST_STEPS, MOST_ENTRIES / ModelSize.entries(bounds));
     }
 

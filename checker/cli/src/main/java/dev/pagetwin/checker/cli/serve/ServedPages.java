@@ -52,7 +52,7 @@ final class ServedPages {
                         .toList());
         model.put("unfinished", String.join(", ", Finishing.unfinished(run.machine())));
         if (!run.hasFailed()) {
-            model.put("next", NextSteps.of(near));
+            model.put("next", NextSteps.of(run, near));
             ChosenRun ended = run.ended();
             model.put(
                     "failingCleanup",

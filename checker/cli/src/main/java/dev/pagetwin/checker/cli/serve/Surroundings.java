@@ -4,6 +4,7 @@ import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.model.report.RecordedRun;
 import dev.pagetwin.checker.model.report.diagram.PagePlace;
 import dev.pagetwin.checker.model.report.diagram.Projection;
+import dev.pagetwin.checker.model.script.steps.StepCandidates;
 import dev.pagetwin.checker.model.twin.Divergence;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.id.Prot;
@@ -19,6 +20,7 @@ import dev.pagetwin.spec.state.SlotId;
 import dev.pagetwin.spec.state.SwapDeviceId;
 import dev.pagetwin.spec.state.Va;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -31,7 +33,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * The chosen page, and the values of arguments that concern it. All values would be too many to offer or to search: one free
  * frame is as good as the next.
  */
-record Surroundings(Machine machine, MmId mm, Va va) {
+public record Surroundings(Machine machine, MmId mm, Va va) {
     /** With no more addresses or folios than this, all of them are near. */
     private static final int FEW = 4;
 
@@ -109,7 +111,7 @@ record Surroundings(Machine machine, MmId mm, Va va) {
     }
 
     /** The process that a fork would create, or the chosen one if all exist. */
-    MmId child() {
+    public MmId child() {
         return machine.bounds().mmIds().stream()
                 .filter(id -> !machine.alive(id))
                 .findFirst()
@@ -117,7 +119,7 @@ record Surroundings(Machine machine, MmId mm, Va va) {
     }
 
     /** Adds each of the {@code wanted} arguments that a line takes but omits. */
-    String complete(String line, List<String> taken, String... wanted) {
+    public String complete(String line, List<String> taken, String... wanted) {
         Map<String, Id> values = Map.of("mm", mm, "va", va, "child", child(), "to", hole());
         StringBuilder complete = new StringBuilder(line);
         for (String name : wanted) {
@@ -128,16 +130,16 @@ record Surroundings(Machine machine, MmId mm, Va va) {
         return complete.toString();
     }
 
-    int folioPages() {
+    public int folioPages() {
         return Math.min(1 << machine.bounds().order(), machine.bounds().vas());
     }
 
-    Va folioStart() {
+    public Va folioStart() {
         return Va.of(va.index() / folioPages() * folioPages());
     }
 
     /** Where mremap can move the page or its folio: the first other aligned address without a VMA, if there is one. */
-    Va hole() {
+    public Va hole() {
         for (int index = 0; index < machine.bounds().vas(); index += folioPages()) {
             Va address = Va.of(index);
             if (!address.equals(folioStart())
@@ -149,7 +151,7 @@ record Surroundings(Machine machine, MmId mm, Va va) {
     }
 
     /** The chosen address comes first. */
-    List<Va> addresses() {
+    public List<Va> addresses() {
         Set<Va> addresses = new LinkedHashSet<>(List.of(va, folioStart(), hole()));
         if (machine.bounds().vas() <= FEW) {
             addresses.addAll(machine.bounds().vaIds());
@@ -173,8 +175,25 @@ record Surroundings(Machine machine, MmId mm, Va va) {
                                         space.vmas().get(address), space.vmas().get(address.plus(-1)))));
     }
 
+    /** For each operation, its possible steps on or near the page; or else the one that comes nearest to being possible. */
+    List<Op> steps() {
+        List<Op> steps = new ArrayList<>();
+        Map<String, List<@Nullable Object>> values = new HashMap<>();
+        for (OpKind kind : Ops.KINDS) {
+            StepCandidates candidates = StepCandidates.of(
+                    kind, arg -> values.computeIfAbsent(arg.name() + arg.type() + arg.nullable(), key -> valuesOf(arg)));
+            steps.addAll(candidates.possibleOrNearest(machine));
+        }
+        return steps;
+    }
+
+    /** The same page in a later state. */
+    Surroundings in(Machine later) {
+        return new Surroundings(later, mm, va);
+    }
+
     /** The values of an argument, the most usual first. */
-    List<@Nullable Object> valuesOf(OpKind.Arg arg) {
+    private List<@Nullable Object> valuesOf(OpKind.Arg arg) {
         List<@Nullable Object> domain = arg.domain(machine.bounds());
         List<? extends Object> preferred = preferred(arg);
         if (preferred.isEmpty()) {

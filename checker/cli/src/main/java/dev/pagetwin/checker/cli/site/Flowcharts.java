@@ -77,6 +77,7 @@ public record Flowcharts(ArrowTraces traces, List<SeenOnLinux> kernels) {
         if (arrow.diagram() == Diagram.OVERVIEW) {
             // This diagram comes before the reader knows any operation, so it names Linux's functions.
             return ranked.stream()
+                    .filter(trace -> !trace.adi())
                     .map(ArrowTrace::operation)
                     .filter(operation -> kernels.isEmpty() || !seenOn(arrow, operation.name()).isEmpty())
                     .map(OpKind::kernelFunction)

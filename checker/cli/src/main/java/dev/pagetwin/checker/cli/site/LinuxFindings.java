@@ -2,6 +2,7 @@ package dev.pagetwin.checker.cli.site;
 
 import dev.pagetwin.checker.model.report.diagram.SeenOnLinux;
 import java.util.List;
+import java.util.ServiceLoader;
 
 /** What the browsable specification shows of real kernels. The second program supplies it as a service. */
 public interface LinuxFindings {
@@ -13,6 +14,16 @@ public interface LinuxFindings {
      * @param model how the model is checked for it, or why it is not
      */
     record Rule(String name, String sentence, String bug, String modelBug, String model) {}
+
+    /** The suppliers in this build; none without the second program. */
+    static List<LinuxFindings> supplied() {
+        return ServiceLoader.load(LinuxFindings.class).stream().map(ServiceLoader.Provider::get).toList();
+    }
+
+    /** The {@link #recordings} of all suppliers. */
+    static List<SeenOnLinux> allRecordings() {
+        return supplied().stream().flatMap(findings -> findings.recordings().stream()).toList();
+    }
 
     /** The arrows that each of some kernels was seen to take. */
     List<SeenOnLinux> recordings();

@@ -3,7 +3,6 @@ package dev.pagetwin.checker.cli.site;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.model.report.diagram.ArrowTraces;
 import dev.pagetwin.checker.model.report.diagram.Diagram;
-import java.util.List;
 
 /** Keeps the manual's diagram current. It stands between the comments {@code generated: overview} and {@code end}. */
 public final class SpecMarkdown {
@@ -26,8 +25,7 @@ public final class SpecMarkdown {
         if (start < 0 || end < 0) {
             throw new BadInput(PAGE + ": has no place for the diagram; add " + START.strip() + " and " + END.strip());
         }
-        // The manual is the same with and without the second program, so it uses no recording of a kernel.
-        String diagram = new Flowcharts(traces, List.of()).mermaid(Diagram.OVERVIEW);
+        String diagram = new Flowcharts(traces, LinuxFindings.allRecordings()).mermaid(Diagram.OVERVIEW);
         return page.substring(0, start) + START + "```mermaid\n" + diagram + "```\n" + page.substring(end);
     }
 }

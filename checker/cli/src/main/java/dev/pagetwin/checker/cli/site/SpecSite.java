@@ -26,7 +26,6 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.ServiceLoader;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
@@ -39,8 +38,7 @@ public final class SpecSite {
 
     private static final String TITLE = "The pagetwin specification";
 
-    private final Flowcharts charts;
-    private final List<LinuxFindings.Rule> rulesForKernels = new ArrayList<>();
+    private final Flowcharts charts = new Flowcharts(ArrowTraces.recorded(), LinuxFindings.allRecordings());
     private final Map<String, String> files = new TreeMap<>();
     private final Map<OpKind, RuleView> rules = new HashMap<>();
     private final Set<String> sourceFiles = new HashSet<>();
@@ -63,12 +61,6 @@ public final class SpecSite {
 
     private SpecSite(Progress progress) {
         this.progress = progress;
-        List<SeenOnLinux> recordings = new ArrayList<>();
-        for (LinuxFindings findings : ServiceLoader.load(LinuxFindings.class)) {
-            recordings.addAll(findings.recordings());
-            rulesForKernels.addAll(findings.rules());
-        }
-        this.charts = new Flowcharts(ArrowTraces.recorded(), recordings);
     }
 
     /** The content of each file, by its relative path. Deterministic. */
@@ -136,7 +128,8 @@ public final class SpecSite {
 
     private void addProperties(Map<String, Object> index) {
         Map<String, List<BrokenProperty>> kinds = BrokenProperty.byKind();
-        List<LinuxFindings.Rule> kernelRules = new ArrayList<>(rulesForKernels);
+        List<LinuxFindings.Rule> kernelRules = new ArrayList<>();
+        LinuxFindings.supplied().forEach(findings -> kernelRules.addAll(findings.rules()));
         Set<String> linked = new HashSet<>();
         for (List<BrokenProperty> properties : kinds.values()) {
             for (BrokenProperty property : properties) {

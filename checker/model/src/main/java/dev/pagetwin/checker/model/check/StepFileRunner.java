@@ -58,6 +58,12 @@ public final class StepFileRunner {
                 && StepFile.hasOnlySteps(CexFiles.input(file).bytes());
     }
 
+    /** Like {@link #accepts(Path)}, for input that has been read, such as standard input. */
+    public static boolean accepts(CexFiles.Input input) {
+        return input.name().endsWith(StepFile.EXTENSION)
+                || !input.name().endsWith(".litmus") && StepFile.hasOnlySteps(input.bytes());
+    }
+
     TestResult run(Path path, boolean isOnlyFile) {
         try {
             return runSteps(
@@ -66,7 +72,7 @@ public final class StepFileRunner {
             return ModelVerdicts.judge(new Inapplicable(path.toString(), String.valueOf(reason.getMessage())));
         } catch (CexException | BadInput e) {
             if (isOnlyFile) {
-                throw new BadInput(String.valueOf(e.getMessage()));
+                throw new BadInput(String.valueOf(e.getMessage()).lines().toList());
             }
             String.valueOf(e.getMessage()).lines().forEach(context.errors());
             return ModelVerdicts.judge(new UnusableFile(path.toString(), "the steps cannot be run"));

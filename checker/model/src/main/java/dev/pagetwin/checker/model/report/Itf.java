@@ -50,18 +50,23 @@ public final class Itf {
 
     /** Renders the trace. */
     public static Record of(Counterexample cex, RecordedRun recording) {
-        String status = recording.divergence() == null ? "ok" : "violation";
-        return new Trace(
-                new TraceMeta("ITF", FORMAT, cex.id() + ".cex", status, cex.title()),
-                List.of("action", "spec", "impl"),
-                recording.frames().stream().map(frame -> state(frame, cex)).toList());
+        return of(cex.id() + ".cex", cex.title(), cex.steps(), recording);
     }
 
-    private static TraceState state(RecordedRun.Frame frame, Counterexample cex) {
+    /** The trace of any steps, failing or not. {@code source} names their file. */
+    public static Record of(String source, String title, List<Counterexample.Step> steps, RecordedRun recording) {
+        String status = recording.divergence() == null ? "ok" : "violation";
+        return new Trace(
+                new TraceMeta("ITF", FORMAT, source, status, title),
+                List.of("action", "spec", "impl"),
+                recording.frames().stream().map(frame -> state(frame, steps)).toList());
+    }
+
+    private static TraceState state(RecordedRun.Frame frame, List<Counterexample.Step> steps) {
         String action = "boot";
         StepMeta meta = null;
         if (frame.step() > 0) {
-            Counterexample.Step step = cex.steps().get(frame.step() - 1);
+            Counterexample.Step step = steps.get(frame.step() - 1);
             String result = step.result().text();
             action = OpText.of(step.op()) + " = " + result;
             meta = new StepMeta(Ops.kindOf(step.op()).name(), arguments(step.op()), result);

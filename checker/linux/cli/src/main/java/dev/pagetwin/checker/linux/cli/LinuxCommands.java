@@ -2,7 +2,6 @@ package dev.pagetwin.checker.linux.cli;
 
 import dev.pagetwin.checker.cli.CommandGroup;
 import dev.pagetwin.checker.cli.HelpCommand;
-import dev.pagetwin.checker.cli.ShowCommand;
 import dev.pagetwin.checker.cli.options.Command;
 import dev.pagetwin.checker.common.result.ExitCode;
 import java.util.List;

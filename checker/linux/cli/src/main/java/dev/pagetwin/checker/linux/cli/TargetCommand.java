@@ -1,6 +1,7 @@
 package dev.pagetwin.checker.linux.cli;
 
 import dev.pagetwin.checker.cli.options.Command;
+import dev.pagetwin.checker.cli.options.OptionGroups;
 import dev.pagetwin.checker.cli.options.OptionGroups.Group;
 import dev.pagetwin.checker.common.result.Baseline;
 import dev.pagetwin.checker.linux.triage.BaselineCheck;

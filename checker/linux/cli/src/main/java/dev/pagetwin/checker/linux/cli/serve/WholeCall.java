@@ -1,5 +1,7 @@
-package dev.pagetwin.checker.cli.serve;
+package dev.pagetwin.checker.linux.cli.serve;
 
+import dev.pagetwin.checker.cli.serve.Moves;
+import dev.pagetwin.checker.cli.serve.Surroundings;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.litmus.AnyCalls;
@@ -30,7 +32,7 @@ import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** A call of a litmus test, made from start to end with nothing in between. It does what it asks for. */
-record WholeCall(Call call) {
+record WholeCall(Call call) implements Moves.Move {
     private static final Choosing USUAL = new UsualChoices(op -> true, /* isRecent= */ true);
 
     /** An address, offset, tag or datum as the page shows it, where a litmus test has a decimal number. */
@@ -105,30 +107,26 @@ record WholeCall(Call call) {
                 .toList();
     }
 
-    /** The call's steps on the specification alone. Throws as {@link #makeIn} does. */
-    List<Op> steps(Machine start) {
+    @Override
+    public String line() {
+        return call.toString();
+    }
+
+    @Override
+    public List<Op> steps(Machine start) {
         CallInProgress trial = begin(start);
         requireEffect(trial.finishFrom(start), trial, start);
         return trial.steps();
     }
 
-    /**
-     * Makes the call, up to its end or that of the run.
-     *
-     * @throws BadInput if the call cannot end now, or takes no step
-     */
-    void makeIn(LiveRun run) {
+    @Override
+    public void makeIn(LiveRun run) {
         Machine start = run.machine();
         CallInProgress running = begin(start);
         PlanMove last = running.finishIn(run);
         if (!run.isOver()) {
             requireEffect(last, running, start);
         }
-    }
-
-    /** Makes a call that is possible on the specification, as far as it gets in a run. */
-    void tryIn(LiveRun run) {
-        begin(run.machine()).finishIn(run);
     }
 
     private CallInProgress begin(Machine start) {

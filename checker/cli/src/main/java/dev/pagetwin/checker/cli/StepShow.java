@@ -1,0 +1,189 @@
+package dev.pagetwin.checker.cli;
+
+import dev.pagetwin.checker.cli.options.Command;
+import dev.pagetwin.checker.cli.serve.Opening;
+import dev.pagetwin.checker.cli.serve.StepServer;
+import dev.pagetwin.checker.common.report.Json;
+import dev.pagetwin.checker.common.result.BadInput;
+import dev.pagetwin.checker.common.result.ExitCode;
+import dev.pagetwin.checker.common.result.Output;
+import dev.pagetwin.checker.common.text.Phrases;
+import dev.pagetwin.checker.common.text.Wrap;
+import dev.pagetwin.checker.model.bug.input.CexFiles;
+import dev.pagetwin.checker.model.cex.CexFile;
+import dev.pagetwin.checker.model.cex.Counterexample;
+import dev.pagetwin.checker.model.cex.ReplayCost;
+import dev.pagetwin.checker.model.check.DesignTarget;
+import dev.pagetwin.checker.model.check.Failures;
+import dev.pagetwin.checker.model.check.StepFileRunner;
+import dev.pagetwin.checker.model.design.Designs;
+import dev.pagetwin.checker.model.explain.Hunt;
+import dev.pagetwin.checker.model.report.CexJson;
+import dev.pagetwin.checker.model.report.CexText;
+import dev.pagetwin.checker.model.report.FailureAdvice;
+import dev.pagetwin.checker.model.report.FailureSentence;
+import dev.pagetwin.checker.model.report.Itf;
+import dev.pagetwin.checker.model.report.RecordedRun;
+import dev.pagetwin.checker.model.report.html.CexPage;
+import dev.pagetwin.checker.model.script.steps.TakenSteps;
+import dev.pagetwin.checker.model.twin.Compare;
+import dev.pagetwin.checker.model.twin.Design;
+import dev.pagetwin.checker.model.twin.DesignOutput;
+import dev.pagetwin.checker.model.twin.LiveRun;
+import dev.pagetwin.checker.model.twin.Run;
+import dev.pagetwin.checker.model.twin.cleanup.Cleanup;
+import dev.pagetwin.spec.Bounds;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.function.Supplier;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/** What {@code show} does with model steps: a counterexample or a step file. The command parses the options. */
+public final class StepShow {
+    private final Command command;
+    private final @Nullable Path html;
+    private final @Nullable Path itf;
+    private final boolean json;
+
+    /** @throws BadInput if an output is not writable */
+    public StepShow(Command command, @Nullable Path html, @Nullable Path itf, boolean json) {
+        Output.checkFile("--html", html);
+        Output.checkFile("--itf", itf);
+        this.command = command;
+        this.html = html;
+        this.itf = itf;
+        this.json = json;
+    }
+
+    /** Serves the live page until Ctrl-C, and returns the exit code. */
+    public static int serve(Command command, Opening opening) {
+        try (StepServer server = StepServer.start(opening)) {
+            command.pollsStop();
+            command.out().println("Open " + server.address() + " in a browser. Ctrl-C stops the server.");
+            command.out().flush();
+            server.serveUntil(command.stop());
+        }
+        return ExitCode.PASS;
+    }
+
+    /** Whether the output depends on a design. If not, the command should reject the options that select one. */
+    public boolean usesDesign(CexFiles.Input input) {
+        return StepFileRunner.accepts(input) || writesFiles() || !(json || command.root().quiet());
+    }
+
+    /**
+     * Prints or converts the input, and returns the exit code. A failure of the steps is no failure of the command.
+     *
+     * @param file the argument that named the input
+     * @param selected null for the design of a counterexample, and for the reference with a step file
+     * @param compare how a step file is judged. A counterexample says that itself
+     * @throws BadInput if the input is malformed, a step is not possible, or an output does not suit the input
+     */
+    public int show(Path file, CexFiles.Input input, @Nullable Design selected, Compare compare) {
+        // The name of a bug works in any directory, as an absolute path does.
+        String name = (Files.exists(file) ? file.toAbsolutePath().normalize() : file).toString();
+        Opening.requireModelSteps(input);
+        if (StepFileRunner.accepts(input)) {
+            showStepFile(input, name, selected == null ? Designs.reference() : selected, compare);
+        } else if (json && !writesFiles()) {
+            command.printJson(CexJson.of(input.steps().counterexample()));
+        } else {
+            CexFile read = input.steps();
+            command.reject("in show, since the file says how it was judged", "--strict");
+            showFailure(read, name, DesignTarget.designOf(read.counterexample(), selected));
+        }
+        return ExitCode.PASS;
+    }
+
+    /** Steps that fail, or whose cleanup does, are shown as a counterexample that is not shrunk. */
+    private void showStepFile(CexFiles.Input input, String name, Design design, Compare compare) {
+        TakenSteps taken = TakenSteps.of(input.name(), input.bytes(), design, compare);
+        LiveRun run = taken.run();
+        Bounds bounds = run.machine().bounds();
+        Run ownSteps = run.recorded();
+        Cleanup.end(run);
+        if (run.hasFailed()) {
+            Counterexample cex = Hunt.byHand(design, compare, null, bounds, run.replayFailure(design))
+                    .withSource("hand-written steps");
+            showFailure(new CexFile(input.name(), "", cex), name, design);
+            return;
+        }
+        if (json) {
+            throw new BadInput("--json: the steps of " + input.name()
+                    + " do not fail, so there is no counterexample to print; use replay --json for the result");
+        }
+        DesignOutput.show(bounds, design, compare, ownSteps.ops());
+        String title = "No failure in " + Phrases.count(ownSteps.ops().size(), "step") + " of " + design.name();
+        if (writesFiles()) {
+            writePassing(input.name(), title, bounds, design, compare, ownSteps);
+        } else if (!command.root().quiet()) {
+            command.print(taken.transcript().lines().toList());
+        }
+        String wrongResult = taken.lines().wrongResult();
+        if (wrongResult != null) {
+            command.out().println("# Stopped at " + wrongResult);
+        } else if (!writesFiles()) {
+            command.out().println("# " + title);
+        }
+    }
+
+    private void writePassing(String source, String title, Bounds bounds, Design design, Compare compare, Run run) {
+        if (run.ops().size() > Opening.mostSteps(bounds)) {
+            throw new BadInput(source + ": found " + run.ops().size() + " steps, expected at most "
+                    + Opening.mostSteps(bounds) + " for --html or --itf on a machine of this size");
+        }
+        RecordedRun recording = RecordedRun.of(bounds, design, compare, run.ops());
+        List<Counterexample.Step> steps = Counterexample.steps(run);
+        write(html, () -> CexPage.ofPassing(title, "by-hand", steps, recording, design).html());
+        write(itf, () -> Json.text(Itf.of(source, title, steps, recording)) + "\n");
+    }
+
+    /** @param design null if the counterexample's design is not at hand */
+    private void showFailure(CexFile file, String name, @Nullable Design design) {
+        Counterexample cex = file.counterexample();
+        CexFiles.check(file, itf == null ? null : ReplayCost.tooLargeToExport(cex));
+        // Without the design, what it did is what the file says, beside the specification.
+        RecordedRun recording = design == null ? Failures.recorded(cex) : RecordedRun.of(cex, design);
+        if (design != null) {
+            DesignOutput.show(cex.bounds(), design, cex.compare(), cex.ops());
+        }
+        String replay = FailureAdvice.replayCommand(cex, design, name);
+        write(html, () -> CexPage.ofFailure(cex, recording, design, replay).html());
+        write(itf, () -> Json.text(Itf.of(cex, withAllStates(cex, design, recording))) + "\n");
+        if (json) {
+            command.printJson(CexJson.of(cex));
+        } else if (command.root().quiet() && !writesFiles()) {
+            command.out().println(Output.oneLine(cex.id() + ": " + FailureSentence.of(cex)));
+        } else if (!writesFiles()) {
+            command.print(CexText.lines(cex, recording, command.paint()));
+            if (design == null) {
+                command.out().println();
+                command.print(Wrap.words("", "Shown as recorded, not replayed: " + DesignTarget.unknown(cex)));
+            }
+        }
+    }
+
+    private static RecordedRun withAllStates(Counterexample cex, @Nullable Design design, RecordedRun recording) {
+        if (recording.firstStep() == 0) {
+            return recording;
+        }
+        RecordedRun whole =
+                RecordedRun.of(cex.bounds(), design == null ? Designs.reference() : design, cex.compare(), cex.ops());
+        return design == null ? whole.withDivergence(cex.divergence()) : whole;
+    }
+
+    private boolean writesFiles() {
+        return html != null || itf != null;
+    }
+
+    /** Writes an output if it is asked for, and says so unless that would disturb --json or --quiet. */
+    public void write(@Nullable Path target, Supplier<String> text) {
+        if (target != null) {
+            Output.write(target, text.get());
+            if (!json && !command.root().quiet()) {
+                command.out().println("written to " + target);
+            }
+        }
+    }
+}

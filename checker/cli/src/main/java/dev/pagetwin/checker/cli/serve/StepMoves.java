@@ -1,0 +1,74 @@
+package dev.pagetwin.checker.cli.serve;
+
+import dev.pagetwin.checker.model.cex.OpText;
+import dev.pagetwin.checker.model.script.steps.Finish;
+import dev.pagetwin.checker.model.twin.LiveRun;
+import dev.pagetwin.checker.model.twin.cleanup.KernelGoals;
+import dev.pagetwin.spec.Machine;
+import dev.pagetwin.spec.id.FolioLock;
+import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.state.MmId;
+import dev.pagetwin.spec.state.Pfn;
+import java.util.ArrayList;
+import java.util.List;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * The search tries each possible step, and lets the kernel complete the work in progress. A swap-out and a swapoff are seven steps
+ * or more, which a search of bare steps would not reach while the user waits.
+ */
+final class StepMoves implements Moves {
+    private record CompletedStep(Op op) implements Move {
+        @Override
+        public String line() {
+            return OpText.of(op);
+        }
+
+        @Override
+        public List<Op> steps(Machine start) {
+            return List.of(op);
+        }
+
+        @Override
+        public void makeIn(LiveRun run) {
+            run.take(op);
+            // Finish alone would put an isolated folio back.
+            KernelGoals goals = new KernelGoals(run.machine().bounds(), run::allows);
+            for (Pfn head : run.machine().folios().keys()) {
+                FolioLock lock = run.machine().free(head) ? null : run.machine().folio(head).lock();
+                if (lock == FolioLock.RECLAIM || lock == FolioLock.PAGEOUT) {
+                    run.reach(goals.swapOut(head));
+                } else if (lock == FolioLock.MIGRATION) {
+                    run.reach(goals.migrate(head));
+                }
+            }
+            Finish.in(run, step -> true);
+        }
+    }
+
+    @Override
+    public String noun() {
+        return "step";
+    }
+
+    @Override
+    public @Nullable Move parse(String line, Surroundings near) {
+        return null;
+    }
+
+    @Override
+    public List<Move> offered(MmId mm, Surroundings near) {
+        return List.of();
+    }
+
+    @Override
+    public List<Move> searched(Surroundings near) {
+        List<Move> moves = new ArrayList<>();
+        for (Op op : near.steps()) {
+            if (op.guard(near.machine()) == null) {
+                moves.add(new CompletedStep(op));
+            }
+        }
+        return moves;
+    }
+}

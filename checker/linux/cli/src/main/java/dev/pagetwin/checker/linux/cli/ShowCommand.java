@@ -1,0 +1,134 @@
+package dev.pagetwin.checker.linux.cli;
+
+import dev.pagetwin.checker.cli.ShowOptions;
+import dev.pagetwin.checker.cli.StepShow;
+import dev.pagetwin.checker.cli.options.Command;
+import dev.pagetwin.checker.cli.options.CompareOptions;
+import dev.pagetwin.checker.cli.options.DesignOptions;
+import dev.pagetwin.checker.common.result.BadInput;
+import dev.pagetwin.checker.common.result.ExitCode;
+import dev.pagetwin.checker.common.result.Output;
+import dev.pagetwin.checker.linux.cli.serve.WholeCalls;
+import dev.pagetwin.checker.linux.report.KernelCexJson;
+import dev.pagetwin.checker.linux.report.KernelCexPage;
+import dev.pagetwin.checker.linux.search.replay.KernelCex;
+import dev.pagetwin.checker.linux.search.translate.Untranslatable;
+import dev.pagetwin.checker.linux.triage.cex.CReproducer;
+import dev.pagetwin.checker.linux.triage.cex.KernelCexText;
+import dev.pagetwin.checker.linux.triage.cex.KernelMail;
+import dev.pagetwin.checker.litmus.Litmus;
+import dev.pagetwin.checker.model.bug.input.CexFiles;
+import dev.pagetwin.checker.model.cex.CexFile;
+import dev.pagetwin.checker.model.twin.Design;
+import java.nio.file.Path;
+import java.util.List;
+import org.checkerframework.checker.nullness.qual.Nullable;
+import picocli.CommandLine;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** {@code pagetwin linux show}. */
+@CommandLine.Command(
+        name = "show",
+        header = "Print a kernel's counterexample, or make it a C program.",
+        description = "Prints the calls and the failure. --c also takes a counterexample of the model, and --source "
+                + "shows one on C files. With --serve, the live page offers whole system calls beside the steps, "
+                + "and opens a litmus test.",
+        footer = {
+            "",
+            "Examples:",
+            "  pagetwin linux show a-saved-mail.txt --html lost-tags.html",
+            "  pagetwin linux show unuse-forgets-restore --c unuse.c",
+            "  pagetwin linux show swap.litmus --serve"
+        })
+final class ShowCommand extends Command {
+    private static final String[] DESIGN_OPTIONS = {"--design", "--classpath", "--strict", "--source", "--tree", "--patch"};
+
+    @Parameters(
+            paramLabel = "FILE",
+            arity = "0..1",
+            description = "A counterexample, a mail that has one in it, the name of a bug, or - for standard input. "
+                    + "With --serve also a litmus test, a step file, or nothing for an empty machine.")
+    private @Nullable Path file;
+
+    @Option(names = "--c", paramLabel = "OUT.c", description = "Write a C reproducer to run as init of a VM.")
+    private @Nullable Path program;
+
+    @Mixin
+    private ShowOptions outputs = new ShowOptions();
+
+    @Mixin
+    private SourceOptions sources = new SourceOptions();
+
+    @Mixin
+    private DesignOptions designs = new DesignOptions();
+
+    @Mixin
+    private CompareOptions comparison = new CompareOptions();
+
+    /**
+     * @throws BadInput if the file is unreadable or malformed, an output is not writable, or {@code --c} is given steps
+     *     that no program can cause
+     */
+    @Override
+    public Integer call() {
+        if (outputs.serves()) {
+            reject("with --serve", "--c");
+            return outputs.serve(this, selected(), design -> WholeCalls.opening(file, design, comparison.of(design)));
+        }
+        Path given = ShowOptions.required(file);
+        if (given.toString().endsWith(Litmus.EXTENSION)) {
+            throw new BadInput(given + ": a litmus test needs --serve; pagetwin linux run prints its outcomes");
+        }
+        CexFiles.Input input = CexFiles.input(given);
+        StepShow steps = outputs.of(this);
+        Output.checkFile("--c", program);
+        KernelCex kernel = KernelMail.find(input.name(), input.bytes());
+        return kernel == null ? showSteps(given, input, steps) : showCalls(kernel, steps);
+    }
+
+    private @Nullable Design selected() {
+        Design compiled = sources.compiledInsteadOf(designs);
+        return compiled == null ? designs.selected() : compiled;
+    }
+
+    private int showSteps(Path given, CexFiles.Input input, StepShow steps) {
+        boolean onlyProgram = program != null && !outputs.writesFiles();
+        if (onlyProgram || !steps.usesDesign(input)) {
+            reject("with --json, --quiet or --c, which do not run the steps", DESIGN_OPTIONS);
+        }
+        String source = program == null ? "" : source(input.steps());
+        if (!onlyProgram || outputs.json()) {
+            Design design = selected();
+            steps.show(given, input, design, comparison.of(design));
+        }
+        steps.write(program, () -> source);
+        return ExitCode.PASS;
+    }
+
+    private int showCalls(KernelCex cex, StepShow writer) {
+        String mode = "on a counterexample of system calls";
+        reject(mode, "--itf");
+        reject(mode, DESIGN_OPTIONS);
+        writer.write(outputs.html(), () -> KernelCexPage.html(cex));
+        writer.write(program, () -> CReproducer.of(cex));
+        if (outputs.json()) {
+            printJson(KernelCexJson.of(cex));
+        } else if (outputs.html() == null && program == null) {
+            print(
+                    root().quiet()
+                            ? List.of(Output.oneLine(cex.finding().failure().text()))
+                            : KernelCexText.lines(cex));
+        }
+        return ExitCode.PASS;
+    }
+
+    private static String source(CexFile file) {
+        try {
+            return CReproducer.of(file.counterexample());
+        } catch (Untranslatable e) {
+            throw new BadInput(file.name() + ": no C reproducer, " + e.getMessage());
+        }
+    }
+}

@@ -1,0 +1,75 @@
+package dev.pagetwin.checker.linux.cli.serve;
+
+import dev.pagetwin.checker.cli.serve.Moves;
+import dev.pagetwin.checker.cli.serve.Opening;
+import dev.pagetwin.checker.cli.serve.Surroundings;
+import dev.pagetwin.checker.common.result.BadInput;
+import dev.pagetwin.checker.common.stop.Unsupported;
+import dev.pagetwin.checker.litmus.Litmus;
+import dev.pagetwin.checker.litmus.syscall.CallType;
+import dev.pagetwin.checker.model.bug.input.CexFiles;
+import dev.pagetwin.checker.litmus.LitmusFiles;
+import dev.pagetwin.checker.model.cex.shrink.SizedRun;
+import dev.pagetwin.checker.litmus.check.DesignColumn;
+import dev.pagetwin.checker.model.design.Designs;
+import dev.pagetwin.checker.litmus.run.CaseRunner;
+import dev.pagetwin.checker.model.twin.Compare;
+import dev.pagetwin.checker.model.twin.Design;
+import dev.pagetwin.spec.state.MmId;
+import dev.pagetwin.spec.state.Va;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/** Gives the live page the calls of a litmus test. Its search then tries those of {@code any}. */
+public final class WholeCalls implements Moves {
+    private WholeCalls() {}
+
+    /**
+     * Like {@link Opening#of}, but the page takes whole calls, and the file may be a litmus test.
+     *
+     * @throws BadInput if the file is malformed, or does not suit the design
+     * @throws Unsupported if the run is too long for a page, or the model lacks a call of the test
+     */
+    public static Opening opening(@Nullable Path file, @Nullable Design selected, Compare compare) {
+        if (file == null || !file.toString().endsWith(Litmus.EXTENSION)) {
+            return Opening.of(file, selected, compare).with(new WholeCalls());
+        }
+        Design design = selected == null ? Designs.reference() : selected;
+        Litmus test = LitmusFiles.read(CexFiles.named(file)).forPageSize(DesignColumn.PAGE_SIZE);
+        Litmus.Case first = test.cases().get(0);
+        SizedRun run = new CaseRunner(design, compare).example(test, first.withProgram(first.withoutReadBack()));
+        return Opening.ofRun(run, design, compare).with(new WholeCalls());
+    }
+
+    @Override
+    public String noun() {
+        return "call";
+    }
+
+    @Override
+    public @Nullable Move parse(String line, Surroundings near) {
+        return WholeCall.isCall(line) ? WholeCall.parse(line, near) : null;
+    }
+
+    @Override
+    public List<Move> offered(MmId mm, Surroundings near) {
+        List<Move> calls = new ArrayList<>();
+        for (CallType type : CallType.values()) {
+            calls.addAll(WholeCall.forms(type, mm, near));
+        }
+        return calls;
+    }
+
+    @Override
+    public List<Move> searched(Surroundings near) {
+        List<Move> calls = new ArrayList<>();
+        for (Va va : near.addresses()) {
+            for (MmId mm : near.machine().mms().keys()) {
+                calls.addAll(offered(mm, new Surroundings(near.machine(), mm, va)));
+            }
+        }
+        return calls.stream().distinct().toList();
+    }
+}

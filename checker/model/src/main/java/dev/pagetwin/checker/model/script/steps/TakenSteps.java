@@ -1,0 +1,30 @@
+package dev.pagetwin.checker.model.script.steps;
+
+import dev.pagetwin.checker.common.result.BadInput;
+import dev.pagetwin.checker.model.cex.CexException;
+import dev.pagetwin.checker.model.twin.Compare;
+import dev.pagetwin.checker.model.twin.Design;
+import dev.pagetwin.checker.model.twin.LiveRun;
+import dev.pagetwin.checker.model.twin.NotApplicable;
+
+/**
+ * A step file after its last line or its first divergence, before the cleanup.
+ *
+ * @param transcript empty if the run has failed
+ */
+public record TakenSteps(LiveRun run, LineResults lines, String transcript) {
+    /** @throws BadInput if the file is malformed, does not suit the design, or has a step that is not possible */
+    public static TakenSteps of(String name, byte[] bytes, Design design, Compare compare) {
+        try {
+            StepFile file = StepFile.parse(name, bytes);
+            LiveRun run = file.boot(design, compare);
+            Transcript transcript = Transcript.following(run);
+            LineResults lines = file.runIn(run);
+            return new TakenSteps(run, lines, run.hasFailed() ? "" : transcript.close());
+        } catch (NotApplicable reason) {
+            throw new BadInput(name + ": " + reason.getMessage());
+        } catch (CexException e) {
+            throw new BadInput(String.valueOf(e.getMessage()));
+        }
+    }
+}
