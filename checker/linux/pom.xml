@@ -17,6 +17,7 @@
   <modules>
     <module>common</module>
     <module>litmus</module>
+    <module>jqwik</module>
     <module>csource</module>
     <module>qemu</module>
     <module>cli</module>

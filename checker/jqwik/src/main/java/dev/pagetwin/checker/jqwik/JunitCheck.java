@@ -16,6 +16,8 @@ import dev.pagetwin.checker.model.check.Failures;
 import dev.pagetwin.checker.model.check.ImplementationBugs;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.UnshrunkFailure;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -26,19 +28,44 @@ import java.util.Set;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.opentest4j.TestAbortedException;
 
 /** Runs one of the library's checks as a JUnit test. The verdict is the command line's, and begins the message. */
-final class JunitCheck implements FailureWriter {
+@API(status = API.Status.INTERNAL, since = "4.0")
+public final class JunitCheck implements FailureWriter {
+    /** The default directory for counterexample files and HTML reports. */
+    public static final Path DEFAULT_REPORTS = FailureReport.DEFAULT_DIRECTORY;
+
     private final String name;
     private final Path reports;
     private final List<String> errors = new ArrayList<>();
     private final Set<String> testsWithFiles = new HashSet<>();
 
     /** @param name the test's method, for the line of its verdict */
-    JunitCheck(String name, Path reports) {
+    public JunitCheck(String name, Path reports) {
         this.name = name;
         this.reports = reports;
+    }
+
+    /**
+     * The files of a contract's directory that have this suffix, sorted.
+     *
+     * @throws AssertionError if the directory is missing, or has no such file
+     * @throws IOException if it cannot be read
+     */
+    public static List<Path> files(Path directory, String suffix) throws IOException {
+        if (!Files.isDirectory(directory)) {
+            throw new AssertionError(directory + ": no such directory");
+        }
+        try (Stream<Path> paths = Files.walk(directory)) {
+            List<Path> files =
+                    paths.filter(f -> f.toString().endsWith(suffix)).sorted().toList();
+            if (files.isEmpty()) {
+                throw new AssertionError(directory + ": has no " + suffix + " file");
+            }
+            return files;
+        }
     }
 
     /**
@@ -48,7 +75,7 @@ final class JunitCheck implements FailureWriter {
      * @throws TestAbortedException if every test was skipped, or all that is left open is beyond the model
      * @throws AssertionError for a FAIL, and for any other INCONCLUSIVE
      */
-    RunResult run(Function<RunContext, RunResult> check) {
+    public RunResult run(Function<RunContext, RunResult> check) {
         Heartbeat heartbeat = Heartbeat.start(name);
         heartbeat.at("starting", 0, 0);
         RunContext context = context(heartbeat, heartbeat);

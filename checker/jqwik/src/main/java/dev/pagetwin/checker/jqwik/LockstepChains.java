@@ -275,7 +275,13 @@ public final class LockstepChains implements Arbitrary<ActionChain<Twin>> {
                         .anyMatch(allowed));
     }
 
-    static Design load(Class<? extends DesignHooks> design, List<?> parameters) {
+    /**
+     * Loads a design for a contract.
+     *
+     * @throws BadInput if the class is no usable design
+     */
+    @API(status = API.Status.INTERNAL, since = "4.0")
+    public static Design load(Class<? extends DesignHooks> design, List<?> parameters) {
         try {
             return UserDesign.of(design, parameters);
         } catch (DesignException e) {

@@ -1,13 +1,10 @@
 package dev.pagetwin.checker.jqwik;
 
 import dev.pagetwin.checker.common.result.BadInput;
-import dev.pagetwin.checker.litmus.Litmus;
-import dev.pagetwin.checker.litmus.LitmusFiles;
 import dev.pagetwin.checker.model.cex.CexException;
 import dev.pagetwin.checker.model.cex.Counterexamples;
 import dev.pagetwin.checker.model.check.ExhaustiveCheck;
 import dev.pagetwin.checker.model.check.FileCheck;
-import dev.pagetwin.checker.litmus.check.LitmusDesigns;
 import dev.pagetwin.checker.model.check.Rehearsal;
 import dev.pagetwin.checker.model.design.UserDesign;
 import dev.pagetwin.checker.model.random.PlannedRun;
@@ -21,7 +18,6 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Random;
 import java.util.stream.IntStream;
-import java.util.stream.Stream;
 import net.jqwik.api.Arbitrary;
 import net.jqwik.api.Example;
 import net.jqwik.api.ForAll;
@@ -40,7 +36,6 @@ import org.opentest4j.TestAbortedException;
 public abstract class LockstepContract {
     private static final Path DEFAULT_COUNTEREXAMPLES = Path.of("src", "test", "counterexamples");
 
-    private static final Path DEFAULT_LITMUS_TESTS = Path.of("src", "test", "litmus");
 
     /** The runs of the search. It begins with the replays, which count for its coverage. For hooks, they include each real size and all exhaustive runs. */
     private static final int RUNS = 2_000;
@@ -84,11 +79,6 @@ public abstract class LockstepContract {
      */
     protected Path counterexamples() {
         return DEFAULT_COUNTEREXAMPLES;
-    }
-
-    /** The directory with litmus tests. A missing or empty one is treated as that of {@link #counterexamples} is. */
-    protected Path litmusTests() {
-        return DEFAULT_LITMUS_TESTS;
     }
 
     /** The output directory for counterexample files and HTML reports. */
@@ -174,12 +164,12 @@ public abstract class LockstepContract {
      */
     @Example
     public void fixedCounterexamplesPass() throws IOException, CexException {
-        if (isUnused(counterexamples(), DEFAULT_COUNTEREXAMPLES)) {
+        if (counterexamples().equals(DEFAULT_COUNTEREXAMPLES) && !Files.isDirectory(DEFAULT_COUNTEREXAMPLES)) {
             printNothingToRun(
                     "fixedCounterexamplesPass", "the optional " + DEFAULT_COUNTEREXAMPLES + " does not exist");
             return;
         }
-        List<Path> files = files(counterexamples(), Counterexamples.EXTENSION);
+        List<Path> files = JunitCheck.files(counterexamples(), Counterexamples.EXTENSION);
         Rehearsal.of(() -> UserDesign.uninspected(design(), parameters()), files);
         Design design = LockstepChains.load(design(), parameters());
         JunitCheck check = new JunitCheck("fixedCounterexamplesPass", reports());
@@ -187,49 +177,18 @@ public abstract class LockstepContract {
     }
 
     /**
-     * The design passes the litmus tests, and their claims hold. A test that the model cannot run is counted as skipped.
+     * Each litmus test in {@code src/test/litmus} is run by another contract. This one runs no litmus tests, and a green build must not hide that.
      *
-     * @throws AssertionError if a test fails, its {@code assume} lines leave no run, or the chosen directory has none
-     * @throws TestAbortedException if all tests are skipped, or a limit of
-     *     pagetwin leaves a test inconclusive
-     * @throws IOException if the directory cannot be read
-     * @throws BadInput if a test cannot be read, or has a mistake
+     * @throws AssertionError if no class beside this one runs such a file
      */
     @Example
-    public void litmusTestsPass() throws IOException {
-        if (isUnused(litmusTests(), DEFAULT_LITMUS_TESTS)) {
-            printNothingToRun("litmusTestsPass", "the optional " + DEFAULT_LITMUS_TESTS + " does not exist");
-            return;
-        }
-        List<Path> files = files(litmusTests(), Litmus.EXTENSION);
-        Design design = LockstepChains.load(design(), parameters());
-        LitmusDesigns.Judged judged = new LitmusDesigns.Judged(design.name(), design, chains().compare());
-        JunitCheck check = new JunitCheck("litmusTestsPass", reports());
-        check.run(context -> new LitmusDesigns(List.of(judged), check, context)
-                .run(files.stream().map(LitmusFiles::read).toList()));
-    }
-
-    private static boolean isUnused(Path directory, Path defaultDirectory) {
-        return directory.equals(defaultDirectory) && !Files.isDirectory(directory);
+    public void litmusTestsHaveAContract() {
+        UnrunLitmusTests.requireNone(RunsLitmusTests.DEFAULT_DIRECTORY, getClass());
     }
 
     /** Such a test is not reported as skipped, since Maven would warn of it in every build. */
     private static void printNothingToRun(String test, String reason) {
         System.out.println("pagetwin: " + test + ": nothing to run, since " + reason);
-    }
-
-    private static List<Path> files(Path directory, String suffix) throws IOException {
-        if (!Files.isDirectory(directory)) {
-            throw new AssertionError(directory + ": no such directory");
-        }
-        try (Stream<Path> paths = Files.walk(directory)) {
-            List<Path> files =
-                    paths.filter(f -> f.toString().endsWith(suffix)).sorted().toList();
-            if (files.isEmpty()) {
-                throw new AssertionError(directory + ": has no " + suffix + " file");
-            }
-            return files;
-        }
     }
 
     /** One of the {@link #chains}. jqwik would not find an overriding method that lacks the annotation. */

@@ -62,6 +62,9 @@ public final class VerdictHook implements AroundPropertyHook {
     }
 
     private static boolean isCheckOfContract(Method test) {
+        if (RunsLitmusTests.class.isAssignableFrom(test.getDeclaringClass())) {
+            return test.getName().equals(RunsLitmusTests.TEST);
+        }
         return LockstepContract.class.isAssignableFrom(test.getDeclaringClass())
                 && Stream.of(LockstepContract.class.getMethods())
                         .anyMatch(own -> own.isAnnotationPresent(Example.class)

@@ -9,26 +9,28 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Collectors;
 
-/** The checks that both verdict tables get. */
+/** The checks that each verdict table gets. */
 public final class VerdictTables {
     private VerdictTables() {}
 
-    /** Each kind of evidence in each group of the sealed interface ends with an unconditional row. */
+    /** Each kind of evidence below the sealed interface ends with an unconditional row. */
     public static void assertComplete(List<VerdictRow> table, Class<?> evidence) {
-        for (Class<?> group : evidence.getPermittedSubclasses()) {
-            for (Class<?> kind : group.getPermittedSubclasses()) {
-                assertThat(table.stream()
-                                .map(VerdictRow::premise)
-                                .filter(premise -> premise.kind() == kind)
-                                .map(VerdictRow.Premise::condition))
-                        .as(kind.getName())
-                        .last()
-                        .isIn("always", "otherwise");
+        for (Class<?> kind : evidence.getPermittedSubclasses()) {
+            if (kind.isSealed()) {
+                assertComplete(table, kind);
+                continue;
             }
+            assertThat(table.stream()
+                            .map(VerdictRow::premise)
+                            .filter(premise -> premise.kind() == kind)
+                            .map(VerdictRow.Premise::condition))
+                    .as(kind.getName())
+                    .last()
+                    .isIn("always", "otherwise");
         }
     }
 
-    public static void assertInManual(List<VerdictRow> table) {
+    public static void assertInManual(String page, List<VerdictRow> table) {
         String rows = table.stream()
                 .map(row -> "| `%s` | %s | %s | %s |\n"
                         .formatted(
@@ -37,13 +39,13 @@ public final class VerdictTables {
                                 word(row.verdict(), row.excuse()),
                                 row.reason()))
                 .collect(Collectors.joining());
-        assertThat(Path.of(System.getProperty("pagetwin.root"), "checker/docs/verdicts.md"))
+        assertThat(Path.of(System.getProperty("pagetwin.root"), page))
                 .content()
                 .contains("--- |\n" + rows + "\n");
     }
 
     /** A result as the manual names it. */
-    static String word(Verdict verdict, TestResult.Excuse excuse) {
+    public static String word(Verdict verdict, TestResult.Excuse excuse) {
         return switch (excuse) {
             case NONE -> verdict.name();
             case KNOWN -> "known";

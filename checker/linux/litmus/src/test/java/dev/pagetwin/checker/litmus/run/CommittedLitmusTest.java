@@ -34,7 +34,7 @@ class CommittedLitmusTest {
 
     private static Stream<Litmus> tests(boolean withThp) throws IOException {
         List<Litmus> tests = new ArrayList<>();
-        try (Stream<Path> files = Files.walk(ROOT.resolve("counterexamples/litmus"))) {
+        try (Stream<Path> files = Files.walk(ROOT.resolve("checker/linux/counterexamples/litmus"))) {
             for (Path file : files.filter(path -> path.toString().endsWith(Litmus.EXTENSION))
                     .sorted()
                     .toList()) {

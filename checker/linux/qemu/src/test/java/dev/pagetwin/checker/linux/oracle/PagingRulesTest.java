@@ -86,7 +86,7 @@ class PagingRulesTest {
     @Tag("qemu")
     void aStockKernelBreaksTheRulesOnlyAsItsKnownBugsSay(String release) throws IOException {
         List<String> known = Files.readAllLines(
-                Path.of(System.getProperty("pagetwin.root"), "counterexamples/known", release + ".txt"));
+                Path.of(System.getProperty("pagetwin.root"), "checker/linux/counterexamples/known", release + ".txt"));
         List<String> broken = new ArrayList<>();
         List<String> programs = List.of(
                 SWAPPED + "mlock len=2 populate=yes; observe len=2",

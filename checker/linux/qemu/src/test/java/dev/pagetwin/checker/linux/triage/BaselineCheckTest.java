@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.pagetwin.checker.common.host.Directories;
 import dev.pagetwin.checker.common.result.Baseline;
-import dev.pagetwin.checker.model.cex.Counterexamples;
+import dev.pagetwin.checker.linux.oracle.LinuxCounterexamples;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -37,7 +37,7 @@ class BaselineCheckTest {
 
     @Test
     void theCommittedBaselinesAreValid() {
-        assertThat(Directories.files(Counterexamples.directory().resolve("known")))
+        assertThat(Directories.files(LinuxCounterexamples.directory().resolve("known")))
                 .isNotEmpty()
                 .allSatisfy(file ->
                         assertThat(Baseline.read(file, BaselineCheck::check)).isEqualTo(Baseline.read(file)));

@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.pagetwin.checker.common.host.Directories;
 import dev.pagetwin.checker.linux.oracle.Failure;
+import dev.pagetwin.checker.linux.oracle.LinuxCounterexamples;
 import dev.pagetwin.checker.linux.oracle.PagingRules;
 import dev.pagetwin.checker.linux.oracle.finding.Signature;
 import dev.pagetwin.checker.litmus.syscall.Violation;
-import dev.pagetwin.checker.model.cex.Counterexamples;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -37,7 +37,7 @@ class KnownFailuresTest {
                 .filter(failure -> !failure.sensitive())
                 .map(Failure::title)
                 .toList();
-        List<Path> files = Directories.files(Counterexamples.directory().resolve("known"));
+        List<Path> files = Directories.files(LinuxCounterexamples.directory().resolve("known"));
         assertThat(files).isNotEmpty();
         for (Path file : files) {
             assertThat(Files.readAllLines(file).stream()

@@ -159,7 +159,7 @@ class VerdictTableTest {
 
     @Test
     void theManualHasTheSameRows() {
-        VerdictTables.assertInManual(VerdictTable.ROWS);
+        VerdictTables.assertInManual("checker/linux/docs/verdicts.md", VerdictTable.ROWS);
     }
 
     private static Capabilities.Reason because(Cause cause) {

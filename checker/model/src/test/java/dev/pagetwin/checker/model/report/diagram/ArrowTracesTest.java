@@ -4,8 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.pagetwin.checker.common.result.Progress;
 import dev.pagetwin.checker.model.report.html.PassingRun;
-import java.util.HashSet;
-import java.util.Set;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -32,24 +30,6 @@ class ArrowTracesTest {
     void eachStateIsEnteredAndLeft() {
         assertThat(RECORDED.all()).extracting(trace -> trace.arrow().from()).contains(DiagramState.values());
         assertThat(RECORDED.all()).extracting(trace -> trace.arrow().to()).contains(DiagramState.values());
-    }
-
-    /** {@code conform} reaches its states by long sequences of calls, so this also tests the depth of the search. */
-    @Test
-    void theDiagramsHaveEveryArrowThatLinuxTook() {
-        Set<Sighting> drawn = new HashSet<>();
-        for (ArrowTrace trace : RECORDED.all()) {
-            drawn.add(new Sighting(trace.arrow(), Sighting.ANY));
-            drawn.add(new Sighting(trace.arrow(), trace.operation().name()));
-        }
-        for (SeenOnLinux linux : SeenOnLinux.recorded()) {
-            assertThat(linux.programs().keySet())
-                    .isNotEmpty()
-                    .filteredOn(seen -> !drawn.contains(seen))
-                    .as(
-                            "Linux took these arrows, and the model no longer does; check it with pagetwin conform --record")
-                    .isEmpty();
-        }
     }
 
     @Test

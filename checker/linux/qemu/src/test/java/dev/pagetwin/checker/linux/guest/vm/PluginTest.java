@@ -27,7 +27,7 @@ class PluginTest {
     private static final List<String> LAYERS =
             List.of("host", "snapshot", "guest", "fastpath", "state", "monitor", "footprint", "hooks", "plugin");
 
-    private static final Path MODULE = Path.of(System.getProperty("pagetwin.root"), "checker/linux");
+    private static final Path MODULE = Path.of(System.getProperty("pagetwin.root"), "checker/linux/qemu");
 
     /**
      * Links one file of the plugin. The file sees no header of a later file, and the linker must find all but QEMU's

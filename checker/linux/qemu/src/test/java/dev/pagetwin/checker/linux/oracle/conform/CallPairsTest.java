@@ -117,7 +117,7 @@ class CallPairsTest {
     }
 
     static List<Signature> knownBugs(String release) throws IOException {
-        return Files.readAllLines(Path.of("../../counterexamples/known", release + ".txt")).stream()
+        return Files.readAllLines(Path.of("../counterexamples/known", release + ".txt")).stream()
                 .filter(line -> !line.startsWith("#"))
                 .map(Signature::parse)
                 .toList();

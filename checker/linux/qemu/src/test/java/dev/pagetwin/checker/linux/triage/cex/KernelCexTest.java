@@ -6,11 +6,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.pagetwin.checker.common.host.Directories;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.linux.oracle.Failure;
+import dev.pagetwin.checker.linux.oracle.LinuxCounterexamples;
 import dev.pagetwin.checker.linux.oracle.finding.Finding;
 import dev.pagetwin.checker.linux.search.replay.KernelCex;
 import dev.pagetwin.checker.litmus.syscall.Program;
 import dev.pagetwin.checker.litmus.syscall.Violation;
-import dev.pagetwin.checker.model.cex.Counterexamples;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -51,7 +51,7 @@ class KernelCexTest {
 
     @Test
     void committedFilesAreCanonicalAndHarmless() throws IOException {
-        List<Path> files = Directories.files(Counterexamples.directory().resolve("syscalls"));
+        List<Path> files = Directories.files(LinuxCounterexamples.directory().resolve("syscalls"));
         assertThat(files).isNotEmpty();
         for (Path file : files) {
             String text = Files.readString(file);

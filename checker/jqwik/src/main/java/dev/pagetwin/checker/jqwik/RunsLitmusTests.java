@@ -1,0 +1,21 @@
+package dev.pagetwin.checker.jqwik;
+
+import java.nio.file.Path;
+
+
+/**
+ * A test class that runs litmus tests. The second program has the base class for those. Through this interface,
+ * {@link LockstepContract} can tell that a project has such a test, without depending on that program.
+ */
+@API(status = API.Status.INTERNAL, since = "4.0")
+public interface RunsLitmusTests {
+    /** Where a project keeps its litmus tests. */
+    Path DEFAULT_DIRECTORY = Path.of("src", "test", "litmus");
+
+    /** The name of the method that runs them, and prints its own verdict. */
+    String TEST = "litmusTestsPass";
+
+    /** Whether this test runs a file. */
+    @API(status = API.Status.INTERNAL, since = "4.0")
+    boolean runs(Path file);
+}

@@ -1,0 +1,81 @@
+<?xml version="1.0" encoding="UTF-8"?>
+<project xmlns="http://maven.apache.org/POM/4.0.0" xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance"
+         xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 https://maven.apache.org/xsd/maven-4.0.0.xsd">
+  <modelVersion>4.0.0</modelVersion>
+  <groupId>example</groupId>
+  <artifactId>own-litmus-tests</artifactId>
+  <version>1</version>
+  <description>Runs litmus tests on an example design.</description>
+
+  <properties>
+    <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
+    <maven.compiler.release>17</maven.compiler.release>
+    <pagetwin.version>4.0.0</pagetwin.version>
+    <!-- The directory "repository" of the release archive. If you move this project, give its file: URL. -->
+    <pagetwin.repository>${project.baseUri}../../../repository</pagetwin.repository>
+  </properties>
+
+  <repositories>
+    <repository>
+      <id>pagetwin</id>
+      <url>${pagetwin.repository}</url>
+    </repository>
+  </repositories>
+
+  <dependencies>
+    <dependency>
+      <groupId>dev.pagetwin</groupId>
+      <artifactId>pagetwin-impl</artifactId>
+      <version>${pagetwin.version}</version>
+    </dependency>
+    <dependency>
+      <groupId>dev.pagetwin</groupId>
+      <artifactId>pagetwin-linux-jqwik</artifactId>
+      <version>${pagetwin.version}</version>
+      <scope>test</scope>
+    </dependency>
+  </dependencies>
+
+  <build>
+    <!-- The designs of the first program's example. In your project, remove this line. -->
+    <sourceDirectory>../../example/src/main/java</sourceDirectory>
+    <plugins>
+      <plugin>
+        <artifactId>maven-compiler-plugin</artifactId>
+        <version>3.16.0</version>
+      </plugin>
+      <plugin>
+        <artifactId>maven-resources-plugin</artifactId>
+        <version>3.5.0</version>
+      </plugin>
+      <plugin>
+        <artifactId>maven-surefire-plugin</artifactId>
+        <version>3.6.1</version>
+        <configuration>
+          <!-- A test ends before the optimising compiler has paid for itself. -->
+          <!-- Java 24 and later would warn that Kryo, which copies a design's state, uses Unsafe. -->
+          <argLine>-XX:TieredStopAtLevel=1 -Dsun.misc.unsafe.memory.access=allow</argLine>
+          <systemPropertyVariables>
+            <!-- Where jqwik keeps a failing chain, to try it first next time. -->
+            <jqwik.database>target/jqwik-database</jqwik.database>
+          </systemPropertyVariables>
+        </configuration>
+      </plugin>
+    </plugins>
+  </build>
+
+  <profiles>
+    <profile>
+      <!-- Only for a checkout of pagetwin, whose build writes the repository. -->
+      <id>checkout</id>
+      <activation>
+        <file>
+          <exists>${basedir}/../jqwik/pom.xml</exists>
+        </file>
+      </activation>
+      <properties>
+        <pagetwin.repository>${project.baseUri}../jqwik/target/repository</pagetwin.repository>
+      </properties>
+    </profile>
+  </profiles>
+</project>

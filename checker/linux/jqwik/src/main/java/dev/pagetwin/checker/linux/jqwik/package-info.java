@@ -1,0 +1,2 @@
+/** Runs litmus tests on a design from jqwik. */
+package dev.pagetwin.checker.linux.jqwik;
