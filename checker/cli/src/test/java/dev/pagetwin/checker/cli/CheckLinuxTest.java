@@ -408,10 +408,7 @@ class CheckLinuxTest {
     void aProgramThatEndsEarlyHasNoBehaviourChangeAndNoCost() {
         Output.write(
                 directory.resolve("series.mbox"),
-                patch(
-                        "mm: decline",
-                        "fork",
-                        seed("executor-error 22 kill on fork, madvise.pageout")));
+                patch("mm: decline", "fork", seed("executor-error 22 kill on fork, madvise.pageout")));
 
         assertThat(explore().words())
                 .endsWith("FAIL: found 1 new failure: EINVAL from the executor's kill")

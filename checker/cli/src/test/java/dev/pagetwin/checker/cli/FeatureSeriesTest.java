@@ -79,14 +79,16 @@ class FeatureSeriesTest {
                 new Failure(Failure.Kind.LOST_TAGS, "", 2, "none", "", null, 0));
         Output.write(directory.resolve("old/a.cex"), new KernelCex("0.0", FakeVm.PAGE_SIZE, "none", fixed).print());
         Output.write(directory.resolve("a.diff"), diff);
-        Stream<String> usual = Stream.of("--patch=a.diff",
+        Stream<String> usual = Stream.of(
+                "--patch=a.diff",
                 "--counterexamples=old",
                 "--out=new",
                 "--steps=" + steps,
                 "--threads=1",
                 "--baseline=intended",
                 "--verbose");
-        return linux.run(directory, "check", Stream.concat(usual, Stream.of(options)).toArray());
+        return linux.run(
+                directory, "check", Stream.concat(usual, Stream.of(options)).toArray());
     }
 
     /** With its other value, the sysctl leads to a return, and to this effect. */
@@ -103,14 +105,14 @@ class FeatureSeriesTest {
                 /* instruction %d */
                 return;
                 }
-                """.formatted(
-                MMAP, seed("file " + KNOB + " 0" + other + "runs " + COLD + other + effect), COLD);
-        return check("--- /dev/null\n+++ b/mm/knob.c\n@@ -0,0 +1,10 @@\n" + code.replaceAll("(?m)^", "+"), 2000, options);
+                """.formatted(MMAP, seed("file " + KNOB + " 0" + other + "runs " + COLD + other + effect), COLD);
+        return check(
+                "--- /dev/null\n+++ b/mm/knob.c\n@@ -0,0 +1,10 @@\n" + code.replaceAll("(?m)^", "+"), 2000, options);
     }
 
     @Test
     void aLineBehindANewKnobIsUncoveredAndTheReportSuggestsSet() {
-        CliRun result = checkSysctl( "warning eager_bug on mmap map=shared");
+        CliRun result = checkSysctl("warning eager_bug on mmap map=shared");
         assertThat(result.code()).as("%s", result).isEqualTo(ExitCode.INCONCLUSIVE);
         assertThat(result.words())
                 .contains("the new knob eager guards", "--set /proc/sys/.../eager=VALUE")
@@ -138,7 +140,7 @@ class FeatureSeriesTest {
 
     @Test
     void aBugBehindAKnobFailsAndReplaysWithSet() throws IOException {
-        CliRun result = checkSysctl( "warning eager_bug on mmap map=shared", "--set=" + KNOB + "=1");
+        CliRun result = checkSysctl("warning eager_bug on mmap map=shared", "--set=" + KNOB + "=1");
         assertThat(result.code()).as("%s", result).isEqualTo(ExitCode.FAIL);
         Path cex = Directories.files(directory.resolve("new")).stream()
                 .filter(file -> file.toString().endsWith(".cex"))

@@ -13,8 +13,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 /** Runs litmus tests and programs on kernels, whose guests stay booted between runs. */
 final class KernelTestRunner implements TestRunner {
     /** The options of {@code run} with these names. */
-    record Settings(
-            boolean exhaustive, @Nullable Integer threads, Path out) {}
+    record Settings(boolean exhaustive, @Nullable Integer threads, Path out) {}
 
     private final Command command;
     private final TargetOptions target;

@@ -89,10 +89,7 @@ public record SearchReport(
                 corpus.total().statistics());
     }
 
-    private Supplier<Record> json(
-            List<Transition> transitions,
-            long states,
-            @Nullable List<ReportedChange> changes) {
+    private Supplier<Record> json(List<Transition> transitions, long states, @Nullable List<ReportedChange> changes) {
         return () -> new Document(
                 rows.stream().map(StrategyJson::of).toList(),
                 states,

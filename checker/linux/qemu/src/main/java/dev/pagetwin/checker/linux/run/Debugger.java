@@ -69,10 +69,7 @@ final class Debugger {
 
     /** Says in the summary that a {@link #listing} must not be shown. */
     void noteWithheld() {
-        run.summary()
-                .line(
-                        Topic.SKIPPED,
-                        "the kernel log of a possible security bug");
+        run.summary().line(Topic.SKIPPED, "the kernel log of a possible security bug");
     }
 
     /** The calls of the last program with its log, or nothing if it has none. */
@@ -125,7 +122,8 @@ final class Debugger {
         }
         List<Path> files = gdb.files();
         if (files.isEmpty()) {
-            Predicate<String> isMm = MM.asMatchPredicate().and(NOISE.asMatchPredicate().negate());
+            Predicate<String> isMm =
+                    MM.asMatchPredicate().and(NOISE.asMatchPredicate().negate());
             files = tree.stacks().files(functions).values().stream()
                     .filter(file -> tree.changedFiles().contains(file) || isMm.test(file))
                     .filter(file -> file.endsWith(".c"))

@@ -144,9 +144,7 @@ record KernelPair(
 
     /** A result for each feature in which the two kernels differ. */
     List<TestResult> compareFeatures(Capabilities ofPatched) {
-        return ComparisonEvidence.ofFeatures(
-                        baseFeatures(ofPatched), ofPatched)
-                .stream()
+        return ComparisonEvidence.ofFeatures(baseFeatures(ofPatched), ofPatched).stream()
                 .filter(difference -> !(difference instanceof ComparisonEvidence.GainedFeature gained)
                         || works(gained.feature(), ofPatched))
                 .map(VerdictTable::judge)

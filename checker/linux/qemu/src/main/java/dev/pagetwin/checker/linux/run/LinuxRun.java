@@ -163,7 +163,10 @@ final class LinuxRun {
                 summary.line(Topic.SKIPPED, "the search, because of --fail-fast");
                 return;
             }
-            tests.before(run, pair.forUserTests(run), () -> pair.search(run, budgets.firstIndex(), SeriesResults.NONE, List.of()));
+            tests.before(
+                    run,
+                    pair.forUserTests(run),
+                    () -> pair.search(run, budgets.firstIndex(), SeriesResults.NONE, List.of()));
             if (kernels.provesLocking() && run.regressions().isEmpty()) {
                 new LockOrder(run).check(run.hits());
             }

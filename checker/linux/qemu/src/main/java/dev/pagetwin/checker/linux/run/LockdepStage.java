@@ -106,7 +106,8 @@ final class LockdepStage {
         if (session.context().stop().requested()) {
             return SeriesResults.NONE;
         }
-        Session further = session.further(NAME, budget).withKernels(pair.session().kernels());
+        Session further =
+                session.further(NAME, budget).withKernels(pair.session().kernels());
         SeriesResults found = pair.testAgain(
                 further,
                 earlier,

@@ -25,8 +25,8 @@ record SeriesResults(
         List<Program> samples,
         List<State> hits,
         BaseFailures ofBase) {
-    static final SeriesResults NONE = new SeriesResults(
-            List.of(), new BitSet(), new BitSet(), List.of(), List.of(), BaseFailures.NONE);
+    static final SeriesResults NONE =
+            new SeriesResults(List.of(), new BitSet(), new BitSet(), List.of(), List.of(), BaseFailures.NONE);
 
     SeriesResults plus(SeriesResults more) {
         return new SeriesResults(

@@ -28,8 +28,7 @@ record Session(
         Attribution attribution) {
     /** The session that the user has asked for. */
     static Session first(BuiltSeries kernels, RunContext context, KernelSummary summary) {
-        return new Session(
-                kernels, context, kernels.target().search(), summary, new Attribution(context));
+        return new Session(kernels, context, kernels.target().search(), summary, new Attribution(context));
     }
 
     /** The session of a further search, with its own summary and progress. {@code --resume} does not save it. */

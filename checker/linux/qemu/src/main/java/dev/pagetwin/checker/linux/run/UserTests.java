@@ -28,12 +28,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param compiled the programs, once they are ready to run
  */
 public record UserTests(
-        List<Litmus> litmus,
-        boolean exhaustive,
-        List<UserProgram> programs,
-        List<CompiledProgram> compiled) {
-    public static final UserTests NONE =
-            new UserTests(List.of(), /* exhaustive= */ false,   List.of(), List.of());
+        List<Litmus> litmus, boolean exhaustive, List<UserProgram> programs, List<CompiledProgram> compiled) {
+    public static final UserTests NONE = new UserTests(List.of(), /* exhaustive= */ false, List.of(), List.of());
 
     /** The message of a PASS of {@code run}. */
     static final String PASSED = "no new failure";
@@ -70,7 +66,7 @@ public record UserTests(
         if (exhaustive && litmus.stream().noneMatch(Litmus::sweepsDelay)) {
             throw new BadInput("--exhaustive: has no effect without a litmus test that has delay=*");
         }
-        return new UserTests(litmus, exhaustive,   programs, List.of());
+        return new UserTests(litmus, exhaustive, programs, List.of());
     }
 
     /** These tests with {@code --exhaustive} as given, even if it has no effect on them. */

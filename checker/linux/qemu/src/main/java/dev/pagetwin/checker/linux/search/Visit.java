@@ -169,8 +169,8 @@ public final class Visit {
         Code code = idle ? trace.code() : trace.code(callNumber(), callNumber());
         Reach reach = Reach.of(worker.kernels().patch(), code, trace.branches());
         int steps = (int) (trace.instructions() / SearchBudget.STEP_INSTRUCTIONS);
-        Transition transition = new Transition(
-                state, move, after.program(), reach, steps, Result.MISSED_PATCH, List.of(), List.of());
+        Transition transition =
+                new Transition(state, move, after.program(), reach, steps, Result.MISSED_PATCH, List.of(), List.of());
         return new MadeCall(transition, after, outcome, code);
     }
 

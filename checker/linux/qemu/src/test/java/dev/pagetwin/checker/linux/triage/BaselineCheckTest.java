@@ -12,12 +12,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 class BaselineCheckTest {
     @ParameterizedTest
-    @ValueSource(
-            strings = {
-                "lost tags with fork, prot=ro",
-                "WARNING: demo returned with locks held",
-                "wrong data"
-            })
+    @ValueSource(strings = {"lost tags with fork, prot=ro", "WARNING: demo returned with locks held", "wrong data"})
     void acceptsWhatARunRecords(String line) {
         BaselineCheck.check(line);
     }

@@ -347,13 +347,7 @@ public final class Trace {
             case WORK -> instructions += payload.getLong();
             case PAGE_STATES -> pageStates.merge(call, longs(payload), Trace::concat);
             case COST ->
-                costs.put(
-                        call,
-                        new Cost(
-                                payload.getLong(),
-                                payload.getLong(),
-                                payload.getLong(),
-                                payload.getLong()));
+                costs.put(call, new Cost(payload.getLong(), payload.getLong(), payload.getLong(), payload.getLong()));
             case TEXT ->
                 texts.computeIfAbsent(call, unused -> new StringBuilder())
                         .append(new String(payload.array(), StandardCharsets.ISO_8859_1));

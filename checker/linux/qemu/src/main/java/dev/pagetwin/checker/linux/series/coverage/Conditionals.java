@@ -75,10 +75,7 @@ record Conditionals(List<Arm> arms) {
 
     /** Why the place just before this line was left out: the outermost arm decides. */
     Probe absence(int line) {
-        return excluding(line)
-                .map(arm ->
-                        Probe.absent(arm.absence))
-                .orElse(Probe.NO_CODE);
+        return excluding(line).map(arm -> Probe.absent(arm.absence)).orElse(Probe.NO_CODE);
     }
 
     private Optional<Arm> excluding(int line) {

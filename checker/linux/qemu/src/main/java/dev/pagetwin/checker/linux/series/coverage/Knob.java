@@ -11,13 +11,7 @@ import java.util.Set;
  * @param writers the functions that run when it is set
  */
 public record Knob(
-        Kind kind,
-        String name,
-        String path,
-        int line,
-        boolean writable,
-        Set<String> state,
-        Set<String> writers) {
+        Kind kind, String name, String path, int line, boolean writable, Set<String> state, Set<String> writers) {
     /** How a knob is declared. */
     public enum Kind {
         SYSFS("sysfs file"),

@@ -120,7 +120,9 @@ final class SourceHunks {
             List<Unit> units = after.on(line, line).mapToObj(after.units()::get).toList();
             Probe probe = built ? probes.line(after, line) : Probe.FILE;
             boolean inDefinition = units.size() == 1 && units.get(0).is(Unit.Kind.DEFINITION);
-            if (inDefinition && !definitions.add(new Definition(units.get(0).first(), probe.missing().kind()))) {
+            if (inDefinition
+                    && !definitions.add(
+                            new Definition(units.get(0).first(), probe.missing().kind()))) {
                 continue;
             }
             if (probe.equals(Probe.NO_CODE) || probe.equals(Probe.OPTIMISED) && isFoldedLabel(units, line)) {

@@ -44,10 +44,7 @@ public record Comparison(List<Change> changes, int timed, List<JobResult.Failed>
             List<Transition> transitions = corpus.transitions();
             ChangeGrouping grouping = new ChangeGrouping(comparer, transitions);
             List<Change> changes = grouping.group();
-            return new Comparison(
-                    changes,
-                    grouping.noisyTransitions(),
-                    comparer.failures());
+            return new Comparison(changes, grouping.noisyTransitions(), comparer.failures());
         }
     }
 

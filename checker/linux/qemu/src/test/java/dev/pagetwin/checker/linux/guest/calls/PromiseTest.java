@@ -54,7 +54,7 @@ public class PromiseTest {
             assertThat(owner.getDeclaredField(rule[1]).getType().getSimpleName())
                     .isEqualTo("Rule");
         }
-        assertThat(Files.readAllLines(Path.of("../bench/kernel/cases.toml"))).contains("[" + promise.bug() + "]");
+        assertThat(Files.readAllLines(Path.of("../bench/cases.toml"))).contains("[" + promise.bug() + "]");
         promise.programs().forEach(program -> assertThat(program.defined()).isEqualTo(program));
     }
 

@@ -147,17 +147,12 @@ public final class FakeVm implements Vm {
             events.merge("pgfault", calls.get(index).type().access() ? 1 : 0, Integer::sum);
             if (calls.get(index).is(Arg.VIEW, "file")) {
                 answer.messages.add(new Message(
-                        Protocol.Message.TEXT,
-                        index,
-                        "\ffile\nst_blocks 0".getBytes(StandardCharsets.US_ASCII)));
+                        Protocol.Message.TEXT, index, "\ffile\nst_blocks 0".getBytes(StandardCharsets.US_ASCII)));
             } else if (calls.get(index).type() == CallType.OBSERVE) {
                 observe(answer, program, index, pages, events);
             }
             answer.send(
-                    Protocol.Message.COST,
-                    index,
-                    instructions, 0, seen.pages().size(),
-                    0);
+                    Protocol.Message.COST, index, instructions, 0, seen.pages().size(), 0);
             complete(answer, calls, index, seen, profile);
         }
         if (pause != Protocol.NO_CALL) {

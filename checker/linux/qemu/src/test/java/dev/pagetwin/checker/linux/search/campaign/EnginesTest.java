@@ -32,7 +32,6 @@ import dev.pagetwin.checker.linux.search.state.Dice;
 import dev.pagetwin.checker.linux.search.state.Move;
 import dev.pagetwin.checker.linux.search.state.State;
 import dev.pagetwin.checker.linux.search.strategy.SavedPrograms;
-import dev.pagetwin.checker.linux.triage.compare.RaceComparisonTest;
 import dev.pagetwin.checker.litmus.syscall.CallType;
 import dev.pagetwin.checker.model.cex.CexException;
 import dev.pagetwin.checker.model.cex.Counterexamples;
@@ -160,7 +159,6 @@ class EnginesTest {
                 .until(unused -> false)
                 .replaying(FakeSearch.input("one", "setup; mmap; store data=1; madvise.cold; read"))
                 .make(Checks.COMPARE, "default; madvise.cold", "default; mlock", "default; migrate")
-                .run(RaceComparisonTest.job("madvise.free", KERNELS))
                 .check(steps, Strategy.values());
     }
 

@@ -119,7 +119,10 @@ class CoverageGateTest {
         assertThat(result.text()).isEqualTo("INCONCLUSIVE: only 1 of 4 changed lines ran, less than 75%");
         assertThat(result.detail())
                 .contains(
-                        "mm/a.c:8-10 in entry()", "last condition that ran: mm/a.c:7: if (x > 7)\n", "--set PATH=VALUE", "--fail-under 0");
+                        "mm/a.c:8-10 in entry()",
+                        "last condition that ran: mm/a.c:7: if (x > 7)\n",
+                        "--set PATH=VALUE",
+                        "--fail-under 0");
         assertThat(GATE.wantsMoreSearch(report)).isTrue();
         assertThat(Stream.of(0, 25, 26)
                         .map(percent -> judge(new CoverageGate(percent), report).verdict()))

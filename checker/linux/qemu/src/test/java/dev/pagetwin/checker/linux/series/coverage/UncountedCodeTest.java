@@ -94,7 +94,8 @@ class UncountedCodeTest {
             OPTION | INCONCLUSIVE | #ifndef CONFIG_OFF~#else~%s~#endif
             IFDEF | INCONCLUSIVE | #if 0~%s~#endif
             """)
-    void codeThatIsNotCompiledIsUncoveredUnlessItIsAnInactiveElse(Reason.Kind kind, Verdict verdict, String code) throws IOException {
+    void codeThatIsNotCompiledIsUncoveredUnlessItIsAnInactiveElse(Reason.Kind kind, Verdict verdict, String code)
+            throws IOException {
         CoverageReport report = measure(SOURCE.formatted("", code.formatted("changed(); // +")));
 
         assertThat(report.lines().get(2).reason().kind()).isEqualTo(kind);

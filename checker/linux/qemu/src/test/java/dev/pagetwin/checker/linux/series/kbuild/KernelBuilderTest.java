@@ -79,6 +79,7 @@ class KernelBuilderTest {
     private void createTree(String name) throws IOException {
         tree = directory.resolve(name);
         write("Makefile", MAKEFILE);
+        write("mm/Kconfig", "config NEEDED\n\tbool \"needed\"\n");
         for (String line : Resource.text(Make.class, "common-headers.h")
                 .lines()
                 .filter(text -> text.startsWith("#include"))
@@ -209,7 +210,8 @@ class KernelBuilderTest {
                 "mm/Kconfig.new",
                 "config NEW\n\tbool \"new\"\n\tdepends on SWAP && NEEDED\n\thelp\n\t  config PROSE\n\t  bool\nconfig UNKNOWN\n\tbool\n\tdepends on USELESS\n");
         assertEquals(
-                List.of("new options that stayed off: CONFIG_NEW, CONFIG_UNKNOWN"), build(series).notes());
+                List.of("new options that stayed off: CONFIG_NEW, CONFIG_UNKNOWN"),
+                build(series).notes());
         config("CONFIG_NEEDED=y\n");
         assertEquals(
                 List.of("new options switched on: CONFIG_NEW", "new options that stayed off: CONFIG_UNKNOWN"),

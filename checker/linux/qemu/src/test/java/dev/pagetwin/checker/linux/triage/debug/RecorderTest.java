@@ -36,7 +36,8 @@ class RecorderTest {
             Trace hooked = runner.vm()
                     .run(
                             race,
-                            new Hooks(recorder.points(Map.of("prb_reserve", Hooks.Kind.RESERVE, "prb_final_commit", Hooks.Kind.COMMIT))));
+                            new Hooks(recorder.points(
+                                    Map.of("prb_reserve", Hooks.Kind.RESERVE, "prb_final_commit", Hooks.Kind.COMMIT))));
             Trace plain = runner.run(race).trace();
             assertThat(plain.entries()).isEmpty();
             assertThat(plain.completion(4).start())
