@@ -75,6 +75,12 @@
       <artifactId>selenium</artifactId>
       <scope>test</scope>
     </dependency>
+    <dependency>
+      <groupId>dev.pagetwin</groupId>
+      <artifactId>pagetwin-spec</artifactId>
+      <type>test-jar</type>
+      <scope>test</scope>
+    </dependency>
   </dependencies>
 
   <build>

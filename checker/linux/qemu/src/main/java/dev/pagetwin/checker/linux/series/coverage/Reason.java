@@ -22,7 +22,7 @@ public record Reason(Kind kind, List<String> names) {
         OPTION(Status.NOT_BUILT, "needs "),
         OPTIMISED(Status.NOT_BUILT, "optimised away or merged"),
         AMBIGUOUS(Status.NOT_BUILT, "cannot evaluate its #if"),
-        ELSE(Status.EXEMPT, "inactive #else"),
+        ELSE(Status.NOT_BUILT, "inactive #else"),
         ARCHITECTURE(Status.EXEMPT, "other architecture"),
         NO_CALLER(Status.EXEMPT, "nothing in this kernel calls "),
         UNUSED_INTERFACE(Status.EXEMPT, "the guest never uses ");

@@ -206,7 +206,7 @@ class CoverageGateTest {
     }
 
     @Test
-    void ofANewFileAStubAndAnotherArchitectureOnlyTheUnusedFunctionIsUntested() throws IOException {
+    void anUnusedFunctionAndItsStubAreUncoveredButAnotherArchitectureIsNotCounted() throws IOException {
         CoverageReport report = measure(kernel(Map.of(
                 "mm/a.c", """
                 void used(void) // {+
@@ -232,11 +232,12 @@ class CoverageGateTest {
                 """,
                 "arch/x86/mm/b.c", "void other(void) // {+\n{\n\tout(8);\n}\n")));
         assertThat(report.summary())
-                .isEqualTo("7 of 9 changed lines ran, in 1 of 2 functions; 4 more cannot run in this guest");
+                .isEqualTo("7 of 11 changed lines ran, in 1 of 2 functions; 2 more cannot run in this guest");
         assertThat(judge(GATE, report).text()).isEqualTo("INCONCLUSIVE: the changed function unused() never ran");
         assertThat(report.gaps()).extracting(Gap::text).containsExactly("mm/a.c:12,14, all of unused()");
         assertThat(report.places(Status.EXEMPT))
-                .containsExactly("other architecture: arch/x86/mm/b.c:1,3", "inactive #else: mm/a.c:17,19");
+                .containsExactly("other architecture: arch/x86/mm/b.c:1,3");
+        assertThat(report.places(Status.NOT_BUILT)).containsExactly("inactive #else: mm/a.c:17,19");
         assertThat(report.lcov()).contains("DA:14,0").doesNotContain("x86", "DA:19");
         assertThat(judge(new CoverageGate(0), report).verdict()).isEqualTo(Verdict.PASS);
     }

@@ -88,19 +88,18 @@ class UncountedCodeTest {
 
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
-            OPTION | INCONCLUSIVE | #ifdef CONFIG_HAVE_PUD~%s~#endif
-            OPTIMISED | INCONCLUSIVE | if (IS_ENABLED(CONFIG_HAVE_PUD))~%s
-            ELSE | PASS | #ifndef CONFIG_A~%s~#endif
-            OPTION | INCONCLUSIVE | #ifndef CONFIG_OFF~#else~%s~#endif
-            IFDEF | INCONCLUSIVE | #if 0~%s~#endif
+            OPTION | #ifdef CONFIG_HAVE_PUD~%s~#endif
+            OPTIMISED | if (IS_ENABLED(CONFIG_HAVE_PUD))~%s
+            ELSE | #ifndef CONFIG_A~%s~#endif
+            OPTION | #ifndef CONFIG_OFF~#else~%s~#endif
+            IFDEF | #if 0~%s~#endif
             """)
-    void codeThatIsNotCompiledIsUncoveredUnlessItIsAnInactiveElse(Reason.Kind kind, Verdict verdict, String code)
+    void codeThatIsNotCompiledIsUncovered(Reason.Kind kind, String code)
             throws IOException {
         CoverageReport report = measure(SOURCE.formatted("", code.formatted("changed(); // +")));
 
         assertThat(report.lines().get(2).reason().kind()).isEqualTo(kind);
-        assertThat(CoverageGateTest.judge(GATE, report).verdict()).isEqualTo(verdict);
-        assertThat(CoverageGateTest.judge(GATE, report).detail().contains("--config"))
-                .isEqualTo(verdict == Verdict.INCONCLUSIVE);
+        assertThat(CoverageGateTest.judge(GATE, report).verdict()).isEqualTo(Verdict.INCONCLUSIVE);
+        assertThat(CoverageGateTest.judge(GATE, report).detail()).contains("--config");
     }
 }
