@@ -72,6 +72,7 @@
                 </macrodef>
                 <delete dir="${group}"/>
                 <publish id="pagetwin-linux" from=".."/>
+                <publish id="pagetwin-linux-common" from="../common"/>
                 <publish id="pagetwin-litmus" from="../litmus"/>
                 <publish id="pagetwin-linux-jqwik" from="."/>
                 <checksum algorithm="SHA-1" fileext=".sha1">

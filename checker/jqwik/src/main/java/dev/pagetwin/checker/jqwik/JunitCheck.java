@@ -29,6 +29,7 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.apiguardian.api.API;
 import org.opentest4j.TestAbortedException;
 
 /** Runs one of the library's checks as a JUnit test. The verdict is the command line's, and begins the message. */

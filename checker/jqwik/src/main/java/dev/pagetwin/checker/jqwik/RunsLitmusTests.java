@@ -1,6 +1,7 @@
 package dev.pagetwin.checker.jqwik;
 
 import java.nio.file.Path;
+import org.apiguardian.api.API;
 
 
 /**

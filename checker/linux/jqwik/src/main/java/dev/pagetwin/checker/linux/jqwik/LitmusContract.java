@@ -14,6 +14,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import net.jqwik.api.Example;
+import org.apiguardian.api.API;
 import org.opentest4j.TestAbortedException;
 
 /**
