@@ -69,7 +69,9 @@ public final class StepShow {
 
     /** Whether the output depends on a design. If not, the command should reject the options that select one. */
     public boolean usesDesign(CexFiles.Input input) {
-        return StepFileRunner.accepts(input) || writesFiles() || !(json || command.root().quiet());
+        return StepFileRunner.accepts(input)
+                || writesFiles()
+                || !(json || command.root().quiet());
     }
 
     /**
@@ -135,7 +137,10 @@ public final class StepShow {
         }
         RecordedRun recording = RecordedRun.of(bounds, design, compare, run.ops());
         List<Counterexample.Step> steps = Counterexample.steps(run);
-        write(html, () -> CexPage.ofPassing(title, "by-hand", steps, recording, design).html());
+        write(
+                html,
+                () -> CexPage.ofPassing(title, "by-hand", steps, recording, design)
+                        .html());
         write(itf, () -> Json.text(Itf.of(source, title, steps, recording)) + "\n");
     }
 

@@ -15,6 +15,7 @@ import dev.pagetwin.checker.common.result.Verdict;
 import dev.pagetwin.checker.common.stop.Stop;
 import dev.pagetwin.checker.jqwik.Jqwik;
 import dev.pagetwin.checker.jqwik.LockstepContract;
+import dev.pagetwin.checker.linux.cli.serve.WholeCalls;
 import dev.pagetwin.checker.litmus.Litmus;
 import dev.pagetwin.checker.model.bug.SeededBug;
 import dev.pagetwin.checker.model.bug.SeededBugs;
@@ -171,7 +172,7 @@ class OneVerdictTest {
                 new LitmusDesigns(List.of(judged), context(Progress.NONE, Stop.NEVER))
                         .run(List.of(test))
                         .verdict());
-        verdicts.put("live page", failsIf(LivePage.showsFailure(file, design, Compare.REFINEMENT)));
+        verdicts.put("live page", failsIf(LivePage.showsFailure(WholeCalls.opening(file, design, Compare.REFINEMENT))));
         verdicts.put("LockstepContract", ofJunit(contract(name)::litmusTestsPass));
         assertAll(verdicts, expected);
     }

@@ -73,8 +73,8 @@ final class ChosenRun {
         Rejection reason = op.guard(run.machine());
         if (reason != null) {
             String advice = Refusals.advice(op, run.machine());
-            throw new BadInput(
-                    OpText.of(op) + " is not possible: " + reason.description() + (advice == null ? "" : "; " + advice));
+            throw new BadInput(OpText.of(op) + " is not possible: " + reason.description()
+                    + (advice == null ? "" : "; " + advice));
         }
         if (op instanceof Raced raced && !raced.race().isPossible(run.machine())) {
             throw refusal("this race cannot happen; it needs a PTE of a running process");

@@ -35,8 +35,8 @@ record NearestFailure(@Nullable ChosenRun failed, String message) {
             ChosenRun run, Surroundings near, long mostEntries, Consumer<String> progress, Stop stop) {
         run.requireNoFailure();
         Moves moves = run.opening().moves();
-        Search search =
-                new Search(moves, near, mostEntries / ModelSize.entries(run.opening().bounds()), progress, stop);
+        Search search = new Search(
+                moves, near, mostEntries / ModelSize.entries(run.opening().bounds()), progress, stop);
         ChosenRun failed = search.from(run);
         if (failed == null) {
             return new NearestFailure(
@@ -135,7 +135,8 @@ record NearestFailure(@Nullable ChosenRun failed, String message) {
 
         private void failWith(ChosenRun run) {
             ChosenRun shortest = failed;
-            if (run.hasFailed() && (shortest == null || run.ops().size() < shortest.ops().size())) {
+            if (run.hasFailed()
+                    && (shortest == null || run.ops().size() < shortest.ops().size())) {
                 failed = run;
             }
         }

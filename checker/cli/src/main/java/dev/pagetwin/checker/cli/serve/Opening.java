@@ -35,7 +35,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param steps the steps of the first page
  * @param moves what the page takes besides steps, and what its search tries
  */
-public record Opening(Design design, @Nullable String bug, Compare compare, Bounds bounds, List<Op> steps, Moves moves) {
+public record Opening(
+        Design design, @Nullable String bug, Compare compare, Bounds bounds, List<Op> steps, Moves moves) {
     private static final int MOST_STEPS = 1_000;
 
     /** A page has the state after each step. This limits their PTEs, frames and slots together. */
@@ -64,7 +65,8 @@ public record Opening(Design design, @Nullable String bug, Compare compare, Boun
         CexFiles.Input input = CexFiles.input(file);
         requireModelSteps(input);
         if (StepFileRunner.accepts(input)) {
-            LiveRun run = TakenSteps.of(input.name(), input.bytes(), design, compare).run();
+            LiveRun run =
+                    TakenSteps.of(input.name(), input.bytes(), design, compare).run();
             return ofRun(new SizedRun(run.machine().bounds(), List.copyOf(run.ops())), design, compare);
         }
         return ofCounterexample(input, selected, compare).checked().withRoom();
@@ -72,7 +74,9 @@ public record Opening(Design design, @Nullable String bug, Compare compare, Boun
 
     /** Opens steps that the caller has chosen. Throws as {@link #of} does. */
     public static Opening ofRun(SizedRun run, Design design, Compare compare) {
-        return new Opening(design, null, compare, run.bounds(), run.ops()).checked().withRoom();
+        return new Opening(design, null, compare, run.bounds(), run.ops())
+                .checked()
+                .withRoom();
     }
 
     /** The same first page, with the caller's moves. */

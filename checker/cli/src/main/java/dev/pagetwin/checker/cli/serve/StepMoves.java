@@ -7,6 +7,8 @@ import dev.pagetwin.checker.model.twin.cleanup.KernelGoals;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.id.FolioLock;
 import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.op.swap.SwapIn;
+import dev.pagetwin.spec.op.swap.SwapInFree;
 import dev.pagetwin.spec.state.MmId;
 import dev.pagetwin.spec.state.Pfn;
 import java.util.ArrayList;
@@ -35,14 +37,27 @@ final class StepMoves implements Moves {
             // Finish alone would put an isolated folio back.
             KernelGoals goals = new KernelGoals(run.machine().bounds(), run::allows);
             for (Pfn head : run.machine().folios().keys()) {
-                FolioLock lock = run.machine().free(head) ? null : run.machine().folio(head).lock();
+                FolioLock lock = run.machine().free(head)
+                        ? null
+                        : run.machine().folio(head).lock();
                 if (lock == FolioLock.RECLAIM || lock == FolioLock.PAGEOUT) {
                     run.reach(goals.swapOut(head));
                 } else if (lock == FolioLock.MIGRATION) {
                     run.reach(goals.migrate(head));
                 }
             }
+            run.reach(machine -> finishingStep(goals, machine));
             Finish.in(run, step -> true);
+        }
+
+        /** Like Linux, a swap-in frees its slot before it sets the PTE. A race can then come in between. */
+        private static @Nullable Op finishingStep(KernelGoals goals, Machine machine) {
+            Op next = goals.finish().next(machine);
+            if (next instanceof SwapIn.Map map) {
+                Op freeSlot = new SwapInFree.Slot(map.mm());
+                return freeSlot.guard(machine) == null ? freeSlot : next;
+            }
+            return next;
         }
     }
 

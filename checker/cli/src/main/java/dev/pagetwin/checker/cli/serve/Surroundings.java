@@ -181,7 +181,8 @@ public record Surroundings(Machine machine, MmId mm, Va va) {
         Map<String, List<@Nullable Object>> values = new HashMap<>();
         for (OpKind kind : Ops.KINDS) {
             StepCandidates candidates = StepCandidates.of(
-                    kind, arg -> values.computeIfAbsent(arg.name() + arg.type() + arg.nullable(), key -> valuesOf(arg)));
+                    kind,
+                    arg -> values.computeIfAbsent(arg.name() + arg.type() + arg.nullable(), key -> valuesOf(arg)));
             steps.addAll(candidates.possibleOrNearest(machine));
         }
         return steps;

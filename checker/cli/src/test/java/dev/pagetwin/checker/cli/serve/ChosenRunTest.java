@@ -51,20 +51,23 @@ class ChosenRunTest {
 
     @Test
     void everyOfferCanBeTakenAndEveryRefusalIsRefused() {
-        String[] start = {"mmap mte=yes", "stg tag=7", "madvise.pageout", "fork child=B", "munmap.begin mm=B"};
-        NextSteps next = NextSteps.of(Surroundings.of(open(null, start), ""));
+        String[] start = {
+            "mmap mte=yes", "fault", "reclaim.add-to-swap", "reclaim.unmap", "finish", "fork", "finish", "munmap mm=B"
+        };
+        ChosenRun run = open(null, start);
+        NextSteps next = NextSteps.of(run, Surroundings.of(run, ""));
         assertThat(next.groups())
                 .extracting(NextSteps.Group::actor)
                 .contains("swapoff and the swap cache", "Process A", "Process B");
         for (NextSteps.Group group : next.groups()) {
-            Stream.concat(group.calls().stream(), group.steps().stream())
-                    .forEach(offer -> open(null, start).choose(offer.line(), ""));
+            assertThat(group.calls()).isEmpty();
+            group.steps().forEach(offer -> open(null, start).choose(offer.line(), ""));
         }
         assertThat(next.refusals())
                 .isNotEmpty()
                 .allSatisfy(refusal -> assertThatThrownBy(
                                 () -> open(null, start).choose(refusal.split(" is not")[0], ""))
-                        .hasMessageEndingWith(refusal.split(" is not possible")[1]));
+                        .hasMessageContaining(refusal.split(" is not possible")[1]));
     }
 
     @Test
@@ -82,14 +85,21 @@ class ChosenRunTest {
         unuze                | step 1: found 'unuze', expected an operation: unuse?
         fault va=v99         | step 1: found 'v99', expected v0 to v11
         fault                | is not possible: a page of the range has no VMA
-        mmap va=11 len=2     | is not possible: the machine has 12 virtual pages
-        mmap size=1          | mmap: found size=1, expected one of
-        mmap fail-nth=1      | needs single steps
+        finish               | nothing is in progress
+        fork.begin           | write 'fork' for fork.begin
         exit mm=B            | the address space does not exist
-        hibernate            | the model lacks hibernate
+        hibernate            | a whole call belongs in a litmus test
         """)
     void aBadLineGetsItsReason(String line, String reason) {
         assertThatThrownBy(() -> open(null, line)).isInstanceOf(BadInput.class).hasMessageContaining(reason);
+    }
+
+    @Test
+    void aRefusalSaysWhatToAdd() {
+        assertThatThrownBy(() -> open(null, "mmap mte=yes", "stg tag=7"))
+                .hasMessageEndingWith("add 'fault' before this step");
+        assertThatThrownBy(() -> open(null, "mmap", "fault", "fork", "munmap"))
+                .hasMessageEndingWith("in progress: A forking; add 'finish' before this step");
     }
 
     @Test
@@ -99,8 +109,8 @@ class ChosenRunTest {
     }
 
     @Test
-    void opensALitmusTestAndItsOwnDownload(@TempDir Path directory) throws IOException {
-        ChosenRun run = open(EXAMPLES.resolve("swap.litmus"), "fork.begin");
+    void opensAStepFileAndItsOwnDownload(@TempDir Path directory) throws IOException {
+        ChosenRun run = open(EXAMPLES.resolve("swapoff.steps"), "fork");
         assertThat(run.ops()).hasAtLeastOneElementOfType(Reclaim.Writeback.class);
 
         Path file = Files.writeString(directory.resolve("a.steps"), run.stepFile());
@@ -142,9 +152,10 @@ class ChosenRunTest {
 
     @Test
     void aLineActsOnTheChosenPage() {
-        ChosenRun run = open(null, "mmap va=1 mte=yes", "fork");
+        ChosenRun run = open(null, "fork", "mmap mm=B va=1 mte=yes");
+        run.choose("fault", "B v1");
         run.choose("stg tag=a", "B v1");
-        run.choose("munmap.begin", "B v1");
+        run.choose("munmap", "B v1");
         assertThat(run.ops()).map(OpText::of).endsWith("stg mm=B va=v1 granule=0 tag=a", "munmap mm=B va=v1 len=1");
     }
 
@@ -158,13 +169,12 @@ class ChosenRunTest {
 
     @Test
     @Tag("slow")
-    void theSearchLetsOneCallInterruptAnother() {
-        ChosenRun run = before("restore-deferred-to-set-pte", 12);
-        List.of("mmap mte=yes", "stg tag=1", "madvise.pageout").forEach(line -> run.choose(line, ""));
+    void theSearchLetsAStepInterruptACall() {
+        ChosenRun run = before("restore-deferred-to-set-pte", 5);
         List<String> progress = new ArrayList<>();
         NearestFailure nearest = NearestFailure.search(
                 run, Surroundings.of(run, ""), NearestFailure.MOST_ENTRIES, progress::add, Stop.NEVER);
         assertThat(nearest.failed()).isNotNull();
-        assertThat(progress).last().asString().contains("No failure within 2 calls:");
+        assertThat(progress).last().asString().contains("No failure within 2 steps:");
     }
 }

@@ -77,6 +77,7 @@ class ServeInBrowserTest {
         open(Path.of("unuse-forgets-restore"));
         press("ArrowUp", "ArrowLeft");
         enter("fork");
+        enter("fork.copy-pte");
         assertThat(browser.text("h1")).startsWith("No failure in 10 steps");
         assertThat(browser.text("#state")).contains("B v0", "-> swap s0");
         assertThat(browser.accessibilityViolations()).isEmpty();
@@ -102,12 +103,13 @@ class ServeInBrowserTest {
         assertThat(browser.errors()).isEmpty();
         assertThat(browser.requests()).allMatch(request -> request.startsWith(server.address()));
 
-        browser.eval("history.go(-2)");
+        browser.eval("history.go(-3)");
         awaitText("#h-next", "after step 8?");
         assertThat(browser.text("#step-10")).contains("unuse", "fails");
 
         browser.click("#line");
         enter("munmap");
+        enter("zap");
         assertThat(browser.text("#state table")).contains("s0 tag buffer", "present, tags 1", "none");
         browser.click("#resume");
         awaitText("#error", " is not possible");
@@ -118,10 +120,16 @@ class ServeInBrowserTest {
         open(null);
         browser.type("mmap");
         press("ArrowDown", "Enter");
+        enter("fault");
         enter("stg tag=7");
         browser.open(browser.eval("location.href").getAsString());
         awaitIdle();
         assertThat(browser.text("#step-3")).contains("tag=7");
+
+        enter("fork");
+        browser.click("#next [data-line=finish]");
+        awaitText("#h-next", "after step 5?");
+        assertThat(browser.text("#next")).doesNotContain("In progress");
 
         enter("unuse");
         assertThat(browser.text("#error")).startsWith("unuse mm=A va=v0 is not possible: ");

@@ -51,6 +51,12 @@ final class ReplayCommand extends TargetCommand {
     @Option(names = "--verbose", description = "With --source, list the result of every file.")
     private boolean verbose;
 
+    @Option(
+            names = "--out",
+            paramLabel = "DIR",
+            description = "With --source: directory for the counterexample of a step file that fails. Default: the current one.")
+    private @Nullable Path out;
+
     private boolean hasOneFile;
 
     @Mixin
@@ -74,13 +80,14 @@ final class ReplayCommand extends TargetCommand {
         hasOneFile = inputs.size() == 1;
         if (target.wholeKernel()) {
             reject("on a kernel, where every file is listed", "--verbose");
+            reject("without --source", "--out");
             rejectStepFiles(inputs);
         }
         if (hasOneFile && (target.wholeKernel() || !StepFileRunner.accepts(inputs.get(0)))) {
             target.checkInput(inputs.get(0));
         }
         DebugRequest debug = debugRequest(inputs.size());
-        return reports.run(this, Budget.DEFAULT, 0, null, null, context -> {
+        return reports.run(this, Budget.DEFAULT, 0, null, out, context -> {
             if (target.wholeKernel()) {
                 return target.openKernel(this, context, KernelSearchChoice.NONE).replay(inputs, debug, context);
             }

@@ -21,7 +21,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 class CleanupTest {
     private static final String SHMEM_IN_SWAP =
-            "profile device=sync; shmem.mmap mte=yes; shmem.add; shmem.fault; stg tag=7; munmap; pageout.isolate; pageout.writepage";
+            "profile device=sync; shmem.mmap mte=yes; shmem.add; shmem.fault; stg tag=7; munmap; finish; pageout.isolate; pageout.writepage";
 
     private static LiveRun after(String steps) throws CexException {
         return CompiledDesigns.take(Designs.reference(), Compare.STATE, steps);
@@ -60,7 +60,7 @@ class CleanupTest {
 
     @Test
     void opensAPageWithProtNone() throws CexException {
-        assertThat(cleanupOf("mmap mte=yes; fault; mprotect prot=none mte=yes"))
+        assertThat(cleanupOf("mmap mte=yes; fault; mprotect prot=none mte=yes; finish"))
                 .startsWith("mprotect", "mprotect.change-pte");
     }
 
@@ -74,7 +74,7 @@ class CleanupTest {
     @Test
     void readsAResidentPageBeforeItTakesItsFrame() throws CexException {
         assertThat(cleanupOf("bounds pages=1 vas=2; " + CompiledDesigns.SWAP_OUT
-                        + "; mmap va=1; fault va=1; mprotect va=1 prot=none"))
+                        + "; mmap va=1; fault va=1; mprotect va=1 prot=none; finish"))
                 .containsSubsequence("mprotect.change-pte", "zap", "swap-in.map");
     }
 
