@@ -41,7 +41,8 @@ public record Catalog(List<String> lines, List<? extends Object> json) {
             Monitors.DECLARED.forEach(monitor ->
                     properties.add(new Property(monitor.name(), "monitor", monitor.sentence(), monitor.onKernels())));
             for (Liveness progress : Liveness.values()) {
-                properties.add(new Property(progress.property(), "progress", progress.sentence(), progress.onKernels()));
+                properties.add(
+                        new Property(progress.property(), "progress", progress.sentence(), progress.onKernels()));
             }
             return properties;
         }

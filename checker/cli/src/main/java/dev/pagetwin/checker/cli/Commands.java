@@ -41,7 +41,8 @@ public final class Commands {
     }
 
     /** Adds the command that the first word names, or else all commands. Returns whether one was enough. */
-    private static boolean addCommands(CommandLine parent, List<Class<? extends Command>> commands, List<String> words) {
+    private static boolean addCommands(
+            CommandLine parent, List<Class<? extends Command>> commands, List<String> words) {
         List<Class<? extends Command>> requested = commands.stream()
                 .filter(command -> command != HelpCommand.class && command != CompletionCommand.class)
                 .filter(command -> words.indexOf(name(command)) == 0)

@@ -120,7 +120,8 @@ final class ExploreCommand extends Command {
     private RunResult explore(@Nullable SeededBug wanted, RunContext context) {
         Design chosen = designs.design();
         Compare compare = comparison.of(chosen);
-        ExhaustiveCheck check = search.check(wanted == null ? chosen : wanted.design(), compare, wanted, specOnly, depth);
+        ExhaustiveCheck check =
+                search.check(wanted == null ? chosen : wanted.design(), compare, wanted, specOnly, depth);
         try (@Nullable SearchCluster cluster = engine.connect(checkpoint)) {
             return check.run(
                     new Explorer(Options.defaults().withWorkers(threads)),

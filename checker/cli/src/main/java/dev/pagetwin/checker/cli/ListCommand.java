@@ -37,8 +37,7 @@ final class ListCommand extends Command {
             index = "1",
             arity = "0..1",
             paramLabel = "WORD",
-            description =
-                    "For ops: only those with this in their name. For features and presets: one to show in full.")
+            description = "For ops: only those with this in their name. For features and presets: one to show in full.")
     private String word = "";
 
     @Option(
@@ -83,7 +82,8 @@ final class ListCommand extends Command {
     static final class Lists implements Iterable<String> {
         @Override
         public Iterator<String> iterator() {
-            return List.of("designs", "features", "presets", "bugs", "ops", "invariants").iterator();
+            return List.of("designs", "features", "presets", "bugs", "ops", "invariants")
+                    .iterator();
         }
     }
 }

@@ -54,7 +54,8 @@ public final class Main {
         CommandLine line =
                 configured(Commands.parser(root, args), root).setOut(out).setErr(err);
         try {
-            String moved = OldSpellings.error(List.of(args), line.getSubcommands().keySet());
+            String moved =
+                    OldSpellings.error(List.of(args), line.getSubcommands().keySet());
             if (moved != null) {
                 err.println("pagetwin: " + Output.oneLine(moved));
                 return ExitCode.BAD_INPUT;

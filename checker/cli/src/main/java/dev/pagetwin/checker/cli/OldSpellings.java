@@ -69,8 +69,10 @@ final class OldSpellings {
         if (current.equals(args)) {
             return null;
         }
-        String removed = args.contains("--trace") ? "--trace was removed in version 4.0" : "this has moved in version 4.0";
-        return removed + "; run: pagetwin " + current.stream().map(OldSpellings::quoted).collect(Collectors.joining(" "));
+        String removed =
+                args.contains("--trace") ? "--trace was removed in version 4.0" : "this has moved in version 4.0";
+        return removed + "; run: pagetwin "
+                + current.stream().map(OldSpellings::quoted).collect(Collectors.joining(" "));
     }
 
     /**
@@ -94,7 +96,10 @@ final class OldSpellings {
     private List<String> currentSpelling() {
         List<String> words = new ArrayList<>(globalOptions);
         List<String> rest = new ArrayList<>(arguments);
-        String series = arguments.stream().filter(REVIEWS_WITH_LITMUS_TESTS::contains).findFirst().orElse(null);
+        String series = arguments.stream()
+                .filter(REVIEWS_WITH_LITMUS_TESTS::contains)
+                .findFirst()
+                .orElse(null);
         if (command.equals("run") && hasFile(StepFile.EXTENSION) && !hasMovedOption()) {
             words.add("replay");
         } else if (command.equals("review") && series != null && hasMovedOption()) {
@@ -122,7 +127,8 @@ final class OldSpellings {
         return MOVED_COMMANDS.contains(topic())
                 || command.equals("list") && arguments.stream().limit(1).anyMatch(MOVED_LISTS::contains)
                 || command.equals("show") && hasFile(".litmus")
-                || SPLIT_COMMANDS.contains(command) && (hasMovedOption() || arguments.stream().anyMatch(OldSpellings::isMovedFile));
+                || SPLIT_COMMANDS.contains(command)
+                        && (hasMovedOption() || arguments.stream().anyMatch(OldSpellings::isMovedFile));
     }
 
     private boolean hasMovedOption() {

@@ -47,7 +47,8 @@ final class ShowCommand extends Command {
     @Override
     public Integer call() {
         if (outputs.serves()) {
-            return outputs.serve(this, designs.selected(), selected -> Opening.of(file, selected, comparison.of(selected)));
+            return outputs.serve(
+                    this, designs.selected(), selected -> Opening.of(file, selected, comparison.of(selected)));
         }
         Path given = ShowOptions.required(file);
         OldSpellings.rejectSystemCalls(this, given);

@@ -36,7 +36,6 @@ import org.opentest4j.TestAbortedException;
 public abstract class LockstepContract {
     private static final Path DEFAULT_COUNTEREXAMPLES = Path.of("src", "test", "counterexamples");
 
-
     /** The runs of the search. It begins with the replays, which count for its coverage. For hooks, they include each real size and all exhaustive runs. */
     private static final int RUNS = 2_000;
 

@@ -3,7 +3,6 @@ package dev.pagetwin.checker.jqwik;
 import java.nio.file.Path;
 import org.apiguardian.api.API;
 
-
 /**
  * A test class that runs litmus tests. The second program has the base class for those. Through this interface,
  * {@link LockstepContract} can tell that a project has such a test, without depending on that program.

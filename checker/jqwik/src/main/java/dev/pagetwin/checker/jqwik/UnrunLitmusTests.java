@@ -35,14 +35,16 @@ final class UnrunLitmusTests {
         }
         if (!unrun.isEmpty()) {
             throw new AssertionError("no test runs "
-                    + Phrases.first(2, unrun.stream().map(Path::toString).sorted().toList())
+                    + Phrases.first(
+                            2, unrun.stream().map(Path::toString).sorted().toList())
                     + "; add a test class that extends dev.pagetwin.checker.linux.jqwik.LitmusContract, "
                     + "from the artifact dev.pagetwin:pagetwin-linux-jqwik");
         }
     }
 
     private static List<RunsLitmusTests> contractsBeside(Class<?> sibling) {
-        return ReflectionSupport.findAllClassesInClasspathRoot(rootOf(sibling), UnrunLitmusTests::isContract, name -> true)
+        return ReflectionSupport.findAllClassesInClasspathRoot(
+                        rootOf(sibling), UnrunLitmusTests::isContract, name -> true)
                 .stream()
                 .map(type -> ReflectionSupport.newInstance(type.asSubclass(RunsLitmusTests.class)))
                 .map(RunsLitmusTests.class::cast)

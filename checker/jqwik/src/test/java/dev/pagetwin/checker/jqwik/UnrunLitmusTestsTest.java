@@ -24,7 +24,8 @@ class UnrunLitmusTestsTest {
         Files.writeString(Files.createDirectory(directory.resolve("covered")).resolve("a.litmus"), "");
         UnrunLitmusTests.requireNone(directory, getClass());
 
-        Path forgotten = Files.writeString(Files.createDirectory(directory.resolve("other")).resolve("b.litmus"), "");
+        Path forgotten = Files.writeString(
+                Files.createDirectory(directory.resolve("other")).resolve("b.litmus"), "");
 
         assertThatThrownBy(() -> UnrunLitmusTests.requireNone(directory, getClass()))
                 .isInstanceOf(AssertionError.class)

@@ -55,7 +55,8 @@ public final class EngineOptions {
      * @param checkpoint a directory that all workers reach, or null
      * @throws BadInput if the engine is unknown or not built, its options are invalid, or the cluster cannot be reached
      */
-    public @Nullable SearchCluster connect(@Nullable Integer shards, @Nullable String checkpoint, @Nullable Duration checkpointInterval) {
+    public @Nullable SearchCluster connect(
+            @Nullable Integer shards, @Nullable String checkpoint, @Nullable Duration checkpointInterval) {
         if (isLocal()) {
             checkLocal(shards);
             return null;
@@ -68,8 +69,8 @@ public final class EngineOptions {
                             : "no such engine; use local or spark"));
         }
         try {
-            return found.connect(
-                    new ClusterOptions(master, shards == null ? 0 : shards, checkpoint, checkpointInterval, settings()));
+            return found.connect(new ClusterOptions(
+                    master, shards == null ? 0 : shards, checkpoint, checkpointInterval, settings()));
         } catch (ClusterException e) {
             throw new BadInput(String.valueOf(e.getMessage()));
         }

@@ -18,7 +18,8 @@ public record OptionGroups(List<Group> groups) {
 
     /** The options of {@link Reports}, and the others that concern the output. */
     public static final Group REPORTS = new Group(
-            "Verdict and reports", "--baseline --bisect --out --html --verbose --json --ktap --junit-xml --sarif --table");
+            "Verdict and reports",
+            "--baseline --bisect --out --html --verbose --json --ktap --junit-xml --sarif --table");
 
     /** The groups of the commands that work on the model. */
     static final OptionGroups OF_MODEL = new OptionGroups(List.of(

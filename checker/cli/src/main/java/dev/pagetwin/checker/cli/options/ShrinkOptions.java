@@ -68,6 +68,11 @@ public final class ShrinkOptions {
     public int run(Command command, Path input, Function<RunContext, Target> target) {
         Path directory = out == null ? input.resolveSibling("") : out;
         return reports.run(
-                command, Budget.DEFAULT, 0, null, directory, context -> target.apply(context).shrink(input, context));
+                command,
+                Budget.DEFAULT,
+                0,
+                null,
+                directory,
+                context -> target.apply(context).shrink(input, context));
     }
 }

@@ -53,7 +53,8 @@ public record Flowcharts(ArrowTraces traces, List<SeenOnLinux> kernels) {
             text.append("    " + state.id() + "(\"" + state.label().replace(", ", ",<br>") + "\")\n");
         }
         for (Arrow arrow : inDrawingOrder(traces.arrows(diagram))) {
-            boolean dotted = !kernels.isEmpty() && diagram.whyNotCompared().isEmpty()
+            boolean dotted = !kernels.isEmpty()
+                    && diagram.whyNotCompared().isEmpty()
                     && seenOn(arrow, Sighting.ANY).isEmpty();
             text.append("    " + arrow.from().id() + (dotted ? " -.->" : " -->"));
             text.append("|\"" + label(arrow) + "\"| " + arrow.to().id() + "\n");
@@ -79,7 +80,8 @@ public record Flowcharts(ArrowTraces traces, List<SeenOnLinux> kernels) {
             return ranked.stream()
                     .filter(trace -> !trace.adi())
                     .map(ArrowTrace::operation)
-                    .filter(operation -> kernels.isEmpty() || !seenOn(arrow, operation.name()).isEmpty())
+                    .filter(operation -> kernels.isEmpty()
+                            || !seenOn(arrow, operation.name()).isEmpty())
                     .map(OpKind::kernelFunction)
                     .distinct()
                     .limit(NAMES_ON_ARROW)

@@ -17,12 +17,16 @@ public interface LinuxFindings {
 
     /** The suppliers in this build; none without the second program. */
     static List<LinuxFindings> supplied() {
-        return ServiceLoader.load(LinuxFindings.class).stream().map(ServiceLoader.Provider::get).toList();
+        return ServiceLoader.load(LinuxFindings.class).stream()
+                .map(ServiceLoader.Provider::get)
+                .toList();
     }
 
     /** The {@link #recordings} of all suppliers. */
     static List<SeenOnLinux> allRecordings() {
-        return supplied().stream().flatMap(findings -> findings.recordings().stream()).toList();
+        return supplied().stream()
+                .flatMap(findings -> findings.recordings().stream())
+                .toList();
     }
 
     /** The arrows that each of some kernels was seen to take. */

@@ -1,8 +1,8 @@
 package dev.pagetwin.checker.csource;
 
+import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.linux.common.csyntax.SourceFile;
 import dev.pagetwin.checker.linux.common.csyntax.SourceFunction;
-import dev.pagetwin.checker.common.text.Phrases;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

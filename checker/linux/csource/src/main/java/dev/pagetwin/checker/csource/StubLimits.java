@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.csource;
 
-import dev.pagetwin.checker.linux.common.csyntax.Token;
 import dev.pagetwin.checker.csource.wasm.SourceException;
+import dev.pagetwin.checker.linux.common.csyntax.Token;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;

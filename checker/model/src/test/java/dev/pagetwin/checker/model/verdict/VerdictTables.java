@@ -39,9 +39,7 @@ public final class VerdictTables {
                                 word(row.verdict(), row.excuse()),
                                 row.reason()))
                 .collect(Collectors.joining());
-        assertThat(Path.of(System.getProperty("pagetwin.root"), page))
-                .content()
-                .contains("--- |\n" + rows + "\n");
+        assertThat(Path.of(System.getProperty("pagetwin.root"), page)).content().contains("--- |\n" + rows + "\n");
     }
 
     /** A result as the manual names it. */

@@ -117,7 +117,8 @@ final class ContpteInModel implements ModelCheck {
 
     private static List<String> summary(SourceDesign design, RunResult result, List<String> reviewNotes) {
         if (result.hasFailed()) {
-            return List.of("contpte.c fails on the model's hardware; replay that with pagetwin linux replay --source " + FILE);
+            return List.of(
+                    "contpte.c fails on the model's hardware; replay that with pagetwin linux replay --source " + FILE);
         }
         List<String> lines = new ArrayList<>(List.of("contpte.c has no new failure on the model's hardware"));
         lines.addAll(design.notes());

@@ -73,7 +73,8 @@ final class ExploreCommand extends TargetCommand {
             names = "--threads",
             paramLabel = "N",
             converter = Converters.Count.class,
-            description = "Search threads; state counts do not depend on them. Default: one per CPU, or 2 for --source.")
+            description =
+                    "Search threads; state counts do not depend on them. Default: one per CPU, or 2 for --source.")
     private @Nullable Integer threads;
 
     @Option(names = "--checkpoint", paramLabel = "DIR", description = "For a kernel: save each result in DIR.")

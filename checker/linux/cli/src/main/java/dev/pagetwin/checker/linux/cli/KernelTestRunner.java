@@ -23,13 +23,15 @@ final class KernelTestRunner implements TestRunner {
     private final KeptKernel kernel;
     private boolean watches;
 
-    KernelTestRunner(Command command, TargetOptions target, ColumnOptions columns, Settings settings, Reporter reporter) {
+    KernelTestRunner(
+            Command command, TargetOptions target, ColumnOptions columns, Settings settings, Reporter reporter) {
         this.command = command;
         this.target = target;
         this.columns = columns;
         this.settings = settings;
         this.reporter = reporter;
-        this.kernel = new KeptKernel(context -> target.openForTests(command, context, columns.areNamed(target.sources()) ? columns.load(target.sources()) : List.of()));
+        this.kernel = new KeptKernel(context -> target.openForTests(
+                command, context, columns.areNamed(target.sources()) ? columns.load(target.sources()) : List.of()));
     }
 
     @Override

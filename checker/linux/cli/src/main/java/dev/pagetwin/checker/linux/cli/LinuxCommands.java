@@ -45,7 +45,8 @@ public final class LinuxCommands extends Command implements CommandGroup {
     /** Kernel developers write LLVM=1, as they do for make. */
     static final class MakeVariables implements IParameterPreprocessor {
         @Override
-        public boolean preprocess(Stack<String> arguments, CommandSpec command, ArgSpec option, Map<String, Object> info) {
+        public boolean preprocess(
+                Stack<String> arguments, CommandSpec command, ArgSpec option, Map<String, Object> info) {
             arguments.replaceAll(argument -> argument.replaceFirst("^LLVM=", "--llvm="));
             // picocli goes on to parse the arguments.
             return false;

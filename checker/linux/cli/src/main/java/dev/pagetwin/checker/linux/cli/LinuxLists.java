@@ -54,7 +54,8 @@ final class LinuxLists {
         }
 
         private String onKernels() {
-            return (kernelTargets().isEmpty() ? "not on kernels: " : "on kernels ") + property.onKernels().text();
+            return (kernelTargets().isEmpty() ? "not on kernels: " : "on kernels ")
+                    + property.onKernels().text();
         }
     }
 

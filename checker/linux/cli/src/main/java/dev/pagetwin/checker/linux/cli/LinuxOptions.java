@@ -55,7 +55,8 @@ final class LinuxOptions {
     @Option(names = "--no-functional-change", description = "With --tree: fail if the patch changes any behaviour.")
     private boolean noFunctionalChange;
 
-    @Nullable Path config() {
+    @Nullable
+    Path config() {
         return config;
     }
 
@@ -69,7 +70,8 @@ final class LinuxOptions {
      *
      * @throws BadInput if they are not installed
      */
-    @Nullable Llvm llvm() {
+    @Nullable
+    Llvm llvm() {
         String value = llvmValue(llvm);
         return value == null ? null : Llvm.find(value);
     }

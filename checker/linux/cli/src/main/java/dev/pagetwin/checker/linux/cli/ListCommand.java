@@ -97,7 +97,8 @@ final class ListCommand extends Command {
     static final class Lists implements Iterable<String> {
         @Override
         public Iterator<String> iterator() {
-            return List.of("calls", "states", "invariants", "promises", "kernels", "builds").iterator();
+            return List.of("calls", "states", "invariants", "promises", "kernels", "builds")
+                    .iterator();
         }
     }
 }

@@ -54,7 +54,8 @@ final class ReplayCommand extends TargetCommand {
     @Option(
             names = "--out",
             paramLabel = "DIR",
-            description = "With --source: directory for the counterexample of a step file that fails. Default: the current one.")
+            description =
+                    "With --source: directory for the counterexample of a step file that fails. Default: the current one.")
     private @Nullable Path out;
 
     private boolean hasOneFile;
@@ -118,12 +119,11 @@ final class ReplayCommand extends TargetCommand {
         if (target.sources().treeToBuild() == null) {
             reject("unless --tree builds a kernel", "--debug-info");
         }
-        return new DebugRequest(
-                new DebugRequest.Gdb(
-                        before, debugInfo.stream().map(Path::normalize).toList(), line -> {
-                            err().println(line);
-                            err().flush();
-                        }));
+        return new DebugRequest(new DebugRequest.Gdb(
+                before, debugInfo.stream().map(Path::normalize).toList(), line -> {
+                    err().println(line);
+                    err().flush();
+                }));
     }
 
     @Override

@@ -1,11 +1,10 @@
 package dev.pagetwin.checker.linux.cli;
 
-import dev.pagetwin.checker.cli.options.Command;
 import dev.pagetwin.checker.cli.options.Converters;
 import dev.pagetwin.checker.cli.options.Reports;
-import dev.pagetwin.checker.linux.cli.watch.Watch;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.result.Budget;
+import dev.pagetwin.checker.linux.cli.watch.Watch;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -19,11 +18,12 @@ import picocli.CommandLine.Parameters;
 @CommandLine.Command(
         name = "run",
         header = "Run litmus tests on a design or a kernel, or your programs.",
-        description = "A litmus test is a file of calls (see pagetwin linux list calls). 'for NAME in 1,4..7' gives $NAME "
-                + "each value, fail-nth=* injects every failure, and delay=* tries every preemption point of a race. "
-                + "A line 'any' stands for every call, and 'any 2' for up to two. Without a kernel, the test runs on the model. "
-                + "The result is a table of outcomes, with a column for each --design and --kernel, or for the base and --patch. All checks apply. "
-                + "A program is a C file, an arm64 binary or a selftest of the tree; quote it with its other C files and arguments.",
+        description =
+                "A litmus test is a file of calls (see pagetwin linux list calls). 'for NAME in 1,4..7' gives $NAME "
+                        + "each value, fail-nth=* injects every failure, and delay=* tries every preemption point of a race. "
+                        + "A line 'any' stands for every call, and 'any 2' for up to two. Without a kernel, the test runs on the model. "
+                        + "The result is a table of outcomes, with a column for each --design and --kernel, or for the base and --patch. All checks apply. "
+                        + "A program is a C file, an arm64 binary or a selftest of the tree; quote it with its other C files and arguments.",
         footer = {
             "",
             "Examples:",

@@ -43,7 +43,9 @@ import picocli.CommandLine.Parameters;
             "  pagetwin linux show swap.litmus --serve"
         })
 final class ShowCommand extends Command {
-    private static final String[] DESIGN_OPTIONS = {"--design", "--classpath", "--strict", "--source", "--tree", "--patch"};
+    private static final String[] DESIGN_OPTIONS = {
+        "--design", "--classpath", "--strict", "--source", "--tree", "--patch"
+    };
 
     @Parameters(
             paramLabel = "FILE",

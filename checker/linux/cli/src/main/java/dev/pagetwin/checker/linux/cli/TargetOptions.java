@@ -76,7 +76,13 @@ final class TargetOptions {
         }
         if (!wholeKernel()) {
             command.reject(
-                    "unless a kernel is booted", "--cache", "--append", "--set", "--mirror", "--allow-expired", "--no-sandbox");
+                    "unless a kernel is booted",
+                    "--cache",
+                    "--append",
+                    "--set",
+                    "--mirror",
+                    "--allow-expired",
+                    "--no-sandbox");
         }
         if (sources.treeToBuild() == null) {
             command.reject("unless --tree builds a kernel", LinuxOptions.OPTIONS);

@@ -68,6 +68,8 @@ public abstract class LitmusContract implements RunsLitmusTests {
     @Override
     @API(status = API.Status.INTERNAL, since = "4.0")
     public final boolean runs(Path file) {
-        return file.toAbsolutePath().normalize().startsWith(litmusTests().toAbsolutePath().normalize());
+        return file.toAbsolutePath()
+                .normalize()
+                .startsWith(litmusTests().toAbsolutePath().normalize());
     }
 }

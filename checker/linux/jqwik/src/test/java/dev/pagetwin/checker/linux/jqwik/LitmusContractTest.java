@@ -83,19 +83,23 @@ class LitmusContractTest {
             }
         };
 
-        assertThat(contract.runs(Path.of("src/test/litmus/swap/a.litmus").toAbsolutePath())).isTrue();
+        assertThat(contract.runs(Path.of("src/test/litmus/swap/a.litmus").toAbsolutePath()))
+                .isTrue();
         assertThat(contract.runs(Path.of("src/test/litmus-old/a.litmus"))).isFalse();
     }
 
     @Test
     void theExampleUsesTheVersionsOfTheFirstProgramsExample() throws IOException {
         for (String file : List.of("pom.xml", "build.gradle")) {
-            List<String> versions = Files.readAllLines(ROOT.resolve("checker/example").resolve(file)).stream()
+            List<String> versions = Files.readAllLines(
+                            ROOT.resolve("checker/example").resolve(file))
+                    .stream()
                     .filter(line -> line.matches(".*[vV]ersion.*\\d\\.\\d+\\.\\d.*"))
                     .toList();
 
             assertThat(versions).isNotEmpty();
-            assertThat(Files.readAllLines(ROOT.resolve("checker/linux/example").resolve(file))).containsAll(versions);
+            assertThat(Files.readAllLines(ROOT.resolve("checker/linux/example").resolve(file)))
+                    .containsAll(versions);
         }
     }
 }

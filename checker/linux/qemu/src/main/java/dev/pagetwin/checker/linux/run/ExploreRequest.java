@@ -35,8 +35,8 @@ public record ExploreRequest(int depth, List<String> states) {
                 throw new BadInput("--state: " + e.getMessage());
             }
             if (start == null) {
-                throw new BadInput(
-                        "--state: the values " + text + " do not go together" + where + " (see pagetwin linux list states)");
+                throw new BadInput("--state: the values " + text + " do not go together" + where
+                        + " (see pagetwin linux list states)");
             }
             starts.add(start);
         }

@@ -93,7 +93,8 @@ public final class FakeSearch implements Scheduler.Listener {
         Program program = Program.parse(calls);
         Failure failure = Failure.of(Failure.Kind.LOST_DATA, program.calls().size(), "made up");
         return new KernelInput.Calls(
-                name, new KernelCex("6.12", FakeVm.PAGE_SIZE, "pagetwin linux replay a.cex", new Finding(program, failure)));
+                name,
+                new KernelCex("6.12", FakeVm.PAGE_SIZE, "pagetwin linux replay a.cex", new Finding(program, failure)));
     }
 
     public FakeSearch on(Engine other) {

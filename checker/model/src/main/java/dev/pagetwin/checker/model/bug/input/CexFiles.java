@@ -152,7 +152,8 @@ public final class CexFiles {
             return bug.file().startsWith(workingDirectory) ? workingDirectory.relativize(bug.file()) : bug.file();
         }
         // The manual names committed files by their paths from the top of a checkout, which work in any directory.
-        boolean isCommitted = StreamSupport.stream(argument.spliterator(), false).anyMatch(name -> name.toString().equals("counterexamples"));
+        boolean isCommitted = StreamSupport.stream(argument.spliterator(), false)
+                .anyMatch(name -> name.toString().equals("counterexamples"));
         if (!isCommitted) {
             return argument;
         }

@@ -1,8 +1,8 @@
 package dev.pagetwin.checker.model.script.steps;
 
-import dev.pagetwin.checker.model.script.page.AbstractPage;
 import dev.pagetwin.checker.model.cex.OpText;
 import dev.pagetwin.checker.model.cex.Printer;
+import dev.pagetwin.checker.model.script.page.AbstractPage;
 import dev.pagetwin.checker.model.twin.LiveRun;
 import dev.pagetwin.checker.model.twin.Twin;
 import dev.pagetwin.spec.Bounds;

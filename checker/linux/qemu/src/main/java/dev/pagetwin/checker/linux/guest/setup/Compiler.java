@@ -1,9 +1,9 @@
 package dev.pagetwin.checker.linux.guest.setup;
 
 import dev.pagetwin.checker.common.host.Directories;
-import dev.pagetwin.checker.linux.common.host.Sandbox;
 import dev.pagetwin.checker.common.host.SetupException;
 import dev.pagetwin.checker.common.host.Subprocess;
+import dev.pagetwin.checker.linux.common.host.Sandbox;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,11 +1,11 @@
 package dev.pagetwin.checker.linux.guest.setup;
 
 import dev.pagetwin.checker.common.host.AtomicFile;
-import dev.pagetwin.checker.linux.common.host.Checksums;
 import dev.pagetwin.checker.common.host.Digest;
 import dev.pagetwin.checker.common.host.Directories;
 import dev.pagetwin.checker.common.host.SetupException;
 import dev.pagetwin.checker.common.host.Subprocess;
+import dev.pagetwin.checker.linux.common.host.Checksums;
 import dev.pagetwin.checker.linux.guest.vm.Disk;
 import dev.pagetwin.checker.linux.guest.vm.Protocol;
 import java.io.IOException;

@@ -1,8 +1,8 @@
 package dev.pagetwin.checker.linux.guest.setup;
 
-import dev.pagetwin.checker.linux.common.host.Sandbox;
 import dev.pagetwin.checker.common.host.SetupException;
 import dev.pagetwin.checker.common.host.Subprocess;
+import dev.pagetwin.checker.linux.common.host.Sandbox;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -24,8 +24,7 @@ public final class LitmusWorkloads {
     public static List<KernelWorkload> committed(Predicate<String> isChosen) {
         Path counterexamples = LinuxCounterexamples.directory();
         List<KernelWorkload> workloads = new ArrayList<>();
-        for (Path directory :
-                List.of(counterexamples.resolve("litmus"), counterexamples.resolveSibling("example"))) {
+        for (Path directory : List.of(counterexamples.resolve("litmus"), counterexamples.resolveSibling("example"))) {
             List<Path> files = Files.isDirectory(directory) ? Directories.files(directory) : List.of();
             for (Path file : new TreeSet<>(files)) {
                 String name = Directories.name(Directories.parent(file)) + "/"

@@ -1,10 +1,10 @@
 package dev.pagetwin.checker.linux.oracle.conform;
 
-import dev.pagetwin.checker.model.script.page.AbstractPage;
-import dev.pagetwin.checker.model.script.page.AbstractPage.Flag;
 import dev.pagetwin.checker.litmus.plan.PlanLimit;
 import dev.pagetwin.checker.litmus.syscall.Call;
 import dev.pagetwin.checker.litmus.syscall.Program;
+import dev.pagetwin.checker.model.script.page.AbstractPage;
+import dev.pagetwin.checker.model.script.page.AbstractPage.Flag;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;

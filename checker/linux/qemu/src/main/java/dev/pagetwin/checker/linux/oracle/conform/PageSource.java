@@ -1,8 +1,8 @@
 package dev.pagetwin.checker.linux.oracle.conform;
 
 import dev.pagetwin.checker.common.stop.Unsupported;
-import dev.pagetwin.checker.model.script.page.AbstractPage;
 import dev.pagetwin.checker.litmus.syscall.Call;
+import dev.pagetwin.checker.model.script.page.AbstractPage;
 import java.util.List;
 
 /** A kernel that shows the state of its pages. */

@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.linux.oracle.conform;
 
-import dev.pagetwin.checker.linux.common.host.Section;
 import dev.pagetwin.checker.common.stop.Unsupported;
+import dev.pagetwin.checker.linux.common.host.Section;
 import dev.pagetwin.checker.linux.guest.vm.GuestException;
 import dev.pagetwin.checker.linux.guest.vm.Layout;
 import dev.pagetwin.checker.linux.oracle.Runner;

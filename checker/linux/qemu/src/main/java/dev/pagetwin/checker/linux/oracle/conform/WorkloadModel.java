@@ -1,7 +1,5 @@
 package dev.pagetwin.checker.linux.oracle.conform;
 
-import dev.pagetwin.checker.model.script.page.AbstractPage;
-import dev.pagetwin.checker.model.script.page.AbstractPage.Flag;
 import dev.pagetwin.checker.litmus.plan.CallPlans;
 import dev.pagetwin.checker.litmus.plan.Choosing;
 import dev.pagetwin.checker.litmus.plan.Plan;
@@ -14,6 +12,8 @@ import dev.pagetwin.checker.model.design.Designs;
 import dev.pagetwin.checker.model.report.diagram.Arrow;
 import dev.pagetwin.checker.model.report.diagram.Projection;
 import dev.pagetwin.checker.model.report.diagram.Sighting;
+import dev.pagetwin.checker.model.script.page.AbstractPage;
+import dev.pagetwin.checker.model.script.page.AbstractPage.Flag;
 import dev.pagetwin.checker.model.twin.Implementation;
 import dev.pagetwin.impl.Kernel;
 import dev.pagetwin.impl.Snapshot;

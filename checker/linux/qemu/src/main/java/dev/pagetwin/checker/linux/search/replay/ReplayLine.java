@@ -19,6 +19,7 @@ final class ReplayLine {
 
     /** The start of a recorded command. Versions before 4.0 had no word "linux". */
     private static final Pattern RECORDED_START = Pattern.compile("pagetwin (linux )?replay ");
+
     private static final Map<String, String> PLACEHOLDERS = Map.of(
             "--kernel", "IMAGE",
             "--modules", "DIR",
@@ -39,7 +40,10 @@ final class ReplayLine {
         Deque<String> words = new ArrayDeque<>();
         Matcher start = RECORDED_START.matcher(recorded);
         if (start.lookingAt()) {
-            WORD.matcher(recorded.substring(start.end())).results().map(MatchResult::group).forEach(words::add);
+            WORD.matcher(recorded.substring(start.end()))
+                    .results()
+                    .map(MatchResult::group)
+                    .forEach(words::add);
         }
         String file = words.isEmpty() ? "" : words.removeLast();
         List<String> command = new ArrayList<>(List.of(COMMAND));

@@ -1,9 +1,9 @@
 package dev.pagetwin.checker.linux.series.coverage;
 
-import dev.pagetwin.checker.linux.common.csyntax.SourceFunction;
-import dev.pagetwin.checker.linux.common.host.Checksums;
 import dev.pagetwin.checker.common.host.Directories;
 import dev.pagetwin.checker.common.host.SetupException;
+import dev.pagetwin.checker.linux.common.csyntax.SourceFunction;
+import dev.pagetwin.checker.linux.common.host.Checksums;
 import dev.pagetwin.checker.linux.guest.setup.Toolchain;
 import dev.pagetwin.checker.linux.guest.vm.Trace;
 import dev.pagetwin.checker.linux.series.kbuild.Build;

@@ -1,8 +1,8 @@
 package dev.pagetwin.checker.linux.series.coverage;
 
+import dev.pagetwin.checker.common.host.SetupException;
 import dev.pagetwin.checker.linux.common.csyntax.SourceFile;
 import dev.pagetwin.checker.linux.common.csyntax.SourceFunction;
-import dev.pagetwin.checker.common.host.SetupException;
 import dev.pagetwin.checker.linux.guest.setup.Toolchain;
 import dev.pagetwin.checker.linux.series.coverage.ChangedLine.Status;
 import dev.pagetwin.checker.linux.series.coverage.HunkProbes.Site;

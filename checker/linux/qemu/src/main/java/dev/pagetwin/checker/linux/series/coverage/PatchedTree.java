@@ -1,8 +1,8 @@
 package dev.pagetwin.checker.linux.series.coverage;
 
+import dev.pagetwin.checker.common.host.Directories;
 import dev.pagetwin.checker.linux.common.csyntax.SourceFile;
 import dev.pagetwin.checker.linux.common.csyntax.SourceFunction;
-import dev.pagetwin.checker.common.host.Directories;
 import dev.pagetwin.checker.linux.guest.setup.Toolchain;
 import dev.pagetwin.checker.linux.series.kbuild.Build;
 import dev.pagetwin.checker.linux.series.patch.Series;

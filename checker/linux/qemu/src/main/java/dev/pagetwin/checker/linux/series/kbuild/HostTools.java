@@ -1,9 +1,9 @@
 package dev.pagetwin.checker.linux.series.kbuild;
 
 import dev.pagetwin.checker.common.host.Directories;
-import dev.pagetwin.checker.linux.common.host.Sandbox;
 import dev.pagetwin.checker.common.host.Subprocess;
 import dev.pagetwin.checker.common.result.BadInput;
+import dev.pagetwin.checker.linux.common.host.Sandbox;
 import dev.pagetwin.checker.linux.guest.setup.HostPackages;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -1,9 +1,9 @@
 package dev.pagetwin.checker.linux.series.kbuild;
 
-import dev.pagetwin.checker.linux.common.host.Checksums;
 import dev.pagetwin.checker.common.host.Digest;
 import dev.pagetwin.checker.common.host.Directories;
 import dev.pagetwin.checker.common.result.BadInput;
+import dev.pagetwin.checker.linux.common.host.Checksums;
 import dev.pagetwin.checker.linux.guest.setup.Toolchain;
 import dev.pagetwin.checker.linux.series.kbuild.Jobs.Job;
 import dev.pagetwin.checker.linux.series.kbuild.ObjectSet.State;

@@ -96,7 +96,8 @@ public record UserProgram(
         } else if (!path.endsWith(".c")) {
             return Optional.empty();
         } else if (header.contains(ONLY_AS_INIT)) {
-            throw new BadInput(file + ": is a reproducer that runs only as init; use pagetwin linux replay on its .cex file");
+            throw new BadInput(
+                    file + ": is a reproducer that runs only as init; use pagetwin linux replay on its .cex file");
         } else {
             return Optional.of(ofSources(words));
         }

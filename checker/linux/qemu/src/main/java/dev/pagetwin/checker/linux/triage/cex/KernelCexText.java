@@ -86,7 +86,8 @@ public final class KernelCexText {
                             "",
                             "Its programs run in one boot. Only the last one fails, and the number of a call refers to that one."));
         }
-        lines.addAll(List.of("", "The .cex file follows. pagetwin linux replay also takes this whole mail instead.", ""));
+        lines.addAll(
+                List.of("", "The .cex file follows. pagetwin linux replay also takes this whole mail instead.", ""));
         cex.portable().print().lines().forEach(lines::add);
         lines.add("");
         lines.addAll(pages);

@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.linux.triage.repro;
 
-import dev.pagetwin.checker.linux.common.csyntax.Lexer;
 import dev.pagetwin.checker.common.host.Resource;
+import dev.pagetwin.checker.linux.common.csyntax.Lexer;
 import dev.pagetwin.checker.litmus.syscall.Arg;
 import dev.pagetwin.checker.litmus.syscall.Call;
 import java.util.ArrayList;

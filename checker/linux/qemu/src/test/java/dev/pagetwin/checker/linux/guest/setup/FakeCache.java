@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.linux.guest.setup;
 
-import dev.pagetwin.checker.linux.common.host.Checksums;
 import dev.pagetwin.checker.common.result.Output;
+import dev.pagetwin.checker.linux.common.host.Checksums;
 import dev.pagetwin.checker.linux.guest.vm.FakeQemu;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -3,9 +3,9 @@ package dev.pagetwin.checker.linux.guest.setup;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.pagetwin.checker.linux.common.host.CacheRoot;
 import dev.pagetwin.checker.common.host.Directories;
 import dev.pagetwin.checker.common.host.SetupException;
+import dev.pagetwin.checker.linux.common.host.CacheRoot;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -4,13 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.abort;
 
-import dev.pagetwin.checker.linux.common.host.CacheRoot;
 import dev.pagetwin.checker.common.host.Directories;
-import dev.pagetwin.checker.linux.common.host.Sandbox;
 import dev.pagetwin.checker.common.host.SetupException;
 import dev.pagetwin.checker.common.host.Subprocess;
 import dev.pagetwin.checker.common.result.Output;
 import dev.pagetwin.checker.common.stop.Stop;
+import dev.pagetwin.checker.linux.common.host.CacheRoot;
+import dev.pagetwin.checker.linux.common.host.Sandbox;
 import dev.pagetwin.checker.linux.guest.vm.VmConfig;
 import dev.pagetwin.checker.model.fixture.Needs;
 import java.io.IOException;

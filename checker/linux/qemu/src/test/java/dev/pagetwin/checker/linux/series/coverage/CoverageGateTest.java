@@ -235,8 +235,7 @@ class CoverageGateTest {
                 .isEqualTo("7 of 11 changed lines ran, in 1 of 2 functions; 2 more cannot run in this guest");
         assertThat(judge(GATE, report).text()).isEqualTo("INCONCLUSIVE: the changed function unused() never ran");
         assertThat(report.gaps()).extracting(Gap::text).containsExactly("mm/a.c:12,14, all of unused()");
-        assertThat(report.places(Status.EXEMPT))
-                .containsExactly("other architecture: arch/x86/mm/b.c:1,3");
+        assertThat(report.places(Status.EXEMPT)).containsExactly("other architecture: arch/x86/mm/b.c:1,3");
         assertThat(report.places(Status.NOT_BUILT)).containsExactly("inactive #else: mm/a.c:17,19");
         assertThat(report.lcov()).contains("DA:14,0").doesNotContain("x86", "DA:19");
         assertThat(judge(new CoverageGate(0), report).verdict()).isEqualTo(Verdict.PASS);

@@ -2,8 +2,8 @@ package dev.pagetwin.checker.linux.series.coverage;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.pagetwin.checker.linux.common.host.Sandbox;
 import dev.pagetwin.checker.common.host.Subprocess;
+import dev.pagetwin.checker.linux.common.host.Sandbox;
 import dev.pagetwin.checker.linux.guest.setup.Llvm;
 import dev.pagetwin.checker.linux.guest.setup.Toolchain;
 import dev.pagetwin.checker.linux.series.kbuild.Build;

@@ -94,8 +94,7 @@ class UncountedCodeTest {
             OPTION | #ifndef CONFIG_OFF~#else~%s~#endif
             IFDEF | #if 0~%s~#endif
             """)
-    void codeThatIsNotCompiledIsUncovered(Reason.Kind kind, String code)
-            throws IOException {
+    void codeThatIsNotCompiledIsUncovered(Reason.Kind kind, String code) throws IOException {
         CoverageReport report = measure(SOURCE.formatted("", code.formatted("changed(); // +")));
 
         assertThat(report.lines().get(2).reason().kind()).isEqualTo(kind);

@@ -6,10 +6,10 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import dev.pagetwin.checker.common.host.Directories;
 import dev.pagetwin.checker.common.host.Resource;
-import dev.pagetwin.checker.linux.common.host.Sandbox;
 import dev.pagetwin.checker.common.host.Subprocess;
 import dev.pagetwin.checker.common.result.Progress;
 import dev.pagetwin.checker.common.stop.Stop;
+import dev.pagetwin.checker.linux.common.host.Sandbox;
 import dev.pagetwin.checker.linux.guest.setup.Toolchain;
 import dev.pagetwin.checker.linux.series.patch.Overlay;
 import dev.pagetwin.checker.linux.series.patch.Series;
