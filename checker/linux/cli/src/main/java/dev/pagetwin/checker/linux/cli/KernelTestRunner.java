@@ -13,8 +13,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 /** Runs litmus tests and programs on kernels, whose guests stay booted between runs. */
 final class KernelTestRunner implements TestRunner {
     /** The options of {@code run} with these names. */
-    record Settings(
-            boolean exhaustive, @Nullable Integer threads, Path out) {}
+    record Settings(boolean exhaustive, @Nullable Integer threads, Path out) {}
 
     private final Command command;
     private final TargetOptions target;
@@ -24,13 +23,15 @@ final class KernelTestRunner implements TestRunner {
     private final KeptKernel kernel;
     private boolean watches;
 
-    KernelTestRunner(Command command, TargetOptions target, ColumnOptions columns, Settings settings, Reporter reporter) {
+    KernelTestRunner(
+            Command command, TargetOptions target, ColumnOptions columns, Settings settings, Reporter reporter) {
         this.command = command;
         this.target = target;
         this.columns = columns;
         this.settings = settings;
         this.reporter = reporter;
-        this.kernel = new KeptKernel(context -> target.openForTests(command, context, columns.areNamed(target.sources()) ? columns.load(target.sources()) : List.of()));
+        this.kernel = new KeptKernel(context -> target.openForTests(
+                command, context, columns.areNamed(target.sources()) ? columns.load(target.sources()) : List.of()));
     }
 
     @Override

@@ -7,9 +7,9 @@ import dev.pagetwin.checker.linux.oracle.finding.Signature;
 import dev.pagetwin.checker.litmus.Answer;
 import dev.pagetwin.checker.litmus.Fact;
 import dev.pagetwin.checker.litmus.Litmus;
+import dev.pagetwin.checker.litmus.check.DesignColumn;
 import dev.pagetwin.checker.litmus.syscall.Call;
 import dev.pagetwin.checker.litmus.syscall.Program;
-import dev.pagetwin.checker.litmus.check.DesignColumn;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -117,7 +117,7 @@ class CallPairsTest {
     }
 
     static List<Signature> knownBugs(String release) throws IOException {
-        return Files.readAllLines(Path.of("../../counterexamples/known", release + ".txt")).stream()
+        return Files.readAllLines(Path.of("../counterexamples/known", release + ".txt")).stream()
                 .filter(line -> !line.startsWith("#"))
                 .map(Signature::parse)
                 .toList();

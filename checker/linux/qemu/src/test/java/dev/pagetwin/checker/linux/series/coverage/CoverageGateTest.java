@@ -119,7 +119,10 @@ class CoverageGateTest {
         assertThat(result.text()).isEqualTo("INCONCLUSIVE: only 1 of 4 changed lines ran, less than 75%");
         assertThat(result.detail())
                 .contains(
-                        "mm/a.c:8-10 in entry()", "last condition that ran: mm/a.c:7: if (x > 7)\n", "--set PATH=VALUE", "--fail-under 0");
+                        "mm/a.c:8-10 in entry()",
+                        "last condition that ran: mm/a.c:7: if (x > 7)\n",
+                        "--set PATH=VALUE",
+                        "--fail-under 0");
         assertThat(GATE.wantsMoreSearch(report)).isTrue();
         assertThat(Stream.of(0, 25, 26)
                         .map(percent -> judge(new CoverageGate(percent), report).verdict()))
@@ -203,7 +206,7 @@ class CoverageGateTest {
     }
 
     @Test
-    void ofANewFileAStubAndAnotherArchitectureOnlyTheUnusedFunctionIsUntested() throws IOException {
+    void anUnusedFunctionAndItsStubAreUncoveredButAnotherArchitectureIsNotCounted() throws IOException {
         CoverageReport report = measure(kernel(Map.of(
                 "mm/a.c", """
                 void used(void) // {+
@@ -229,11 +232,11 @@ class CoverageGateTest {
                 """,
                 "arch/x86/mm/b.c", "void other(void) // {+\n{\n\tout(8);\n}\n")));
         assertThat(report.summary())
-                .isEqualTo("7 of 9 changed lines ran, in 1 of 2 functions; 4 more cannot run in this guest");
+                .isEqualTo("7 of 11 changed lines ran, in 1 of 2 functions; 2 more cannot run in this guest");
         assertThat(judge(GATE, report).text()).isEqualTo("INCONCLUSIVE: the changed function unused() never ran");
         assertThat(report.gaps()).extracting(Gap::text).containsExactly("mm/a.c:12,14, all of unused()");
-        assertThat(report.places(Status.EXEMPT))
-                .containsExactly("other architecture: arch/x86/mm/b.c:1,3", "inactive #else: mm/a.c:17,19");
+        assertThat(report.places(Status.EXEMPT)).containsExactly("other architecture: arch/x86/mm/b.c:1,3");
+        assertThat(report.places(Status.NOT_BUILT)).containsExactly("inactive #else: mm/a.c:17,19");
         assertThat(report.lcov()).contains("DA:14,0").doesNotContain("x86", "DA:19");
         assertThat(judge(new CoverageGate(0), report).verdict()).isEqualTo(Verdict.PASS);
     }
