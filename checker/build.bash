@@ -1,20 +1,31 @@
 # shellcheck shell=bash
 # The part of the launcher that only a checkout has. Sets $jar, and brings it up to date with the sources.
+# The jar has the first program, or both if $linux is set. With --engine spark it has that engine too.
 #
 # After an edit within methods, javac compiles the edited packages into the jar. Any other change may affect classes
 # whose source is unchanged, so Maven rebuilds the changed modules and those that depend on them.
 
 # The launcher has its own copy of the jar, dated to the start of its build. It cannot tell which sources another one has.
 own=$root/target/launcher
-last_maven_build=$own/maven-started
-modules=(spec impl checker/{common,litmus,model,csource,linux,reviews,cli})
-profiles='quick,!full' jar=$own/pagetwin.jar
+first_modules=(spec impl checker/{common,model,reviews,cli})
+linux_modules=(checker/linux/{common,litmus,csource,qemu,cli})
+# The starts of the last Maven builds that had those modules.
+first_build=$own/maven-started linux_build=$own/maven-started-linux
+
+modules=("${first_modules[@]}")
+other_inputs=(pom.xml checker/pom.xml checker/docs/model-checked.tsv counterexamples)
+if [[ -n $linux ]]; then
+  modules+=("${linux_modules[@]}")
+  other_inputs+=(checker/linux/{pom.xml,counterexamples})
+fi
+profiles='quick,!full'
 spark_classpath=$root/checker/spark/target/spark.classpath
 spark=
 if [[ " $* " =~ \ --engine[\ =]spark\  ]]; then
-  spark=yes profiles+=,spark jar=$own/pagetwin-spark.jar
-  modules+=(checker/spark)
+  spark=yes profiles+=,spark
+  modules+=(checker/spark ${linux:+checker/linux/spark})
 fi
+jar=$own/pagetwin${linux:+-linux}${spark:+-spark}.jar
 
 # A directory that is moved into place keeps the dates of all that it holds.
 source_inodes() { (cd "$root" && ls -id "${modules[@]/%//src/main}" 2>/dev/null); }
@@ -26,8 +37,8 @@ stamp() { cp "$work/inodes" "$1.inodes" && touch -r "$work/started" "$1"; }
 # This goes by the time of the last status change, which also moves when an old copy of a file is put back.
 changed_since() (
   cd "$root" || exit
-  find pom.xml checker/pom.xml checker/docs/model-checked.tsv counterexamples "${modules[@]/%//pom.xml}" \
-    "${modules[@]/%//src/main}" \( -name '.*' -o -name '*~' -o -name '#*' -o -path counterexamples/fixed \) -prune \
+  find "${other_inputs[@]}" "${modules[@]/%//pom.xml}" "${modules[@]/%//src/main}" \
+    \( -name '.*' -o -name '*~' -o -name '#*' -o -path counterexamples/fixed \) -prune \
     -o -cnewer "$1" -print 2>/dev/null
   source_inodes | grep -vxFf "$1.inodes" | sed 's/^ *[0-9]* //'
 )
@@ -89,19 +100,34 @@ update_with_javac() {
 # A pagetwin that still runs keeps the old jar, and a source that was edited during the build is newer than this one.
 install_jar() { cp "$1" "$jar.new" && stamp "$jar.new" && mv -f "$jar.new" "$jar" && mv -f "$jar.new.inodes" "$jar.inodes"; }
 
+# has_changed STAMP PATH...: whether an input at or below one of the paths has changed since a Maven build, or none has run.
+has_changed() {
+  local changed path
+  [[ -f $1.inodes ]] || return 0
+  changed=$(changed_since "$1")
+  for path in "${@:2}"; do
+    [[ $'\n'$changed/ != *$'\n'"$path"[/$'\n']* ]] || return 0
+  done
+  return 1
+}
+
 # Maven goes by modification times, and rebuilds dependants only if it compiles what they depend on in the same run.
 delete_changed_classes() {
-  local module changed=
-  [[ ! -f $last_maven_build.inodes ]] || changed=$(changed_since "$last_maven_build")
-  for module in "${modules[@]}"; do
-    # Earlier builds may have left out the module of Spark.
-    if [[ ! -f $last_maven_build.inodes || $module == checker/spark || $'\n'$changed == *$'\n'"$module"/* ]]; then
-      rm -rf "${root:?}/$module/target/classes"
-    fi
+  local module
+  for module in "${first_modules[@]}"; do
+    if has_changed "$first_build" "$module"; then rm -rf "${root:?}/$module/target/classes"; fi
   done
   # Maven keeps the copy of a deleted resource.
-  [[ $changed != *counterexamples* ]] || rm -rf "$root/checker/model/target/classes/counterexamples"
+  if has_changed "$first_build" counterexamples; then rm -rf "$root/checker/model/target/classes/counterexamples"; fi
   rm -rf "$root/checker/cli/target/classes/spec-site"
+
+  # A build of another jar may have compiled a change of the first program, and left out the modules below.
+  [[ -z $spark ]] || rm -rf "$root/checker/spark/target/classes"
+  [[ -n $linux ]] || return 0
+  for module in "${linux_modules[@]}"; do
+    if has_changed "$linux_build" "$module" "${first_modules[@]}"; then rm -rf "${root:?}/$module/target/classes"; fi
+  done
+  if has_changed "$linux_build" checker/linux/counterexamples; then rm -rf "$root/checker/linux/qemu/target/classes/checker"; fi
 }
 
 maven() {
@@ -116,7 +142,7 @@ maven() {
 watch() {
   local log=$1 maven=$2 part now files begun=$SECONDS told=0 before=
   while kill -0 "$maven" 2>/dev/null; do
-    part=$(sed -n 's/^\[INFO\] Building pagetwin \([a-z]*\) .*\[\(.*\)\/\(.*\)\].*/\1, \2 of \3/p' "$log" | tail -n 1)
+    part=$(sed -n 's/^\[INFO\] Building pagetwin \([a-z-]*\) .*\[\(.*\)\/\(.*\)\].*/\1, \2 of \3/p' "$log" | tail -n 1)
     now=$((SECONDS - begun))
     if [[ "$part" != "$before" || $((now - told)) -ge 4 ]]; then
       files=$(grep -c 'Downloaded from' "$log")
@@ -145,7 +171,8 @@ build_with_maven() {
     die "the build failed; see above, or run: mvn -B verify"
   fi
   install_jar "$root/$last_module/target/${jar##*/}" || die "cannot write $jar"
-  stamp "$last_maven_build"
+  stamp "$first_build"
+  [[ -z $linux ]] || stamp "$linux_build"
 }
 
 # Ends a build, and with it the program, as it would end itself.
