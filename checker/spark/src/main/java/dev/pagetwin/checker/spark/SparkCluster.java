@@ -4,7 +4,6 @@ import dev.pagetwin.checker.common.cluster.Cluster;
 import dev.pagetwin.checker.common.cluster.ClusterException;
 import dev.pagetwin.checker.common.cluster.ClusterOptions;
 import dev.pagetwin.checker.common.text.Phrases;
-import dev.pagetwin.checker.linux.search.Job;
 import dev.pagetwin.checker.model.explore.engine.ModelSource;
 import dev.pagetwin.checker.model.explore.engine.ProgressListener;
 import dev.pagetwin.checker.model.explore.engine.SearchResult;
