@@ -1,9 +1,9 @@
 #!/bin/bash
-# classpath.sh: builds the benchmarks, and prints their class path.
+# classpath.sh [DIRECTORY]: builds a module of benchmarks, by default this one, and prints its class path.
 set -u
-bench=$(cd "$(dirname "$0")" && pwd)
-cd "$bench/../.." || exit 2
-if ! mvn -q -B -Pquick '-P!full' -pl checker/bench -am package >&2; then
+bench=$(cd "${1:-$(dirname "$0")}" && pwd -P) || exit 2
+cd -P "$(dirname "$0")/../.." || exit 2
+if ! mvn -q -B -Pquick '-P!full' -pl "${bench#"$PWD"/}" -am package >&2; then
   echo "classpath.sh: cannot build the benchmarks" >&2
   exit 2
 fi

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Gives the kernel edits of cases.toml to pagetwin, and measures its verdicts. See checker/docs/benchmarks.md.
+"""Gives the kernel edits of cases.toml to pagetwin, and measures its verdicts. See checker/linux/docs/benchmarks.md.
 
 Exit code: 0 if every verdict is as expected, 1 if not or if interrupted, 2 for bad input.
 """

@@ -11,7 +11,9 @@ from cases import BadInput
 
 # All files of a checkout that a verdict depends on.
 PRODUCT = ['pom.xml', '*/pom.xml', 'checker/*/pom.xml', '*/src/main/**/*', 'checker/*/src/main/**/*',
-           'checker/pagetwin', 'counterexamples/**/*.cex', 'counterexamples/known/*']
+           'checker/pagetwin', 'counterexamples/**/*.cex', 'counterexamples/known/*',
+           'checker/linux/*/pom.xml', 'checker/linux/*/src/main/**/*',
+           'checker/linux/counterexamples/**/*.cex', 'checker/linux/counterexamples/known/*']
 VERDICTS = {0: 'PASS', 1: 'FAIL', 3: 'INCONCLUSIVE'}
 
 
@@ -67,6 +69,13 @@ class Checkout:
         self.launcher = self.root / 'checker/pagetwin'
         if not os.access(self.launcher, os.X_OK):
             raise BadInput(f'--checkout {directory}: found no checker/pagetwin, expected a checkout of pagetwin')
+        self.counterexamples = [self.root / 'counterexamples']
+        if (for_kernels := self.root / 'checker/linux/counterexamples').is_dir():
+            self.program, self.tree_option = [self.launcher, 'linux'], '--tree'
+            self.counterexamples.append(for_kernels)
+        else:
+            # The spellings before version 4.0.0, which --checkout may name for a comparison.
+            self.program, self.tree_option = [self.launcher], '--linux'
         self.environment = os.environ | ({'PAGETWIN_KERNEL_CACHE': os.path.abspath(cache)} if cache else {})
         self.digest = self.hash_product()
         git = subprocess.run(['git', '-C', self.root, 'describe', '--always', '--abbrev=8', '--dirty'],
@@ -81,7 +90,7 @@ class Checkout:
 
     def build(self):
         """The launcher compiles pagetwin on first use, which is not part of any case."""
-        if code := subprocess.run([self.launcher, '--version'], stdout=subprocess.DEVNULL).returncode:
+        if code := subprocess.run([*self.program, '--version'], stdout=subprocess.DEVNULL).returncode:
             raise BadInput(f'{self.launcher} --version: found exit code {code}, expected 0')
 
     def run(self, case, series, tree, options, directory, stop):
@@ -95,13 +104,13 @@ class Checkout:
             words += [test] if case.command == 'run' else ['--run', test]
         # replay has no --out, and writes its reports to the current directory.
         replay = case.command == 'replay'
-        words += [self.root / 'counterexamples'] if replay else ['--out', directory, '--sarif', directory / 'sarif']
+        words += self.counterexamples if replay else ['--out', directory, '--sarif', directory / 'sarif']
         flags = [] if case.says else ['--json']
         if case.command == 'check' and case.form != 'source' and case.expect in ('FAIL', 'CHANGED', ''):
             flags.append('--fail-fast')
         words += [flag for flag in flags if flag not in words]
         with open(stdin) as source, open(directory / 'stdout', 'w') as out, open(directory / 'stderr', 'w') as err:
-            usage = process.measure([self.launcher, case.command, '--linux', tree, *words], stop, stdin=source,
+            usage = process.measure([*self.program, case.command, self.tree_option, tree, *words], stop, stdin=source,
                                     stdout=out, stderr=err, env=self.environment, cwd=directory if replay else None)
         output, errors = ((directory / name).read_text(errors='replace') for name in ('stdout', 'stderr'))
         verdict, reason = read_verdict(usage.code, output, errors)

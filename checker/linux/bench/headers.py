@@ -55,7 +55,7 @@ def output(*command, **options):
 def build(*arguments):
     """Returns the number of files compiled, and the CPU seconds."""
     before = sum(resource.getrusage(resource.RUSAGE_CHILDREN)[:2])
-    printed = output("java", "-XX:+UseSerialGC", "dev.pagetwin.checker.bench.kbuild.Rebuild", *arguments)
+    printed = output("java", "-XX:+UseSerialGC", "dev.pagetwin.checker.linux.bench.Rebuild", *arguments)
     return int(printed.split()[0]), sum(resource.getrusage(resource.RUSAGE_CHILDREN)[:2]) - before
 
 
@@ -123,7 +123,8 @@ def main():
     parser.add_argument("--only", default="", metavar="REGEX", help="compare only the objects whose paths start so")
     options = parser.parse_args()
     if "CLASSPATH" not in os.environ:
-        os.environ["CLASSPATH"] = output(Path(__file__).resolve().with_name("classpath.sh")).strip()
+        here = Path(__file__).resolve().parent
+        os.environ["CLASSPATH"] = output(here / "../../bench/classpath.sh", here).strip()
     build(options.cache, options.tree)
     counts = []
     for case in options.cases:

@@ -10,11 +10,12 @@ if [[ $# -lt 2 || ! ${3:-1} =~ ^[1-9][0-9]*$ ]]; then
 fi
 tree=$(realpath "$1") cache=$(realpath "$2") kills=${3:-20}
 RANDOM=${4:-1}
-CLASSPATH=${CLASSPATH:-$("$(dirname "$0")/classpath.sh")}
+here=$(dirname "$0")
+CLASSPATH=${CLASSPATH:-$("$here/../../bench/classpath.sh" "$here")}
 export CLASSPATH
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
-rebuild=(env --default-signal=INT java -XX:+UseSerialGC -XX:TieredStopAtLevel=1 dev.pagetwin.checker.bench.kbuild.Rebuild "$cache" "$tree" "$work/patch")
+rebuild=(env --default-signal=INT java -XX:+UseSerialGC -XX:TieredStopAtLevel=1 dev.pagetwin.checker.linux.bench.Rebuild "$cache" "$tree" "$work/patch")
 
 # Each file gains a variable that no cached kernel has, so a stale object shows in the Image.
 for name in msync mincore; do

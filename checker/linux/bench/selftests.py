@@ -3,7 +3,8 @@
 
 The commands first run on the unmodified kernel, the base.
 A case is FAIL at the first warning, crash, hang, `not ok` or exit code that the base does not have.
-It needs apt, mke2fs, aarch64-linux-gnu-gcc, a kernel's build tools, and the QEMU of `pagetwin setup --fetch-tools`.
+It needs apt, mke2fs, aarch64-linux-gnu-gcc, a kernel's build tools, and the QEMU of
+`pagetwin linux setup --fetch-tools`.
 
 Exit code: 0 if every case has a verdict, 2 if not.
 """

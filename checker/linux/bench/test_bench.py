@@ -45,8 +45,10 @@ class BenchTest(unittest.TestCase):
         Path(name).write_text(text)
 
     def fake(self, script, root='one'):
-        self.write(f'{root}/checker/pagetwin', f'#!/bin/sh\n[ $1 = --version ] && exit\necho "$*" >>calls\n{script}\n')
+        self.write(f'{root}/checker/pagetwin',
+                   f'#!/bin/sh\ncase $* in *--version) exit; esac\necho "$*" >>calls\n{script}\n')
         Path(root, 'checker/pagetwin').chmod(0o755)
+        Path(root, 'checker/linux/counterexamples').mkdir(parents=True, exist_ok=True)
 
     def calls(self):
         return Path('calls').read_text().splitlines()
@@ -177,9 +179,9 @@ class BenchTest(unittest.TestCase):
             self.assertEqual(self.run_all(), code)
 
     def test_forms(self):
-        for form, check in {'diff': 'grep ^-.unlock $5', 'stdin': 'grep ^-.unlock', 'mbox': 'grep 1/1 $5',
-                            'latin1': 'grep -a 8859 $5', 'directory': 'grep 1/1 $5/0001.patch',
-                            'source': '[ $4 = --source ] && grep ^void $5'}.items():
+        for form, check in {'diff': 'grep ^-.unlock $6', 'stdin': 'grep ^-.unlock', 'mbox': 'grep 1/1 $6',
+                            'latin1': 'grep -a 8859 $6', 'directory': 'grep 1/1 $6/0001.patch',
+                            'source': '[ $5 = --source ] && grep ^void $6'}.items():
             self.write('table', f"{TABLE}form = '{form}'")
             self.fake(f'{check} || exit 2; {FAIL}')
             self.assertEqual(self.run_all(), 0, form)
@@ -193,6 +195,7 @@ class BenchTest(unittest.TestCase):
         self.run_all()
         for count, (file, text) in enumerate([
                 ('config', 'a'), ('config', 'b'), ('new/mm/b.c', ''), ('one/spec/src/main/A.java', ''),
+                ('one/checker/linux/qemu/src/main/A.java', ''), ('one/checker/linux/counterexamples/known/6.1', ''),
                 ('table', TABLE.replace('unlock', 'lock'))], 2):
             self.write(file, text)
             for _ in range(2):
@@ -225,7 +228,7 @@ class BenchTest(unittest.TestCase):
         self.assertEqual(self.out.splitlines()[1].split(), 'quick 2 1 0 0 0 1'.split())
 
     def test_manual_has_the_counts_of_the_results(self):
-        page = (bench.HERE.parents[1] / 'docs/benchmarks.md').read_text()
+        page = (bench.HERE.parent / 'docs/benchmarks.md').read_text()
         rows = re.findall(r'(?m)^\|.*\| `(\S+)` \|([\d |]+)$', page)
         self.assertTrue(rows)
         self.write('tsv', (bench.HERE / 'results.tsv').read_text())
@@ -237,6 +240,12 @@ class BenchTest(unittest.TestCase):
         self.fake(f'[ $PAGETWIN_KERNEL_CACHE = /cache ] || exit 2; {FAIL}', 'two')
         self.assertEqual(self.run_all('--checkout two:/cache'), 0)
         self.assertIn('two / one: 1 of 1 with the same verdict', self.err)
+
+    def test_version_3_gets_its_own_spellings(self):
+        self.fake(f'true; {FAIL}', 'three')
+        Path('three/checker/linux/counterexamples').rmdir()
+        self.assertEqual(self.run_all('--checkout three'), 0)
+        self.assertEqual([call.partition(' /')[0] for call in self.calls()], ['linux check --tree', 'check --linux'])
 
     def test_first_guest_ends_the_build(self):
         self.write('spin.py', 'import time\nmemory = b"x" * (20 << 20)\nwhile time.process_time() < 0.5: pass')

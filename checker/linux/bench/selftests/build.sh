@@ -23,7 +23,7 @@ cp "$here/init" "$root"
 cd "$work/selftests-linux"
 # Linux 6.12.122 does not link with NET and without INET. Only TCP uses the object at fault.
 sed -i 's/ request_sock.o//' net/core/Makefile
-cat "$here/../../../linux/src/main/resources/dev/pagetwin/checker/linux/guest/setup/kernel.config" \
+cat "$here/../../qemu/src/main/resources/dev/pagetwin/checker/linux/guest/setup/kernel.config" \
   tools/testing/selftests/mm/config "$here/kernel.config" >../wanted.config
 make -s KCONFIG_ALLCONFIG=../wanted.config allnoconfig
 make -s -j"$(nproc)" Image modules headers

@@ -1,4 +1,4 @@
-package dev.pagetwin.checker.bench.kbuild;
+package dev.pagetwin.checker.linux.bench;
 
 import dev.pagetwin.checker.common.result.Progress;
 import dev.pagetwin.checker.common.stop.Stop;
@@ -13,7 +13,7 @@ import dev.pagetwin.checker.linux.series.patch.Series;
 import dev.pagetwin.checker.linux.series.patch.SeriesReader;
 import java.nio.file.Path;
 
-/** Rebuild CACHE TREE [SERIES]: the build of {@code check --linux} and nothing else, for headers.py and interrupt.sh. */
+/** Rebuild CACHE TREE [SERIES]: the build of {@code linux check} and nothing else, for headers.py and interrupt.sh. */
 final class Rebuild {
     /** @throws Exception if the toolchain cannot be set up, the series does not apply, or a build fails */
     public static void main(String[] arguments) throws Exception {
