@@ -80,7 +80,7 @@ jobs:
           key: maven-${{ github.job }}-${{ runner.os }}-${{ hashFiles('**/pom.xml') }}
       - run: .ci/run static
 
-  # A patched kernel and stock kernels under QEMU.
+  # The first program without checker/linux. Then a planted and a harmless patch under QEMU, each compared with its base.
   kernel:
     runs-on: ubuntu-24.04
     container:
@@ -107,10 +107,10 @@ jobs:
             ~/.cache/pagetwin/kernel/sources
             ~/.cache/pagetwin/kernel/ci-tree
             ~/.cache/pagetwin/kernel/builds/workspaces
-          key: kernel-objects-${{ hashFiles('checker/linux/src/main/resources/**') }}
+          key: kernel-objects-${{ hashFiles('checker/linux/qemu/src/main/resources/**') }}
       - run: .ci/run kernel
 
-  # The library and the modules that it needs. This job has not run yet: we have had neither system.
+  # The libraries and the modules that they need. This job has not run yet: we have had neither system.
   core:
     runs-on: ${{ matrix.os }}
     timeout-minutes: 30
@@ -128,7 +128,7 @@ jobs:
         with:
           path: ~/.m2/repository
           key: maven-${{ github.job }}-${{ runner.os }}-${{ hashFiles('**/pom.xml') }}
-      - run: mvn -B -ntp '-P!full' -DexcludedGroups=nightly,qemu,tree,browser -pl checker/jqwik -am verify
+      - run: mvn -B -ntp '-P!full' -DexcludedGroups=nightly,qemu,tree,browser -pl checker/jqwik,checker/linux/jqwik -am verify
         shell: bash
 
   nightly:
