@@ -21,6 +21,8 @@
     <module>spec</module>
     <module>impl</module>
     <module>checker</module>
+    <!-- Listed here, it comes after the modules that the profiles of checker add. -->
+    <module>checker/archive</module>
   </modules>
 
   <!-- Every version and every switch stands here, once. -->

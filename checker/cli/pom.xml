@@ -11,7 +11,7 @@
 
   <artifactId>pagetwin-cli</artifactId>
   <name>pagetwin cli</name>
-  <description>The command line and the release archive.</description>
+  <description>The command line, and a jar with the first program.</description>
 
   <properties>
     <module.name>dev.pagetwin.checker.cli</module.name>
@@ -62,12 +62,6 @@
     <dependency>
       <groupId>com.deque.html.axe-core</groupId>
       <artifactId>selenium</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>info.picocli</groupId>
-      <artifactId>picocli-codegen</artifactId>
-      <version>${picocli.version}</version>
       <scope>test</scope>
     </dependency>
     <dependency>
@@ -150,23 +144,6 @@
           </execution>
         </executions>
       </plugin>
-      <plugin>
-        <artifactId>maven-antrun-plugin</artifactId>
-        <executions>
-          <execution>
-            <id>tests-left-out</id>
-            <phase>verify</phase>
-            <goals>
-              <goal>run</goal>
-            </goals>
-            <configuration>
-              <target>
-                <echo level="info">Left out the tests tagged [${excludedGroups}]. See .github/CONTRIBUTING.md.</echo>
-              </target>
-            </configuration>
-          </execution>
-        </executions>
-      </plugin>
     </plugins>
   </build>
 
@@ -196,182 +173,6 @@
                 <configuration>
                   <includeScope>test</includeScope>
                   <outputFile>${project.build.directory}/fuzz.classpath</outputFile>
-                </configuration>
-              </execution>
-            </executions>
-          </plugin>
-        </plugins>
-      </build>
-    </profile>
-    <profile>
-      <!-- The release archive, and the tests that use it. -->
-      <id>release</id>
-      <build>
-        <plugins>
-          <plugin>
-            <!-- What the jars hold, for machines: META-INF/sbom/bom.json.
-                 Its validator would warn of two keywords in its own schema, so .mvn/jvm.config silences that logger. -->
-            <groupId>org.cyclonedx</groupId>
-            <artifactId>cyclonedx-maven-plugin</artifactId>
-            <executions>
-              <execution>
-                <id>sbom</id>
-                <phase>prepare-package</phase>
-                <goals>
-                  <goal>makeBom</goal>
-                </goals>
-                <configuration>
-                  <projectType>application</projectType>
-                  <outputFormat>json</outputFormat>
-                  <outputName>bom</outputName>
-                  <outputDirectory>${project.build.outputDirectory}/META-INF/sbom</outputDirectory>
-                  <includeBomSerialNumber>false</includeBomSerialNumber>
-                  <includeProvidedScope>false</includeProvidedScope>
-                  <includeTestScope>false</includeTestScope>
-                  <skipAttach>true</skipAttach>
-                </configuration>
-              </execution>
-            </executions>
-          </plugin>
-          <plugin>
-            <!-- The same for people, with licences: META-INF/THIRD-PARTY.txt. -->
-            <groupId>org.codehaus.mojo</groupId>
-            <artifactId>license-maven-plugin</artifactId>
-            <executions>
-              <execution>
-                <id>licences</id>
-                <phase>prepare-package</phase>
-                <goals>
-                  <goal>add-third-party</goal>
-                </goals>
-                <configuration>
-                  <outputDirectory>${project.build.outputDirectory}/META-INF</outputDirectory>
-                  <thirdPartyFilename>THIRD-PARTY.txt</thirdPartyFilename>
-                  <excludedGroups>dev.pagetwin</excludedGroups>
-                  <includedScopes>compile,runtime</includedScopes>
-                  <failIfWarning>true</failIfWarning>
-                  <failOnBlacklist>true</failOnBlacklist>
-                  <sortArtifactByName>true</sortArtifactByName>
-                  <!-- One name for each, as they are spelt in many ways. -->
-                  <licenseMerges>
-                    <licenseMerge>Apache-2.0|Apache 2.0|The Apache License, Version 2.0|The Apache Software License, version 2.0</licenseMerge>
-                    <licenseMerge>BSD|The BSD License|The (New) BSD License|BSD-3-Clause|3-Clause BSD License</licenseMerge>
-                    <licenseMerge>MIT|The MIT License</licenseMerge>
-                  </licenseMerges>
-                  <!-- All that may be in the jars; whoever brings another one decides that here. -->
-                  <includedLicenses>
-                    <includedLicense>Apache-2.0</includedLicense>
-                    <includedLicense>BSD</includedLicense>
-                    <includedLicense>Eclipse Distribution License - v 1.0</includedLicense>
-                    <includedLicense>Eclipse Public License - v 1.0</includedLicense>
-                    <includedLicense>EPL-2.0</includedLicense>
-                    <includedLicense>MIT</includedLicense>
-                  </includedLicenses>
-                </configuration>
-              </execution>
-            </executions>
-          </plugin>
-          <plugin>
-            <groupId>org.codehaus.mojo</groupId>
-            <artifactId>exec-maven-plugin</artifactId>
-            <executions>
-              <execution>
-                <id>man-pages-and-completion</id>
-                <phase>package</phase>
-                <goals>
-                  <goal>exec</goal>
-                </goals>
-                <configuration>
-                  <executable>${java.home}/bin/java</executable>
-                  <classpathScope>test</classpathScope>
-                  <arguments>
-                    <argument>-XX:TieredStopAtLevel=1</argument>
-                    <argument>-classpath</argument>
-                    <classpath/>
-                    <argument>src/archive/java/GenerateHelp.java</argument>
-                    <argument>${project.build.directory}/help</argument>
-                  </arguments>
-                </configuration>
-              </execution>
-              <execution>
-                <id>browsable-specification</id>
-                <phase>package</phase>
-                <goals>
-                  <goal>exec</goal>
-                </goals>
-                <configuration>
-                  <executable>${java.home}/bin/java</executable>
-                  <arguments>
-                    <argument>-XX:TieredStopAtLevel=1</argument>
-                    <argument>-jar</argument>
-                    <argument>${project.build.directory}/pagetwin.jar</argument>
-                    <argument>spec</argument>
-                    <!-- The execution above has emptied help. -->
-                    <argument>${project.build.directory}/help/spec</argument>
-                  </arguments>
-                </configuration>
-              </execution>
-            </executions>
-          </plugin>
-          <plugin>
-            <groupId>org.asciidoctor</groupId>
-            <artifactId>asciidoctor-maven-plugin</artifactId>
-            <version>${asciidoctor-plugin.version}</version>
-            <executions>
-              <execution>
-                <id>roff</id>
-                <phase>package</phase>
-                <goals>
-                  <goal>process-asciidoc</goal>
-                </goals>
-                <configuration>
-                  <backend>manpage</backend>
-                  <sourceDirectory>${project.build.directory}/help/adoc</sourceDirectory>
-                  <outputDirectory>${project.build.directory}/help/share/man/man1</outputDirectory>
-                  <attributes>
-                    <mansource>pagetwin ${project.version}</mansource>
-                    <reproducible>true</reproducible>
-                  </attributes>
-                </configuration>
-              </execution>
-            </executions>
-          </plugin>
-          <plugin>
-            <artifactId>maven-assembly-plugin</artifactId>
-            <version>${assembly-plugin.version}</version>
-            <executions>
-              <execution>
-                <id>archive</id>
-                <phase>package</phase>
-                <goals>
-                  <goal>single</goal>
-                </goals>
-                <configuration>
-                  <descriptors>
-                    <descriptor>src/archive/assembly.xml</descriptor>
-                  </descriptors>
-                  <finalName>pagetwin-${project.version}</finalName>
-                  <appendAssemblyId>false</appendAssemblyId>
-                  <attach>false</attach>
-                  <tarLongFileMode>posix</tarLongFileMode>
-                </configuration>
-              </execution>
-            </executions>
-          </plugin>
-          <plugin>
-            <artifactId>maven-failsafe-plugin</artifactId>
-            <version>${surefire-plugin.version}</version>
-            <executions>
-              <execution>
-                <goals>
-                  <goal>integration-test</goal>
-                  <goal>verify</goal>
-                </goals>
-                <configuration>
-                  <systemPropertyVariables>
-                    <pagetwin.root>${maven.multiModuleProjectDirectory}</pagetwin.root>
-                    <pagetwin.version>${project.version}</pagetwin.version>
-                  </systemPropertyVariables>
                 </configuration>
               </execution>
             </executions>

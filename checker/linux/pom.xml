@@ -20,6 +20,7 @@
     <module>csource</module>
     <module>qemu</module>
     <module>cli</module>
+    <module>bench</module>
   </modules>
 
   <dependencyManagement>
@@ -63,4 +64,19 @@
       </dependency>
     </dependencies>
   </dependencyManagement>
+
+  <profiles>
+    <profile>
+      <id>release</id>
+      <modules>
+        <module>archive</module>
+      </modules>
+    </profile>
+    <profile>
+      <id>spark</id>
+      <modules>
+        <module>spark</module>
+      </modules>
+    </profile>
+  </profiles>
 </project>

@@ -36,7 +36,7 @@
 
   <fileSets>
     <fileSet>
-      <directory>${project.basedir}/../jqwik/target/repository</directory>
+      <directory>${archive.repository}</directory>
       <outputDirectory>repository</outputDirectory>
       <fileMode>0644</fileMode>
       <directoryMode>0755</directoryMode>
@@ -62,13 +62,9 @@
         <include>README.md</include>
         <include>.github/*.md</include>
         <include>checker/**/*.md</include>
-        <include>checker/bench/**/*.toml</include>
         <include>checker/bench/**/*.tsv</include>
-        <include>checker/bench/kernel/selftests/commands</include>
-        <include>checker/bench/kernel/selftests/kernel.config</include>
         <include>checker/bench/peers/*.tla</include>
         <include>checker/docs/**</include>
-        <include>checker/example/*.litmus</include>
         <include>checker/example/*.steps</include>
         <include>checker/example/.mvn/*</include>
         <include>checker/example/pom.xml</include>
@@ -76,6 +72,18 @@
         <include>checker/jqwik/src/test/**/ImplementationTest.java</include>
         <include>checker/example/src/**</include>
         <include>checker/*/src/main/**</include>
+        <include>checker/linux/*/src/main/**</include>
+        <include>checker/linux/bench/*.toml</include>
+        <include>checker/linux/bench/*.tsv</include>
+        <include>checker/linux/bench/selftests/commands</include>
+        <include>checker/linux/bench/selftests/kernel.config</include>
+        <include>checker/linux/counterexamples/**</include>
+        <include>checker/linux/docs/**</include>
+        <include>checker/linux/example/*.litmus</include>
+        <include>checker/linux/example/.mvn/*</include>
+        <include>checker/linux/example/pom.xml</include>
+        <include>checker/linux/example/*.gradle</include>
+        <include>checker/linux/example/src/**</include>
         <include>counterexamples/**</include>
         <include>findings/*.md</include>
         <include>impl/*.md</include>
@@ -85,7 +93,7 @@
       </includes>
       <excludes>
         <exclude>**/target/**</exclude>
-        <exclude>checker/docs/check-series</exclude>
+        <exclude>checker/linux/docs/check-series</exclude>
       </excludes>
       <fileMode>0644</fileMode>
       <directoryMode>0755</directoryMode>
@@ -96,8 +104,10 @@
       <includes>
         <include>checker/bench/**/*.py</include>
         <include>checker/bench/**/*.sh</include>
-        <include>checker/bench/kernel/selftests/init</include>
-        <include>checker/docs/check-series</include>
+        <include>checker/linux/bench/**/*.py</include>
+        <include>checker/linux/bench/**/*.sh</include>
+        <include>checker/linux/bench/selftests/init</include>
+        <include>checker/linux/docs/check-series</include>
         <include>findings/**</include>
       </includes>
       <excludes>

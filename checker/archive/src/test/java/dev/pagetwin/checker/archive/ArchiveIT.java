@@ -1,4 +1,4 @@
-package dev.pagetwin.checker.cli;
+package dev.pagetwin.checker.archive;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -29,64 +29,27 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Runs the release archive as a user would: from a path with a space, through a link, with an empty home. */
+/** The first program in the release archive, and the files of the archive. */
 class ArchiveIT {
-    private static final List<String> LIBRARY_MODULES = List.of("spec", "impl", "common", "litmus", "model", "jqwik");
-    private static final String VERSION = System.getProperty("pagetwin.version");
+    private static final List<String> LIBRARY_MODULES = List.of("spec", "impl", "common", "model", "jqwik");
+    private static final String VERSION = Installation.VERSION;
     private static final Path CHECKOUT = Path.of(System.getProperty("pagetwin.root"));
     private static final Pattern LINK = Pattern.compile("]\\(([^):#]+)[)#]");
-    private static final String OPTIONS = " --no-sandbox --fail-fast --strategy=random --steps=4000 --threads=1";
 
     @TempDir
     private static Path root;
 
+    private static Installation archive;
     private static Path installed;
-    private static FakeLinux linux;
 
     @BeforeAll
-    static void unpack() throws IOException {
-        installed = root.resolve("my tools/pagetwin-" + VERSION);
-        linux = new FakeLinux(root, "warning old_bug on mlock, mremap");
-        Output.write(
-                root.resolve("wrong.patch"),
-                FakeLinux.patch("mm: warn", "mmap", FakeLinux.seed("warning new_bug on mlock")));
-        sh(0, """
-                mkdir home 'my tools'
-                tar -xf "$ARCHIVE" -C 'my tools'
-                ln -s "$INSTALLED/bin/pagetwin" bin
-                """);
-        if (Subprocess.onPath("git") != null) {
-            commitTheSeries();
-        }
-    }
-
-    private static void commitTheSeries() {
-        sh(0, """
-                cd linux
-                git init -q; git config user.name test; git config user.email test@example.org
-                git add .; git commit -qm base; git tag base
-                git apply ../wrong.patch; git commit -qam 'mm: warn'; git tag series
-                git checkout -q base
-                """);
-    }
-
-    @AfterAll
-    static void stop() throws IOException {
-        linux.close();
+    static void unpack() {
+        archive = new Installation(root);
+        installed = archive.directory();
     }
 
     private static String sh(int expectedCode, String script) {
-        Subprocess.Result result = new Subprocess("bash", "-ec", script)
-                .in(root)
-                .with("ARCHIVE", CHECKOUT + "/checker/cli/target/pagetwin-" + VERSION + ".tar.gz")
-                .with("INSTALLED", installed.toString())
-                .with("PATH", linux.path())
-                .with("HOME", root.resolve("home").toString())
-                .with("JAVA_HOME", System.getProperty("java.home"))
-                .with("PAGETWIN_KERNEL_CACHE", root.resolve("cache").toString())
-                .run(root, Duration.ofMinutes(10));
-        assertThat(result.code()).as("%s", result).isEqualTo(expectedCode);
-        return result.out();
+        return archive.sh(expectedCode, script);
     }
 
     @Test
@@ -102,10 +65,10 @@ class ArchiveIT {
     @Test
     void hasAMavenRepository() {
         for (String parent : List.of("pagetwin", "pagetwin-checker")) {
-            assertPublished(parent, ".pom");
+            archive.assertPublished(parent, ".pom");
         }
         for (String module : LIBRARY_MODULES) {
-            assertPublished("pagetwin-" + module, ".pom", ".jar", "-sources.jar");
+            archive.assertPublished("pagetwin-" + module, ".pom", ".jar", "-sources.jar");
         }
     }
 
@@ -190,23 +153,10 @@ class ArchiveIT {
         }
     }
 
-    private static void assertPublished(String artifact, String... suffixs) {
-        Path directory = installed.resolve("repository/dev/pagetwin/" + artifact + "/" + VERSION);
-        for (String suffix : suffixs) {
-            String name = artifact + "-" + VERSION + suffix;
-            assertThat(directory.resolve(name))
-                    .hasDigest(
-                            "SHA-1",
-                            Directories.text(directory.resolve(name + ".sha1")).strip());
-        }
-    }
-
     @Test
     void findsItsCounterexamples() {
         assertThat(sh(0, "pagetwin replay unuse-forgets-restore --quiet"))
                 .isEqualTo("PASS: 1 seeded (deliberately planted) bug reproduced\n");
-        assertThat(installed.resolve("counterexamples/known/6.12.txt")).isNotEmptyFile();
-        assertThat(installed.resolve("counterexamples/litmus")).isNotEmptyDirectory();
     }
 
     @Test
@@ -252,23 +202,8 @@ class ArchiveIT {
 
     @Test
     void anErrorStopsGitBisect() {
-        sh(ExitCode.BISECT_ABORT, "pagetwin replay --linux linux --bisect typo.cex");
+        sh(ExitCode.BISECT_ABORT, "pagetwin replay --bisect typo.cex");
         sh(ExitCode.BISECT_ABORT, "JAVA_HOME=none pagetwin replay --bisect unuse-forgets-restore");
-    }
-
-    @Test
-    @Tag("slow")
-    @Needs({"git", "patch"})
-    void gitBisectFindsTheCommit() {
-        assertThat(sh(0, """
-                git clone -q linux history; cd history
-                git config user.name test; git config user.email test@example.org
-                git commit -q --allow-empty -m before; git cherry-pick series; git commit -q --allow-empty -m after
-                pagetwin check --linux . --patch base..series --out ../found %s || true
-                git bisect start HEAD base
-                git bisect run pagetwin replay --linux . --bisect --no-sandbox ../found/*new_bug*.cex
-                git log -1 --format=%%s bisect/bad
-                """.formatted(OPTIONS))).endsWith("mm: warn\n");
     }
 
     @Test
@@ -279,7 +214,7 @@ class ArchiveIT {
     @Test
     void hasLicencesAndCompletion() {
         assertThat(installed.resolve("NOTICE")).isNotEmptyFile();
-        assertThat(sh(0, "pagetwin completion")).contains("slow-paths", "promises");
+        assertThat(sh(0, "pagetwin completion")).contains("slow-paths", "invariants");
         assertThat(installed.resolve("LICENSE")).hasSameBinaryContentAs(CHECKOUT.resolve("LICENSE"));
         assertThat(installed.resolve("THIRD-PARTY.txt")).content().contains("picocli");
         assertThat(installed.resolve("share/bash-completion/completions/pagetwin"))
@@ -291,7 +226,7 @@ class ArchiveIT {
     void manFindsThePagesThroughPath() {
         assertThat(installed.resolve("share/man/man1/pagetwin-check.1"))
                 .content()
-                .contains(".TH ", "\\-\\-baseline", ".SH \"EXAMPLES\"");
+                .contains(".TH ", "\\-\\-design", ".SH \"EXAMPLES\"");
         assertThat(sh(0, "unset MANPATH; PATH=$INSTALLED/bin:$PATH manpath")).contains(installed + "/share/man");
     }
 
@@ -303,67 +238,17 @@ class ArchiveIT {
         assertThat(pages).contains(installed.resolve("README.md"));
         for (Path page : pages) {
             for (Matcher link = LINK.matcher(Files.readString(page)); link.find(); ) {
-                assertThat(page.resolveSibling(link.group(1)))
-                        .as("link in %s", page)
-                        .exists();
+                Path target = page.resolveSibling(link.group(1)).normalize();
+                // Prose may name the second program, also where its directory has been deleted.
+                if (Files.exists(CHECKOUT.resolve("checker/linux")) || !target.startsWith(installed.resolve("checker/linux"))) {
+                    assertThat(target).as("link in %s", page).exists();
+                }
             }
         }
     }
 
     @Test
     void hasTheFilesThatTheExamplesName() {
-        sh(0, "cd '" + installed + "'; ls $(grep -ho ' checker/example/[^ :]*' README.md checker/docs/*.md)");
-    }
-
-    @Test
-    @Tag("slow")
-    @Needs({"git", "patch"})
-    void checksTheUncommittedChangeAndIgnoresItsOwnOutput() {
-        sh(0, "git -C linux worktree add -q ../edited base; git -C edited apply ../wrong.patch");
-        String first = sh(ExitCode.FAIL, "cd edited/mm; pagetwin check --linux .." + OPTIONS);
-        assertThat(first).contains("uncommitted changes", "WARNING in new_bug", "1 of 1 changed line ran");
-        assertThat(root.resolve("edited/mm")).isDirectoryContaining("glob:**new_bug-*.c");
-        String kernels = sh(0, "ls cache/builds/kernels");
-
-        assertThat(sh(ExitCode.FAIL, "cd edited; pagetwin check --linux ." + OPTIONS))
-                .isEqualTo(first);
-        assertThat(sh(0, "ls cache/builds/kernels")).isEqualTo(kernels);
-    }
-
-    @Test
-    @Tag("slow")
-    @Needs({"git", "patch"})
-    void aGitRangeGivesCiReports() {
-        assertReports("base..series", "range");
-    }
-
-    @Test
-    @Tag("slow")
-    @Needs({"git", "patch"})
-    void anMboxWithoutMessageIdsGivesCiReports() {
-        sh(0, "git -C linux format-patch --stdout base..series >plain.mbox");
-        assertReports("../plain.mbox", "mbox");
-    }
-
-    /** A local mbox stands for the list's archive. */
-    @Test
-    @Needs({"git", "patch", "b4"})
-    @Tag("slow")
-    void aMessageIdGivesCiReports() {
-        String id = sh(0, """
-                git -C linux format-patch --stdout --thread --cover-letter base..series >thread.mbox
-                printf '#!/bin/sh\\nexec %s "$@" --use-local-mbox ../thread.mbox' "$(command -v b4)" >b4
-                install b4 bin
-                grep -i -m1 ^message-id thread.mbox
-                """);
-        assertReports(id.split("[<>]")[1], "mail");
-    }
-
-    private static void assertReports(String series, String out) {
-        sh(ExitCode.FAIL, "cd linux; \"$INSTALLED/checker/docs/check-series\" " + series + " " + out + OPTIONS);
-        Path reports = root.resolve("linux").resolve(out);
-        assertThat(reports.resolve("junit.xml")).content().contains("<failure", "new_bug", "mm: warn");
-        assertThat(reports.resolve("pagetwin.sarif")).content().contains("new_bug", "\"mm/mmap.c\"");
-        assertThat(reports.resolve("html/index.html")).content().contains("new_bug");
+        sh(0, "cd \"$INSTALLED\"; ls $(grep -ho ' checker/example/[^ :]*' README.md checker/docs/*.md)");
     }
 }

@@ -1,4 +1,4 @@
-package dev.pagetwin.checker.cli;
+package dev.pagetwin.checker.archive;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -24,21 +24,40 @@ class LauncherIT {
     private static final Path CHECKOUT = Path.of(System.getProperty("pagetwin.root"));
     private static final String PAGES = "impl/src/main/java/dev/pagetwin/impl/Pages.java";
     private static final String SLOTS = "impl/src/main/java/dev/pagetwin/impl/swap/Slots.java";
+    private static final String SECOND = "checker/linux/cli/src/main/java/second/Second.java";
     private static final String BY_MAVEN = "building with Maven";
 
+    /** The arguments are the parent, its version, the module, its dependency, and the name of its jar. */
     private static final String CLI_POM = """
             <project>
               <modelVersion>4.0.0</modelVersion>
-              <parent><groupId>dev.pagetwin</groupId><artifactId>pagetwin-checker</artifactId><version>%s</version></parent>
-              <artifactId>pagetwin-cli</artifactId>
+              <parent><groupId>dev.pagetwin</groupId><artifactId>%s</artifactId><version>%s</version></parent>
+              <artifactId>%s</artifactId>
               <dependencies>
-                <dependency><groupId>dev.pagetwin</groupId><artifactId>pagetwin-impl</artifactId></dependency>
+                <dependency><groupId>dev.pagetwin</groupId><artifactId>%s</artifactId></dependency>
               </dependencies>
               <build><plugins><plugin>
                 <artifactId>maven-shade-plugin</artifactId>
-                <configuration><outputFile>${project.build.directory}/pagetwin.jar</outputFile></configuration>
+                <configuration><outputFile>${project.build.directory}/%s.jar</outputFile></configuration>
               </plugin></plugins></build>
             </project>
+            """;
+
+    private static final String LINUX_POM = """
+            <project>
+              <modelVersion>4.0.0</modelVersion>
+              <parent><groupId>dev.pagetwin</groupId><artifactId>pagetwin-checker</artifactId><version>%s</version></parent>
+              <artifactId>pagetwin-linux</artifactId>
+              <packaging>pom</packaging>
+              <modules><module>cli</module></modules>
+            </project>
+            """;
+
+    private static final String SECOND_PROGRAM = """
+            package second;
+            public final class Second implements Runnable {
+                public void run() { System.out.print(", second 1 of size " + dev.pagetwin.impl.Pages.SIZE); }
+            }
             """;
 
     private static final String MAIN = """
@@ -48,6 +67,7 @@ class LauncherIT {
             final class Main {
                 public static void main(String[] args) {
                     System.out.print("size " + Pages.SIZE + ", pages " + Pages.count() + ", slots " + Slots.count());
+                    java.util.ServiceLoader.load(Runnable.class).forEach(Runnable::run);
                     if (System.getProperty("flags") != null) {
                         System.out.print(java.lang.management.ManagementFactory.getRuntimeMXBean().getInputArguments());
                     }
@@ -64,12 +84,13 @@ class LauncherIT {
     static void checkOut() throws IOException {
         root = temp.resolve("my checkout");
         for (String file : List.of(
-                "LICENSE", "pom.xml", "spec/pom.xml", ".mvn/jvm.config", "checker/pagetwin", "checker/build.bash")) {
+                "LICENSE", "spec/pom.xml", ".mvn/jvm.config", "checker/pagetwin", "checker/build.bash")) {
             write(file, Files.readString(CHECKOUT.resolve(file)));
         }
-        write("checker/pom.xml", realPom("checker").replaceAll("<module>(?!cli<).*", ""));
+        write("pom.xml", realPom(".").replace("<module>checker/archive</module>", ""));
+        write("checker/pom.xml", realPom("checker").replaceAll("<module>(?!cli<|linux<).*", ""));
         write("impl/pom.xml", realPom("impl").replaceFirst("(?s)<dependencies>.*</dependencies>", ""));
-        write("checker/cli/pom.xml", CLI_POM.formatted(System.getProperty("pagetwin.version")));
+        write("checker/cli/pom.xml", CLI_POM.formatted("pagetwin-checker", Installation.VERSION, "pagetwin-cli", "pagetwin-impl", "pagetwin"));
         write("checker/cli/src/main/java/dev/pagetwin/checker/cli/Main.java", MAIN);
         write(
                 PAGES,
@@ -97,6 +118,7 @@ class LauncherIT {
                 .with("JAVA_HOME", System.getProperty("java.home"))
                 .with("PAGES", PAGES)
                 .with("SLOTS", SLOTS)
+                .with("SECOND", SECOND)
                 .run(temp, Duration.ofMinutes(10));
     }
 
@@ -133,6 +155,34 @@ class LauncherIT {
                 .isEqualTo("size 16, pages 1, slots 1");
 
         assertThat(launch("mv impl/src last; mv first impl/src").out()).isEqualTo("size 4, pages 1, slots 1");
+
+        eachProgramHasItsOwnJar();
+    }
+
+    private static void eachProgramHasItsOwnJar() {
+        write("checker/linux/pom.xml", LINUX_POM.formatted(Installation.VERSION));
+        write(
+                "checker/linux/cli/pom.xml",
+                CLI_POM.formatted("pagetwin-linux", Installation.VERSION, "pagetwin-linux-cli", "pagetwin-cli", "pagetwin-linux"));
+        write("checker/linux/cli/src/main/resources/META-INF/services/java.lang.Runnable", "second.Second");
+        write(SECOND, SECOND_PROGRAM);
+        Subprocess.Result firstAlone = new Subprocess.Result(0, "size 4, pages 1, slots 1", "");
+        assertThat(launch("")).isEqualTo(firstAlone);
+        for (String command : List.of("linux list", "--quiet --progress none linux", "help linux", "completion", "spec")) {
+            assertThat(sh("bash checker/pagetwin " + command).out()).as(command).endsWith("second 1 of size 4");
+        }
+
+        assertThat(launch("sed -i 's/second 1/second 2/' $SECOND")).isEqualTo(firstAlone);
+        Subprocess.Result body = sh("bash checker/pagetwin linux");
+        assertThat(body.out()).endsWith("second 2 of size 4");
+        assertThat(body.err()).doesNotContain(BY_MAVEN);
+
+        // A build of the first jar compiles the new constant, and leaves out the class that has a copy of it.
+        assertThat(launch("sed -i 's/SIZE = 4/SIZE = 64/' $PAGES").out()).isEqualTo("size 64, pages 1, slots 1");
+        assertThat(sh("bash checker/pagetwin linux").out()).isEqualTo("size 64, pages 1, slots 1, second 2 of size 64");
+
+        assertThat(sh("rm -r checker/linux; bash checker/pagetwin linux"))
+                .isEqualTo(new Subprocess.Result(0, "size 64, pages 1, slots 1", ""));
     }
 
     @Test
@@ -143,8 +193,10 @@ class LauncherIT {
         assertThat(search).contains("-Xmn").doesNotContain("TieredStopAtLevel", "-Xmx");
         assertThat(List.of(flagsOf("explore --features swapoff,mremap"), flagsOf("check --steps 1 --design mte-slab")))
                 .containsOnly(search);
-        assertThat(List.of(flagsOf("check --linux ."), flagsOf("explore --kernel 6.12")))
+        assertThat(List.of(flagsOf("linux check"), flagsOf("linux explore --kernel 6.12"), flagsOf("linux run --source a.c"), flagsOf("linux conform --kernel 6.12")))
                 .containsOnly(quick);
+        assertThat(List.of(flagsOf("linux check --source a.c --tree ."), flagsOf("linux conform")))
+                .containsOnly(search);
     }
 
     private static String flagsOf(String command) {
