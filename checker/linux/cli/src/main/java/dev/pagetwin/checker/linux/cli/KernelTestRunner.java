@@ -14,28 +14,30 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 final class KernelTestRunner implements TestRunner {
     /** The options of {@code run} with these names. */
     record Settings(
-            boolean exhaustive, boolean trace, @Nullable Integer threads, Path out) {}
+            boolean exhaustive, @Nullable Integer threads, Path out) {}
 
     private final Command command;
     private final TargetOptions target;
+    private final ColumnOptions columns;
     private final Settings settings;
     private final Reporter reporter;
     private final KeptKernel kernel;
     private boolean watches;
 
-    KernelTestRunner(Command command, TargetOptions target, Settings settings, Reporter reporter) {
+    KernelTestRunner(Command command, TargetOptions target, ColumnOptions columns, Settings settings, Reporter reporter) {
         this.command = command;
         this.target = target;
+        this.columns = columns;
         this.settings = settings;
         this.reporter = reporter;
-        this.kernel = new KeptKernel(context -> target.openForTests(command, context));
+        this.kernel = new KeptKernel(context -> target.openForTests(command, context, columns.areNamed(target.sources()) ? columns.load(target.sources()) : List.of()));
     }
 
     @Override
     public int run(List<Path> files) {
         // With --watch, the options may be meant for another test than the saved one, or for its next version.
         UserTests tests = watches
-                ? target.tests(files, /* exhaustive= */ false).with(settings.exhaustive, settings.trace)
+                ? target.tests(files, /* exhaustive= */ false).withExhaustive(settings.exhaustive)
                 : readAndValidate(files);
         return reporter.report(context -> kernel.forRun(context).run(target.compile(tests, command, context), context));
     }
@@ -45,9 +47,8 @@ final class KernelTestRunner implements TestRunner {
         if (read.litmus().isEmpty()) {
             command.reject("without a litmus test", "--design", "--source");
         }
-        UserTests tests = settings.trace ? read.traced() : read;
         validateOptions();
-        return tests;
+        return read;
     }
 
     @Override
@@ -70,6 +71,11 @@ final class KernelTestRunner implements TestRunner {
     }
 
     private void validateOptions() {
+        if (target.sources().treeToBuild() != null) {
+            command.reject("with --tree", "--design", "--classpath", "--strict");
+        } else if (!columns.areNamed(target.sources())) {
+            command.reject("with --kernel", "--classpath", "--strict");
+        }
         target.validate(command);
         target.acceptAnyCoverage(command);
     }

@@ -65,7 +65,7 @@ public final class Trace {
      * @param faults the aborts that a CPU took at the pages of the call
      * @param localInvalidations the TLBI instructions that are not broadcast
      */
-    public record Cost(long instructions, long invalidations, long interrupts, long faults, long localInvalidations) {}
+    public record Cost(long instructions, long invalidations, long faults, long localInvalidations) {}
 
     /** One outcome of a conditional branch among the changed instructions. */
     public record Branch(int instruction, boolean taken) {}
@@ -322,7 +322,7 @@ public final class Trace {
         return List.copyOf(log.values());
     }
 
-    /** The entries of functions with {@link Hooks}, in order. */
+    /** The stacks that {@link Hooks.Kind#INTERRUPT} has recorded. */
     public List<Hooks.Entry> entries() {
         return entries;
     }
@@ -350,7 +350,6 @@ public final class Trace {
                 costs.put(
                         call,
                         new Cost(
-                                payload.getLong(),
                                 payload.getLong(),
                                 payload.getLong(),
                                 payload.getLong(),
@@ -412,10 +411,9 @@ public final class Trace {
     }
 
     private void addEntry(int call, ByteBuffer payload) {
-        boolean ownThread = payload.getLong() != 0;
         int[] frames =
                 LongStream.of(longs(payload)).mapToInt(Trace::instruction).toArray();
-        entries.add(new Hooks.Entry(call, ownThread, frames));
+        entries.add(new Hooks.Entry(call, frames));
     }
 
     private static long[] concat(long[] first, long[] second) {

@@ -20,7 +20,7 @@ import java.util.Set;
  * @param timed in how many transitions something differed only for those reasons
  * @param failures the failures that showed while the differences were confirmed
  */
-public record Comparison(List<Change> changes, List<CostChange> costs, int timed, List<JobResult.Failed> failures) {
+public record Comparison(List<Change> changes, int timed, List<JobResult.Failed> failures) {
     /** The most transitions that are compared in full after the search. */
     private static final int LATE_COMPARISONS = 32;
 
@@ -34,7 +34,7 @@ public record Comparison(List<Change> changes, List<CostChange> costs, int timed
     public static Comparison of(Corpus corpus, Stop stop) {
         Vm.Image unpatched = corpus.kernels().base();
         if (unpatched == null) {
-            return new Comparison(List.of(), List.of(), 0, List.of());
+            return new Comparison(List.of(), 0, List.of());
         }
         try (Runner patched = new Runner(corpus.kernels().tested());
                 Runner base = new Runner(unpatched)) {
@@ -44,10 +44,8 @@ public record Comparison(List<Change> changes, List<CostChange> costs, int timed
             List<Transition> transitions = corpus.transitions();
             ChangeGrouping grouping = new ChangeGrouping(comparer, transitions);
             List<Change> changes = grouping.group();
-            addRaces(corpus, changes);
             return new Comparison(
                     changes,
-                    CostChange.of(transitions, comparer::confirmCost),
                     grouping.noisyTransitions(),
                     comparer.failures());
         }
@@ -66,18 +64,6 @@ public record Comparison(List<Change> changes, List<CostChange> costs, int timed
                     new CallOnPath(transition.reach().path(), transition.move().type());
             if (compared.size() < LATE_COMPARISONS && needsComparison(transition) && compared.add(kind)) {
                 corpus.add(comparer.compare(transition.from(), transition.move()));
-            }
-        }
-    }
-
-    /** Adds the changes that only races show. An observable that differs without a race differs in races too. */
-    private static void addRaces(Corpus corpus, List<Change> changes) {
-        Set<String> reported = new HashSet<>();
-        changes.forEach(change -> reported.addAll(change.names()));
-        for (JobResult.ChangedRace race : corpus.total().changedRaces()) {
-            Change change = Change.of(race);
-            if (!corpus.isPrivate(race.from()) && reported.addAll(change.names())) {
-                changes.add(change);
             }
         }
     }
