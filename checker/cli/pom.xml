@@ -47,6 +47,12 @@
       <artifactId>gson</artifactId>
     </dependency>
     <dependency>
+      <!-- Reads a counterexample from a mail. The library leaves it out. -->
+      <groupId>org.apache.james</groupId>
+      <artifactId>apache-mime4j-core</artifactId>
+      <scope>runtime</scope>
+    </dependency>
+    <dependency>
       <!-- Draws the diagrams of the browsable specification. Its one script has all its dependencies. -->
       <groupId>org.webjars.npm</groupId>
       <artifactId>mermaid</artifactId>
