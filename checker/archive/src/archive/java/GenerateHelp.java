@@ -23,7 +23,15 @@ final class GenerateHelp {
         pagetwin.setOut(new PrintWriter(completion)).execute("completion");
         Output.write(out.resolve("share/bash-completion/completions/pagetwin"), completion.toString());
 
-        for (CommandLine command : pagetwin.getSubcommands().values()) {
+        adaptSubcommands(pagetwin);
+        pagetwin.getCommandSpec().usageMessage().description("Each command has a page, such as pagetwin-check(1).");
+        System.exit(ManPageGenerator.generateManPage(
+                out.resolve("adoc").toFile(), null, new boolean[0], true, pagetwin.getCommandSpec()));
+    }
+
+    /** Adapts the help of all commands below this one to the generator. */
+    private static void adaptSubcommands(CommandLine parent) {
+        for (CommandLine command : parent.getSubcommands().values()) {
             UsageMessageSpec usage = command.getCommandSpec().usageMessage();
             if (usage.description().length > 1) {
                 // A table, which needs a literal block.
@@ -35,9 +43,7 @@ final class GenerateHelp {
                     .filter(line -> !line.matches("(Examples?:)?"))
                     .map(String::strip)
                     .toArray(String[]::new));
+            adaptSubcommands(command);
         }
-        pagetwin.getCommandSpec().usageMessage().description("Each command has a page, such as pagetwin-check(1).");
-        System.exit(ManPageGenerator.generateManPage(
-                out.resolve("adoc").toFile(), null, new boolean[0], true, pagetwin.getCommandSpec()));
     }
 }
