@@ -9,6 +9,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /** What the compiler cannot check of the workflow, the services and the manual's page on CI. */
@@ -44,10 +45,11 @@ class CiFilesTest {
                 .allMatch(script -> script.contains("-Duser.home=$HOME"));
     }
 
-    /** Also in a module that only a profile builds. */
+    /** Also in a module that only a profile builds, or that lies below another. */
     @Test
     void eachServiceOfOursNamesClassesThatExist() throws IOException {
         List<Path> services = Directories.directories(ROOT.resolve("checker")).stream()
+                .flatMap(module -> Stream.concat(Stream.of(module), Directories.directories(module).stream()))
                 .map(module -> module.resolve("src/main/resources/META-INF/services"))
                 .filter(Files::isDirectory)
                 .flatMap(directory -> Directories.files(directory).stream())

@@ -94,7 +94,7 @@ class ProfilesTest {
     void aStepFileCannotScrubWithDynamicTagStorage(String settings) throws IOException {
         Path file =
                 Files.writeString(temp.resolve("scrub.steps"), settings + "\nmmap mte=no\nfault write=no page=p0\n");
-        CliRun run = CliRun.of("run", file, "--out", temp);
+        CliRun run = CliRun.of("replay", file);
         assertThat(run.code()).isEqualTo(ExitCode.BAD_INPUT);
         assertThat(run.err()).hasLineCount(1).contains("scrub.steps:2:", REFUSED);
     }
