@@ -24,6 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
 class LinuxArchiveIT {
     /** The artifacts that a LitmusContract adds to the library, and their module names. */
     private static final Map<String, String> LIBRARY = Map.of(
+            "pagetwin-linux-common", "dev.pagetwin.checker.linux.common",
             "pagetwin-litmus", "dev.pagetwin.checker.litmus",
             "pagetwin-linux-jqwik", "dev.pagetwin.checker.linux.jqwik");
 
