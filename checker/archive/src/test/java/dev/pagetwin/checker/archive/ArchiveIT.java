@@ -3,9 +3,7 @@ package dev.pagetwin.checker.archive;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.pagetwin.checker.common.host.Directories;
-import dev.pagetwin.checker.common.host.Subprocess;
 import dev.pagetwin.checker.common.result.ExitCode;
-import dev.pagetwin.checker.common.result.Output;
 import dev.pagetwin.checker.jqwik.Jqwik;
 import dev.pagetwin.checker.model.design.CompiledDesigns;
 import dev.pagetwin.checker.model.fixture.Needs;
@@ -17,15 +15,12 @@ import java.nio.file.FileSystem;
 import java.nio.file.FileSystems;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -240,7 +235,8 @@ class ArchiveIT {
             for (Matcher link = LINK.matcher(Files.readString(page)); link.find(); ) {
                 Path target = page.resolveSibling(link.group(1)).normalize();
                 // Prose may name the second program, also where its directory has been deleted.
-                if (Files.exists(CHECKOUT.resolve("checker/linux")) || !target.startsWith(installed.resolve("checker/linux"))) {
+                if (Files.exists(CHECKOUT.resolve("checker/linux"))
+                        || !target.startsWith(installed.resolve("checker/linux"))) {
                     assertThat(target).as("link in %s", page).exists();
                 }
             }

@@ -83,14 +83,17 @@ class LauncherIT {
     @BeforeAll
     static void checkOut() throws IOException {
         root = temp.resolve("my checkout");
-        for (String file : List.of(
-                "LICENSE", "spec/pom.xml", ".mvn/jvm.config", "checker/pagetwin", "checker/build.bash")) {
+        for (String file :
+                List.of("LICENSE", "spec/pom.xml", ".mvn/jvm.config", "checker/pagetwin", "checker/build.bash")) {
             write(file, Files.readString(CHECKOUT.resolve(file)));
         }
         write("pom.xml", realPom(".").replace("<module>checker/archive</module>", ""));
         write("checker/pom.xml", realPom("checker").replaceAll("<module>(?!cli<|linux<).*", ""));
         write("impl/pom.xml", realPom("impl").replaceFirst("(?s)<dependencies>.*</dependencies>", ""));
-        write("checker/cli/pom.xml", CLI_POM.formatted("pagetwin-checker", Installation.VERSION, "pagetwin-cli", "pagetwin-impl", "pagetwin"));
+        write(
+                "checker/cli/pom.xml",
+                CLI_POM.formatted(
+                        "pagetwin-checker", Installation.VERSION, "pagetwin-cli", "pagetwin-impl", "pagetwin"));
         write("checker/cli/src/main/java/dev/pagetwin/checker/cli/Main.java", MAIN);
         write(
                 PAGES,
@@ -163,12 +166,18 @@ class LauncherIT {
         write("checker/linux/pom.xml", LINUX_POM.formatted(Installation.VERSION));
         write(
                 "checker/linux/cli/pom.xml",
-                CLI_POM.formatted("pagetwin-linux", Installation.VERSION, "pagetwin-linux-cli", "pagetwin-cli", "pagetwin-linux"));
+                CLI_POM.formatted(
+                        "pagetwin-linux",
+                        Installation.VERSION,
+                        "pagetwin-linux-cli",
+                        "pagetwin-cli",
+                        "pagetwin-linux"));
         write("checker/linux/cli/src/main/resources/META-INF/services/java.lang.Runnable", "second.Second");
         write(SECOND, SECOND_PROGRAM);
         Subprocess.Result firstAlone = new Subprocess.Result(0, "size 4, pages 1, slots 1", "");
         assertThat(launch("")).isEqualTo(firstAlone);
-        for (String command : List.of("linux list", "--quiet --progress none linux", "help linux", "completion", "spec")) {
+        for (String command :
+                List.of("linux list", "--quiet --progress none linux", "help linux", "completion", "spec")) {
             assertThat(sh("bash checker/pagetwin " + command).out()).as(command).endsWith("second 1 of size 4");
         }
 
@@ -193,7 +202,11 @@ class LauncherIT {
         assertThat(search).contains("-Xmn").doesNotContain("TieredStopAtLevel", "-Xmx");
         assertThat(List.of(flagsOf("explore --features swapoff,mremap"), flagsOf("check --steps 1 --design mte-slab")))
                 .containsOnly(search);
-        assertThat(List.of(flagsOf("linux check"), flagsOf("linux explore --kernel 6.12"), flagsOf("linux run --source a.c"), flagsOf("linux conform --kernel 6.12")))
+        assertThat(List.of(
+                        flagsOf("linux check"),
+                        flagsOf("linux explore --kernel 6.12"),
+                        flagsOf("linux run --source a.c"),
+                        flagsOf("linux conform --kernel 6.12")))
                 .containsOnly(quick);
         assertThat(List.of(flagsOf("linux check --source a.c --tree ."), flagsOf("linux conform")))
                 .containsOnly(search);

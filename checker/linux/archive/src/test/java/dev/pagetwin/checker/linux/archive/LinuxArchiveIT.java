@@ -74,7 +74,8 @@ class LinuxArchiveIT {
         archive.assertPublished("pagetwin-linux", ".pom");
         for (Map.Entry<String, String> library : LIBRARY.entrySet()) {
             archive.assertPublished(library.getKey(), ".pom", ".jar", "-sources.jar");
-            String stem = "repository/dev/pagetwin/%1$s/%2$s/%1$s-%2$s".formatted(library.getKey(), Installation.VERSION);
+            String stem =
+                    "repository/dev/pagetwin/%1$s/%2$s/%1$s-%2$s".formatted(library.getKey(), Installation.VERSION);
             assertThat(ModuleFinder.of(installed.resolve(stem + ".jar")).findAll())
                     .singleElement()
                     .matches(found -> found.descriptor().name().equals(library.getValue()));
@@ -90,7 +91,8 @@ class LinuxArchiveIT {
 
     @Test
     void hasItsCounterexamples() {
-        assertThat(installed.resolve("checker/linux/counterexamples/known/6.12.txt")).isNotEmptyFile();
+        assertThat(installed.resolve("checker/linux/counterexamples/known/6.12.txt"))
+                .isNotEmptyFile();
         assertThat(installed.resolve("checker/linux/counterexamples/litmus")).isNotEmptyDirectory();
     }
 

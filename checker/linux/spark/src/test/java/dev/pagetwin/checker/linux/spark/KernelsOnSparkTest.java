@@ -24,7 +24,8 @@ class KernelsOnSparkTest {
         Path caught = Files.createDirectory(temp.resolve("caught"));
         CliRun.committed(caught, "adi-zap-leaks-tags");
         List<String> check = List.of(
-                "linux", "check",
+                "linux",
+                "check",
                 "--kernel=6.12",
                 "--no-sandbox",
                 "--append=warn",
@@ -48,7 +49,13 @@ class KernelsOnSparkTest {
     void aKernelHasTheSameStates() throws IOException {
         FakeCache.fill(temp, "lost-data on fork, exit, read");
         List<String> explore = List.of(
-                "linux", "explore", "--kernel=6.12", "--no-sandbox", "--state=default", "--cache=" + temp, "--out=" + temp);
+                "linux",
+                "explore",
+                "--kernel=6.12",
+                "--no-sandbox",
+                "--state=default",
+                "--cache=" + temp,
+                "--out=" + temp);
         FakeVmServer server = new FakeVmServer(temp);
         try (server) {
             CliRun local = CliRun.of(explore.toArray());
