@@ -5,19 +5,14 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.pagetwin.checker.common.host.Directories;
 import dev.pagetwin.checker.common.result.Baseline;
-import dev.pagetwin.checker.model.cex.Counterexamples;
+import dev.pagetwin.checker.linux.oracle.LinuxCounterexamples;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class BaselineCheckTest {
     @ParameterizedTest
-    @ValueSource(
-            strings = {
-                "lost tags with fork, prot=ro",
-                "WARNING: demo returned with locks held",
-                "wrong data"
-            })
+    @ValueSource(strings = {"lost tags with fork, prot=ro", "WARNING: demo returned with locks held", "wrong data"})
     void acceptsWhatARunRecords(String line) {
         BaselineCheck.check(line);
     }
@@ -37,7 +32,7 @@ class BaselineCheckTest {
 
     @Test
     void theCommittedBaselinesAreValid() {
-        assertThat(Directories.files(Counterexamples.directory().resolve("known")))
+        assertThat(Directories.files(LinuxCounterexamples.directory().resolve("known")))
                 .isNotEmpty()
                 .allSatisfy(file ->
                         assertThat(Baseline.read(file, BaselineCheck::check)).isEqualTo(Baseline.read(file)));
