@@ -87,9 +87,9 @@ class BadInputTest {
                 "show",
                 "unuse-forget");
         assertBadInput(
-                "pagetwin: help: found 'setpu', expected a command; did you mean setup? see pagetwin help",
+                "pagetwin: help: found 'shrnk', expected a command; did you mean shrink? see pagetwin help",
                 "help",
-                "setpu");
+                "shrnk");
     }
 
     @Test
@@ -216,8 +216,21 @@ class BadInputTest {
     }
 
     @Test
-    void listFilterMustMatchACall() {
-        assertBadInput("pagetwin: list calls: found 'mmop', expected a part of a call's name", "list", "calls", "mmop");
+    void listFilterMustMatchAnOperation() {
+        assertBadInput("pagetwin: list ops: found 'mmop', expected a part of an operation's name", "list", "ops", "mmop");
         assertBadInput("pagetwin: mmap: has no effect with list bugs", "list", "bugs", "mmap");
+    }
+
+    @Test
+    void aCheckTakesOneDesign() {
+        assertThat(CliRun.of("check", "--design=adi", "--design=mte").err()).contains("--design: is given 2 times");
+    }
+
+    @Test
+    void aBadStepFileHasNoVerdict() throws IOException {
+        CliRun result = CliRun.of("replay", Files.writeString(temp.resolve("t.steps"), "# nothing"), "--out", temp);
+
+        assertThat(result.code()).isEqualTo(ExitCode.BAD_INPUT);
+        assertThat(result.out()).isEmpty();
     }
 }

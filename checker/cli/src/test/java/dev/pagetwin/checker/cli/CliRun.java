@@ -3,17 +3,20 @@ package dev.pagetwin.checker.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.pagetwin.checker.cli.options.Interrupt;
+import dev.pagetwin.checker.cli.options.Pagetwin;
 import dev.pagetwin.checker.common.result.ExitCode;
 import dev.pagetwin.checker.model.bug.SeededBugs;
 import dev.pagetwin.checker.model.report.Scope;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
+import java.io.Writer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import picocli.CommandLine;
 
 /** The exit code and output of a command that ran in this JVM. */
 public record CliRun(int code, String out, String err) {
@@ -41,16 +44,28 @@ public record CliRun(int code, String out, String err) {
             interrupt.request();
         }
         int code = Main.run(new PrintWriter(out), new PrintWriter(err), interrupt, args.toArray(String[]::new));
-        if (code == ExitCode.PASS && isSearchOnTheModel(args)) {
-            assertThat(out.toString().lines()).as("the PASS of %s", args).hasSizeLessThanOrEqualTo(Scope.MAX_LINES);
-        }
-        return new CliRun(code, out.toString(), err.toString());
+        CliRun result = new CliRun(code, out.toString(), err.toString());
+        result.assertShortIfASearchPassed(args);
+        return result;
     }
 
-    /** Every test that runs such a command also checks that its PASS is short. */
-    private static boolean isSearchOnTheModel(List<String> args) {
-        return args.get(0).matches("check|explore|shrink")
-                && args.stream().noneMatch(arg -> arg.matches("-h|--(help|verbose|json|kernel|linux)(=.*)?"));
+    /** Runs a command on the caller's streams, and returns its exit code. */
+    public static int exitCode(PrintWriter out, PrintWriter err, Interrupt interrupt, String... arguments) {
+        return Main.run(out, err, interrupt, arguments);
+    }
+
+    /** The parser with all commands that are on the class path. */
+    public static CommandLine parser() {
+        return Commands.parser(new Pagetwin(new Interrupt(new PrintWriter(Writer.nullWriter()))));
+    }
+
+    /** Every test that runs a search on the model also checks that its PASS is short. */
+    public void assertShortIfASearchPassed(List<String> args) {
+        boolean isSearch = args.get(0).matches("check|explore|shrink")
+                && args.stream().noneMatch(arg -> arg.matches("-h|--(help|verbose|json)"));
+        if (code == ExitCode.PASS && isSearch) {
+            assertThat(out.lines()).as("the PASS of %s", args).hasSizeLessThanOrEqualTo(Scope.MAX_LINES);
+        }
     }
 
     /** Standard output, with each run of white space reduced to one space. */

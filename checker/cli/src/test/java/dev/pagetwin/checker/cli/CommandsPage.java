@@ -1,11 +1,8 @@
 package dev.pagetwin.checker.cli;
 
 import static dev.pagetwin.checker.cli.MarkdownTable.code;
+import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.pagetwin.checker.cli.options.Interrupt;
-import dev.pagetwin.checker.cli.options.Pagetwin;
-import java.io.PrintWriter;
-import java.io.Writer;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -15,31 +12,34 @@ import picocli.CommandLine;
 import picocli.CommandLine.Model.ArgSpec;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
+import picocli.CommandLine.Option;
 
 /** Generates the manual's reference of commands from their help. */
-final class CommandsPage {
+public final class CommandsPage {
     private static final String INTRODUCTION = """
             # Commands
 
-            `pagetwin help COMMAND` prints the same for one command, with the most used options first. The release archive also has man pages.
-            Two more commands are for maintainers: see `pagetwin help conform` and `pagetwin help hunt`.
+            `%1$s help COMMAND` prints the same for one command, with its options in groups. The release archive also has man pages.
+            One more command is for maintainers: see `%1$s help %2$s`.
 
             | exit code | meaning |
             | --- | --- |
             """;
 
-    private record Option(String syntax, String meaning) {}
-
-    private CommandsPage() {}
-
-    static String text() {
-        CommandSpec root = Commands.parser(new Pagetwin(new Interrupt(new PrintWriter(Writer.nullWriter()))))
-                .getCommandSpec();
-        List<CommandSpec> commands = root.subcommands().values().stream()
-                .map(CommandLine::getCommandSpec)
-                .filter(command -> !command.usageMessage().hidden())
-                .toList();
-        StringBuilder page = new StringBuilder(INTRODUCTION);
+    /** The page of one program. It leaves out a further program among the commands, which has its own page. */
+    public static String text(CommandLine program) {
+        CommandSpec root = program.getCommandSpec();
+        List<CommandSpec> commands = new ArrayList<>();
+        List<String> hidden = new ArrayList<>();
+        for (CommandLine command : program.getSubcommands().values()) {
+            if (command.getCommandSpec().usageMessage().hidden()) {
+                hidden.add(command.getCommandName());
+            } else if (command.getSubcommands().isEmpty()) {
+                commands.add(command.getCommandSpec());
+            }
+        }
+        assertThat(hidden).as("the introduction names one hidden command").hasSize(1);
+        StringBuilder page = new StringBuilder(INTRODUCTION.formatted(root.qualifiedName(), hidden.get(0)));
         root.usageMessage()
                 .exitCodeList()
                 .forEach((exitCode, meaning) -> page.append("| " + exitCode.strip() + " | " + meaning + " |\n"));

@@ -7,9 +7,6 @@ import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
 import dev.pagetwin.checker.common.result.ExitCode;
 import dev.pagetwin.checker.common.text.Wrap;
-import dev.pagetwin.checker.linux.guest.calls.Promise;
-import dev.pagetwin.checker.linux.oracle.RuleRow;
-import dev.pagetwin.checker.litmus.syscall.CallType;
 import dev.pagetwin.checker.model.bug.SeededBug;
 import dev.pagetwin.checker.model.bug.SeededBugs;
 import dev.pagetwin.checker.model.bug.input.CexFiles;
@@ -19,8 +16,8 @@ import dev.pagetwin.checker.model.cex.Minimal;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.Run;
+import dev.pagetwin.spec.invariant.Invariant;
 import dev.pagetwin.spec.invariant.Invariants;
-import dev.pagetwin.spec.monitor.HardwareRules;
 import dev.pagetwin.spec.monitor.Monitors;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.access.Load;
@@ -256,30 +253,16 @@ class CommandsTest {
     }
 
     @Test
-    void replayOnTheModelSkipsProgramsOfSystemCalls() {
-        CliRun result = CliRun.of("replay", "counterexamples/syscalls", "unuse-forgets-restore");
-        assertThat(result.out())
-                .hasLineCount(5)
-                .contains("skipped: a program of system calls needs --kernel or --linux", "PASS: 1 seeded");
-        assertThat(result.code()).isEqualTo(ExitCode.PASS);
-        assertThat(CliRun.of("replay", "counterexamples/syscalls").code()).isEqualTo(ExitCode.INCONCLUSIVE);
-    }
-
-    @Test
     void showFitsItsWidth() throws IOException {
         for (Path file : CexFiles.files(List.of(Counterexamples.directory()))) {
             CliRun result = CliRun.of("show", file);
             assertThat(result.code()).as("%s", file).isEqualTo(ExitCode.PASS);
-            // The replay command is not wrapped, as it has to survive copying.
+            
             assertThat(result.out().lines())
                     .as("%s", file)
-                    .allMatch(line ->
-                            line.length() <= Wrap.WIDTH || line.matches("  pagetwin replay --(kernel|linux) .*"));
+                    .allMatch(line -> line.length() <= Wrap.WIDTH);
             assertThat(result.out())
-                    .contains(
-                            file.getParent().endsWith("syscalls")
-                                    ? List.of("Legend:")
-                                    : List.of("\n> ", "State changes"))
+                    .contains("\n> ", "State changes")
                     .doesNotContain("\u001b");
             assertThat(result.out().contains("On replay, "))
                     .isEqualTo(file.getParent().endsWith("fixed"));
@@ -292,15 +275,6 @@ class CommandsTest {
     @Test
     void listsAreComplete() {
         assertThat(list("bugs")).hasSize(SeededBugs.ALL.size());
-        assertThat(list("calls")).hasSize(CallType.values().length);
-        assertThat(CliRun.of("list", "calls").out())
-                .contains("prot=rw|ro|none", "tag=0..15: the MTE tag", "munlock, see munlock(2)\n  unlocks pages");
-        assertThat(list("promises")).hasSize(Promise.ALL.size() + RuleRow.ALL.size());
-        assertThat(CliRun.of("list", "promises").words())
-                .contains(
-                        "exec ThreadAbi.STATE abi.exec",
-                        "store-only ThreadAbi.ACCESS abi.store-only",
-                        "lacks FEAT_MTE_STORE_ONLY");
         assertThat(list("ops")).hasSize(Ops.KINDS.size());
         assertThat(CliRun.of("list", "ops", "unuse").words())
                 .contains("see unuse_pte()", "swapoff replaces one swap entry", "va=v0|v1")
@@ -308,9 +282,7 @@ class CommandsTest {
         assertThat(list("invariants")).hasSizeGreaterThan(Invariants.ALL.size() + Monitors.ALL.size());
         assertThat(CliRun.of("list", "invariants").words())
                 .contains(
-                        "checked by --design, --source, --linux; on kernels on the state after each call",
-                        "not on kernels: no kernel has dynamic tag storage",
-                        "NoLostDirtyBit (monitor)");
+                        "NoLostDirtyBit (monitor)").doesNotContain("checked by", "on kernels");
         assertThat(list("presets"))
                 .hasSize(Stream.concat(Presets.exhaustible().stream(), Presets.forRandomTests().stream())
                         .distinct()
@@ -337,9 +309,7 @@ class CommandsTest {
                 "shrink",
                 "show",
                 "list",
-                "spec",
-                "setup",
-                "completion",
+                "spec", "completion",
             })
     void helpShowsAnExampleAndTheExitCodes(String command) {
         CliRun result = CliRun.of((Object[]) (command + " --help").split(" "));
@@ -349,13 +319,10 @@ class CommandsTest {
     }
 
     @Test
-    void helpLeavesOutTheTargetOptionsThatACommandRejects() {
-        assertThat(CliRun.of("run", "--help").out())
-                .contains("--patch=", "--design=")
-                .doesNotContain("--strategy");
+    void helpHasTheOptionsOfADesignOnlyWhereOneIsTested() {
         assertThat(CliRun.of("review", "--help").out()).doesNotContain("--design=", "--source");
-        assertThat(CliRun.of("list", "--help").out()).doesNotContain("--strategy", "--fail-fast");
-        assertThat(CliRun.of("check", "--help").out()).contains("--strategy", "--design=");
+        assertThat(CliRun.of("list", "--help").out()).doesNotContain("--design=");
+        assertThat(CliRun.of("check", "--help").out()).contains("--design=");
     }
 
     @Test
@@ -370,37 +337,35 @@ class CommandsTest {
                         .filter(line -> line.matches("  [a-z]+  .*"))
                         .map(line -> line.strip().split(" ")[0]))
                 .containsExactly(
-                        "check",
-                        "run",
-                        "explore",
+                        "check", "explore",
                         "replay",
                         "shrink",
                         "show",
                         "review",
                         "list",
-                        "spec",
-                        "setup",
-                        "completion",
+                        "spec", "completion",
                         "help");
     }
 
     @Test
-    void eachRuleIsListedWithBugsThatExist() throws IOException {
-        String cases = Files.readString(Path.of("../bench/kernel/cases.toml"));
-        String listed = CliRun.of("list", "promises").words();
-        for (RuleRow rule : RuleRow.ALL) {
-            assertThat(listed).contains(rule.name() + " " + rule.bug(), rule.inModel());
-            String verdict = HardwareRules.rationale(rule.name()).justifiesFailure() ? "FAIL" : "PASS";
-            assertThat(cases)
-                    .containsPattern("\\[" + rule.bug() + "]\n(.+\n)*says = '" + verdict + ": .*" + rule.name());
-            assertThat(rule.modelBug()).matches(bug -> bug.isEmpty() || SeededBugs.named(bug) != null);
+    void listsEveryInvariantFromItsDeclarationAlone() {
+        String listed = CliRun.of("list", "invariants").words();
+
+        for (Invariant invariant : Invariants.ALL) {
+            assertThat(listed).contains(invariant.name() + " (invariant) " + invariant.sentence());
         }
     }
 
     @Test
-    void aWordSelectsCallsAndKeepsTheCommonArguments() {
-        assertThat(CliRun.of("list", "calls", "mte.").out())
-                .containsSubsequence("mte.state", "|\n  preferred|", "every call", "fail-nth=")
-                .doesNotContain("munlock");
+    void replayWritesTheCounterexampleOfAStepFileToOut() throws IOException {
+        Path steps = Path.of(System.getProperty("pagetwin.root"), "checker/example/swapoff.steps");
+        String design = "--design=" + ForgetfulDesign.class.getName();
+
+        CliRun result = CliRun.of("replay", steps, design, "--out", temp.resolve("found"));
+
+        assertThat(result.code()).as("%s", result).isEqualTo(ExitCode.FAIL);
+        Path file = onlyFile(temp.resolve("found"));
+        assertThat(result.out()).contains(file.toString());
+        assertThat(CliRun.of("replay", file, design).code()).isEqualTo(ExitCode.FAIL);
     }
 }

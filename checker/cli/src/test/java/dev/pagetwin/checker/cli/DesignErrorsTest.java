@@ -135,7 +135,7 @@ class DesignErrorsTest {
     void everyCommandFailsWithTheLine(String members) throws IOException {
         compile(members);
         assertEnds(explore(), ExitCode.FAIL, "Own.java:2", "HooksReturn");
-        assertEnds(command("run", STEPS), ExitCode.FAIL, "Own.java:2", "HooksReturn");
+        assertEnds(command("replay", STEPS), ExitCode.FAIL, "Own.java:2", "HooksReturn");
     }
 
     @ParameterizedTest
@@ -245,7 +245,7 @@ class DesignErrorsTest {
         try {
             System.setOut(new PrintStream(out));
             System.setErr(new PrintStream(err));
-            command("run", STEPS);
+            command("replay", STEPS);
             CliRun.of(
                     "replay",
                     "--design=Own",
@@ -268,7 +268,7 @@ class DesignErrorsTest {
         CompiledDesigns.moveToJar(temp, "Own$Helper.class", temp.resolve("helper.jar"));
         String classPath = String.join(File.pathSeparator, "missing", temp.toString(), temp + "/*");
         assertEnds(
-                CliRun.of("run", STEPS, "--design=Own", "--classpath", classPath, "--out", temp),
+                CliRun.of("replay", STEPS, "--design=Own", "--classpath", classPath, "--out", temp),
                 ExitCode.FAIL,
                 "in fail: AssertionError");
     }

@@ -34,7 +34,6 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
-import org.opentest4j.TestAbortedException;
 import outside.FewSlots;
 
 /** Tests the template project {@code checker/example}. */
@@ -101,7 +100,7 @@ class ExampleTest {
                 new URLClassLoader(new URL[] {classes.toUri().toURL()}, ExampleTest.class.getClassLoader())) {
             Class<?> test = loader.loadClass("example.ByAddressPropertyTest");
             String failure = Jqwik.run(test, "followsTheSpecification", temp).failure();
-            assertThat(failure + "\n").matches(ReadmeTest.shownIn(page, "-Dtest=ByAddressPropertyTest"));
+            assertThat(failure + "\n").matches(MarkdownPages.shownIn(page, "-Dtest=ByAddressPropertyTest"));
             assertThat(failure)
                     .containsPattern("to open: ByAddress.java:\\d+, where unmapOne")
                     .containsPattern("or: zapPte\\(\\), .* not implemented");
@@ -110,11 +109,11 @@ class ExampleTest {
     }
 
     @Test
-    void runAndReplayShowTheHooksAndOneHeadline(@TempDir Path temp) throws IOException {
+    void aStepFileAndItsCounterexampleShowTheHooksAndOneHeadline(@TempDir Path temp) throws IOException {
         Path steps = Files.writeString(
                 temp.resolve("leak.steps"),
                 "profile device=sync slotcache=off\nmmap mte=yes\nfault\nreclaim.add-to-swap\nreclaim.unmap\nlazy-free.mark\nreclaim.writeback\n");
-        CliRun run = CliRun.of("run", steps, "--design", "example.ByAddress", "--classpath", classes, "--out", temp);
+        CliRun run = CliRun.of("replay", steps, "--design", "example.ByAddress", "--classpath", classes, "--out", temp);
         Path file = CexFiles.below(temp).get(0);
         assertThat(List.of(run, CliRun.of("replay", file, "--design", "example.ByAddress", "--classpath", classes)))
                 .allSatisfy(report -> assertThat(report.words())
@@ -305,49 +304,6 @@ class ExampleTest {
                 .hasMessageContaining(directory + ": has no .cex file");
         Files.copy(ROOT.resolve("counterexamples/mte/swap/unuse-forgets-restore.cex"), directory.resolve("unuse.cex"));
         test.fixedCounterexamplesPass();
-    }
-
-    @Test
-    @Tag("slow")
-    void litmusTestsFailOnAClaimAndOnADivergence(@TempDir Path temp) throws IOException {
-        class WithTests extends Correct {
-            @Override
-            protected Path litmusTests() {
-                return temp;
-            }
-
-            @Override
-            protected Path reports() {
-                return temp;
-            }
-        }
-        LockstepContract forgetful = new WithTests() {
-            @Override
-            protected Class<? extends ArchHooks> design() {
-                return ForgetfulDesign.class;
-            }
-        };
-        Path test = Files.writeString(temp.resolve("a.litmus"), "compact\n");
-        assertThatThrownBy(new WithTests()::litmusTestsPass).isInstanceOf(TestAbortedException.class);
-        String calls = "mmap mte=yes\nstore data=1\nstg tag=7\nmadvise.pageout\nswapoff\nr: ldg\n";
-        Files.writeString(test, calls + "require r:tag=7\n");
-        new WithTests().litmusTestsPass();
-        assertThatThrownBy(forgetful::litmusTestsPass)
-                .hasMessageMatching("(?s).*written to \\S+-unuse-\\p{XDigit}{8}\\.cex.*")
-                .cause()
-                .hasMessageContaining("FAILED");
-        Files.writeString(test, calls + "forbid r:tag=7\n");
-        assertThatThrownBy(new WithTests()::litmusTestsPass).hasMessageContaining("forbid r:tag=7 does not hold");
-
-        // The model cannot tell the bytes 1 and 16 apart.
-        Files.writeString(test, "for n in 2,16\nmmap\nstore data=1\nstore data=$n\nr: load\nforbid r:data=1\n");
-        assertThatThrownBy(new WithTests()::litmusTestsPass)
-                .isInstanceOf(TestAbortedException.class)
-                .hasMessageContaining("the model cannot always tell data");
-        Files.writeString(temp.resolve("b.litmus"), calls + "assume r:tag=3\n");
-        assertThatThrownBy(new WithTests()::litmusTestsPass)
-                .isInstanceOf(AssertionError.class)
-                .hasMessageContaining("assume r:tag=3 does not hold");
     }
 
     @Test

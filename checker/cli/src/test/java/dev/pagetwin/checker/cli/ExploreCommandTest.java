@@ -141,8 +141,8 @@ class ExploreCommandTest {
         assertBadInput("'maybe' is not one of on, off", "--symmetry", "maybe");
         assertBadInput("'0' is not a number", "--threads", "0");
         assertBadInput("--preset medium: medium has ", "--preset", "medium");
-        assertBadInput("unless a kernel is booted", "--resume", temp.resolve("nothing"));
-        assertBadInput("needs a kernel or --engine spark", "--checkpoint", temp);
+        
+        assertBadInput("--checkpoint: needs --engine spark", "--checkpoint", temp);
     }
 
     private static void assertBadInput(String message, Object... arguments) {

@@ -2,13 +2,11 @@ package dev.pagetwin.checker.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.pagetwin.checker.linux.oracle.RuleRow;
 import dev.pagetwin.spec.monitor.HardwareRules;
 import dev.pagetwin.spec.monitor.Monitor;
 import dev.pagetwin.spec.monitor.Monitors;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -20,19 +18,13 @@ class HardwareRulesTest {
     Path out;
 
     @Test
-    void everyRuleIsListedWithItsRationale() {
-        List<String> rules = Stream.concat(
-                        Monitors.DECLARED.stream().map(Monitor::name),
-                        RuleRow.ALL.stream().map(RuleRow::name))
-                .toList();
+    void everyMonitorIsListedWithItsRationale() {
         String listed = CliRun.of("list", "invariants").words();
-        rules.forEach(rule ->
-                assertThat(listed).contains(HardwareRules.rationale(rule).lines()));
+
+        for (Monitor monitor : Monitors.DECLARED) {
+            assertThat(listed).contains(HardwareRules.rationale(monitor.name()).lines());
+        }
         assertThat(listed).containsOnlyOnce("asks for review").doesNotContain("{0}", "{1}");
-        // On kernels, only an MmuRule can ask for review. The others must justify their failures.
-        assertThat(rules)
-                .filteredOn(rule -> !HardwareRules.rationale(rule).justifiesFailure())
-                .containsOnly("BlockFlushedBeforeSet");
     }
 
     @Test

@@ -16,7 +16,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /** Help, bad input, interrupts and unwritable files of the maintainers' commands. */
 class MaintainerCommandsTest {
@@ -31,12 +30,11 @@ class MaintainerCommandsTest {
                 .toArray();
     }
 
-    @ParameterizedTest
-    @ValueSource(strings = {"hunt", "conform"})
-    void isHiddenButHasHelp(String command) {
-        assertThat(CliRun.of("help").out()).contains("  check ").doesNotContain("  " + command + " ");
-        String help = CliRun.of(command, "--help").out();
-        assertThat(help).contains("Example", "  pagetwin " + command, "Exit codes:");
+    @Test
+    void huntIsHiddenButHasHelp() {
+        assertThat(CliRun.of("help").out()).contains("  check ").doesNotContain("  hunt ");
+        String help = CliRun.of("hunt", "--help").out();
+        assertThat(help).contains("Example", "  pagetwin hunt", "Exit codes:");
         assertThat(help.lines()).allMatch(line -> line.length() <= Wrap.WIDTH);
     }
 

@@ -60,7 +60,7 @@ class ReferenceBugTest {
 
     @Test
     void theReferenceRejectsASwapInPastTheEndOfTheDevice() throws IOException {
-        CliRun run = CliRun.of("run", steps(), "--design=mte-slab", "--out", temp);
+        CliRun run = CliRun.of("replay", steps(), "--design=mte-slab", "--out", temp);
         assertThat(run.code()).as(run.toString()).isEqualTo(0);
     }
 
@@ -84,7 +84,7 @@ class ReferenceBugTest {
                 reclaim.drop
                 large-swap-in.read page=p0 order=1 bypass=no = rejected file-backed
                 """);
-        CliRun run = CliRun.of("run", steps, "--out", temp);
+        CliRun run = CliRun.of("replay", steps, "--out", temp);
         assertThat(run.code()).as(run.toString()).isEqualTo(0);
     }
 
@@ -104,10 +104,10 @@ class ReferenceBugTest {
     @Tag("slow")
     void aReferenceThatThrowsFailsUnderItsOwnName() throws Exception {
         breakPath("LargeSwapIn", "exists \\?", "true ?");
-        CliRun run = withBrokenReference("run", steps().toString(), "--design=mte-slab", "--out=" + temp);
+        CliRun run = withBrokenReference("replay", steps().toString(), "--design=mte-slab", "--out=" + temp);
         assertFailsWithAFile(run, "a bug of the reference implementation, and not of mte-slab", "FAIL: mte crashes");
 
-        CliRun onReference = withBrokenReference("run", steps().toString(), "--out=" + temp);
+        CliRun onReference = withBrokenReference("replay", steps().toString(), "--out=" + temp);
         assertThat(onReference.words())
                 .containsPattern("LargeSwapIn.java:\\d+.*: \\w*IndexOutOfBoundsException: Index")
                 .containsPattern("to open: \\w+.java:\\d+, in ");

@@ -10,32 +10,18 @@ import dev.pagetwin.checker.model.report.diagram.ArrowTraces;
 import dev.pagetwin.spec.op.catalog.OpKind;
 import dev.pagetwin.spec.op.catalog.Ops;
 import java.io.IOException;
-import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import org.jsoup.Jsoup;
-import org.jsoup.nodes.Element;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The manual's diagram, and the site as far as it needs no browser. */
+/** The site without the second program, as far as it needs no browser. */
 class SpecPagesTest {
-    private static final Path ROOT = Path.of(System.getProperty("pagetwin.root"));
-
-    @Test
-    void theManualsDiagramIsCurrent() throws IOException {
-        String page = Files.readString(ROOT.resolve(SpecMarkdown.PAGE));
-        String damaged = page.replace("tags_in_page", "stale");
-        assertThat(page)
-                .as("%s is stale; run checker/pagetwin spec --update", SpecMarkdown.PAGE)
-                .isNotEqualTo(damaged)
-                .isEqualTo(SpecMarkdown.updated(damaged, ArrowTraces.recorded()));
-    }
+    
 
     @Test
     void theExampleReadsItsTagBackAndFreesTheSavedTagsLast() {
@@ -61,29 +47,12 @@ class SpecPagesTest {
 
     @Test
     @Tag("slow")
-    void everyLinkLeadsSomewhereAndEveryPageIsLinked() {
+    void theSiteIsLinkedAndClaimsNothingAboutLinux() {
         Map<String, String> files = SpecSite.files(Progress.NONE);
-        Set<String> linked = new HashSet<>();
-        files.forEach((name, text) -> {
-            if (name.endsWith(".html")) {
-                for (Element link : Jsoup.parse(text).select("[href], [src]")) {
-                    URI target = URI.create(name).resolve(link.attr("href") + link.attr("src"));
-                    String anchor = target.getFragment() == null ? "" : "id=\"" + target.getFragment() + "\"";
-                    String page = files.get(target.getPath());
-                    assertThat(page != null && page.contains(anchor))
-                            .as("%s links to %s", name, target)
-                            .isTrue();
-                    if (!target.getPath().equals(name)) {
-                        linked.add(target.getPath());
-                    }
-                }
-            }
-        });
-        assertThat(linked).isEqualTo(files.keySet());
+
+        SiteLinks.assertComplete(files);
         assertThat(SpecSite.isIndex(files.get(SpecSite.INDEX))).isTrue();
-        assertThat(files.get("arrows/block_tags-block_free.html"))
-                .contains("Not compared with Linux")
-                .doesNotContainIgnoringCase("not seen");
+        assertClaimsNothingAboutLinux(files);
         assertThat(Jsoup.parse(files.get("source/Fork.html")).selectFirst("pre").wholeText())
                 .isEqualTo(RuleSource.text("Fork"));
     }
@@ -101,5 +70,17 @@ class SpecPagesTest {
         assertThat(result.code()).isEqualTo(ExitCode.BAD_INPUT);
         assertThat(result.err()).hasLineCount(1).contains("was not written by pagetwin spec");
         assertThat(index).hasContent("<title>Mine</title>");
+    }
+
+    private static void assertClaimsNothingAboutLinux(Map<String, String> files) {
+        assertThat(files).containsKeys(SpecSite.INDEX, "arrows/pte_swap-pte_present.html", "arrows/pte_none-pte_migration.html");
+        files.forEach((name, text) -> {
+            if (name.equals(SpecSite.INDEX) || name.startsWith("arrows/")) {
+                // Mermaid draws an arrow that was not seen with dots.
+                assertThat(Jsoup.parse(text).text())
+                        .as(name)
+                        .doesNotContainIgnoringCase("seen on", "not seen", "not compared", "real kernels", "pagetwin linux", "-.->");
+            }
+        });
     }
 }

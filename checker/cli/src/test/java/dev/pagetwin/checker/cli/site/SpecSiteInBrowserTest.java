@@ -21,8 +21,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** Reads the site from files in a real browser. Runs only in the {@code browser} Maven profile. */
 @Tag("browser")
-class SpecSiteInBrowserTest {
-    private static final String SWAP_IN = "arrows/pte_swap-pte_present.html";
+public class SpecSiteInBrowserTest {
+    protected static final String SWAP_IN = "arrows/pte_swap-pte_present.html";
     private static final String DRAWN = "document.querySelector('body.drawn') !== null";
 
     @TempDir(cleanup = CleanupMode.NEVER)
@@ -31,27 +31,27 @@ class SpecSiteInBrowserTest {
     @TempDir
     private static Path site;
 
-    private static Browser browser;
+    protected static Browser browser;
 
     @BeforeAll
-    static void start() throws Exception {
+    protected static void start() throws Exception {
         SpecSite.files(Progress.NONE).forEach((name, text) -> Output.write(site.resolve(name), text));
         browser = Browser.start(System.getProperty("pagetwin.browser", "chromium"), profile);
     }
 
     @AfterAll
-    static void stop() {
+    protected static void stop() {
         if (browser != null) {
             browser.close();
         }
     }
 
     @BeforeEach
-    void useADesktopScreen() {
+    protected void useADesktopScreen() {
         browser.size(1280, 900);
     }
 
-    private static void open(String page) throws InterruptedException {
+    protected static void open(String page) throws InterruptedException {
         browser.open(site.toUri() + page);
         browser.await(DRAWN);
     }
@@ -62,18 +62,18 @@ class SpecSiteInBrowserTest {
     }
 
     @Test
-    void anArrowOpensItsRuleFunctionAndTrace() throws Exception {
+    protected void anArrowOpensItsRuleFunctionAndTrace() throws Exception {
         open(SpecSite.INDEX);
         follow("svg a[href='" + SWAP_IN + "'] p", "arrows");
         browser.await(DRAWN);
         assertThat(browser.text("h1")).isEqualTo("PTE: swap entry → present");
-        assertThat(browser.text(".linux")).contains("Seen on Linux 6.12, 7.3", "madvise.pageout");
+        
 
         String unuse = ".operation:has(#unuse)";
         // The first operation is open from the start.
         browser.eval("document.querySelector('" + unuse + "').open = false");
         browser.click(unuse + " > summary");
-        assertThat(browser.text(unuse)).contains("unuse_pte()", "seen on 6.12", "public record Unuse(");
+        assertThat(browser.text(unuse)).contains("unuse_pte()",  "public record Unuse(");
 
         follow(unuse + " .trace", "traces");
         assertThat(browser.text("#steps [aria-current=step] .op")).isEqualTo("unuse");
@@ -85,14 +85,7 @@ class SpecSiteInBrowserTest {
     }
 
     @Test
-    void anArrowThatNeedsARaceIsNotSeen() throws Exception {
-        open("arrows/pte_none-pte_migration.html");
-        assertThat(browser.text(".linux")).startsWith("Not seen on Linux");
-        assertThat(browser.text("[aria-current]:has(.edge-pattern-dotted) p")).contains("fork.copy-pte");
-    }
-
-    @Test
-    void everyArrowHasALabelThatNothingCovers() throws Exception {
+    protected void everyArrowHasALabelThatNothingCovers() throws Exception {
         open(SpecSite.INDEX);
         int clickable = browser.eval("""
                 [...document.querySelectorAll('svg a p')].filter(label => {
@@ -109,7 +102,7 @@ class SpecSiteInBrowserTest {
     }
 
     @Test
-    void anInvariantOpensACounterexample() throws Exception {
+    protected void anInvariantOpensACounterexample() throws Exception {
         open(SpecSite.INDEX);
         String invariant = browser.text(".properties a");
         follow(".properties a", "counterexamples");
@@ -118,7 +111,7 @@ class SpecSiteInBrowserTest {
 
     @ParameterizedTest
     @CsvSource({"1280, light", "400, dark"})
-    void pagesAreAccessibleAndFitTheirWidth(int width, String scheme) throws Exception {
+    protected void pagesAreAccessibleAndFitTheirWidth(int width, String scheme) throws Exception {
         browser.size(width, 900);
         browser.scheme(scheme);
         for (String page : List.of(SpecSite.INDEX, SWAP_IN)) {

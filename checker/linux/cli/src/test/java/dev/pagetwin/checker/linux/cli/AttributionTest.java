@@ -1,8 +1,9 @@
-package dev.pagetwin.checker.cli;
+package dev.pagetwin.checker.linux.cli;
 
-import static dev.pagetwin.checker.cli.FakeLinux.seed;
+import static dev.pagetwin.checker.linux.cli.FakeLinux.seed;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.pagetwin.checker.cli.CliRun;
 import dev.pagetwin.checker.cli.options.Interrupt;
 import dev.pagetwin.checker.common.result.ExitCode;
 import dev.pagetwin.checker.common.result.Output;
@@ -76,7 +77,7 @@ class AttributionTest {
         };
         System.setProperty(FakeLinux.PATH_PROPERTY, linux.path());
         try {
-            int code = Main.run(new PrintWriter(out), watched, interrupt, line.toArray(String[]::new));
+            int code = CliRun.exitCode(new PrintWriter(out), watched, interrupt, LinuxRun.line(line));
             return new CliRun(code, out.toString(), err.toString());
         } finally {
             System.clearProperty(FakeLinux.PATH_PROPERTY);

@@ -1,7 +1,8 @@
-package dev.pagetwin.checker.cli;
+package dev.pagetwin.checker.linux.cli;
 
 import static dev.pagetwin.checker.cli.MarkdownTable.code;
 
+import dev.pagetwin.checker.cli.MarkdownTable;
 import dev.pagetwin.checker.linux.guest.calls.CallRow;
 import dev.pagetwin.checker.linux.guest.calls.CallTable;
 import dev.pagetwin.checker.litmus.syscall.Arg;
@@ -17,7 +18,7 @@ final class CallsPage {
             # Calls
 
             These are the calls that a [litmus test](write-a-litmus-test.md) can make, and that a report on a kernel prints.
-            `pagetwin list calls madvise` prints those with that word, each with its arguments. The model has most of them, and skips a test that needs another.
+            `pagetwin linux list calls madvise` prints those with that word, each with its arguments. The model has most of them, and skips a test that needs another.
 
             Every call but `setup` also takes %s.
 

@@ -1,13 +1,14 @@
-package dev.pagetwin.checker.cli;
+package dev.pagetwin.checker.linux.cli;
 
-import static dev.pagetwin.checker.cli.FakeLinux.patch;
-import static dev.pagetwin.checker.cli.FakeLinux.seed;
+import static dev.pagetwin.checker.linux.cli.FakeLinux.patch;
+import static dev.pagetwin.checker.linux.cli.FakeLinux.seed;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.gson.JsonArray;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
+import dev.pagetwin.checker.cli.CliRun;
 import dev.pagetwin.checker.common.host.Directories;
 import dev.pagetwin.checker.common.result.ExitCode;
 import dev.pagetwin.checker.common.result.Output;
@@ -41,7 +42,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** {@code check --linux} and {@code explore --linux} from the patch to the exit code, on a tree that has a bug of its own. */
+/** {@code linux check --tree} and {@code linux explore --tree} from the patch to the exit code, on a tree that has a bug of its own. */
 @Tag("slow")
 @Needs("patch")
 class CheckLinuxTest {
@@ -99,7 +100,7 @@ class CheckLinuxTest {
         assertThat(Files.readString(directory.resolve("new/pagetwin-report.txt"))
                         .replaceAll("\\s+", " "))
                 .contains(
-                        "rerun pagetwin check --linux", "--append new", "--steps 4000 --no-functional-change", "seed 0")
+                        "rerun pagetwin linux check --tree", "--append new", "--steps 4000 --no-functional-change", "seed 0")
                 .doesNotContain("--cache", "files compiled");
         Path index = added.get(0);
         FileTime built = Files.getLastModifiedTime(index);
@@ -169,7 +170,7 @@ class CheckLinuxTest {
     @Test
     void theIndexSurvivesAMoveOfTheCounterexamples() throws IOException {
         Path file =
-                Path.of(System.getProperty("pagetwin.root"), "counterexamples/syscalls/swapoff-restores-no-tags.cex");
+                Path.of(System.getProperty("pagetwin.root"), "checker/linux/counterexamples/syscalls/swapoff-restores-no-tags.cex");
         Output.write(directory.resolve("series.mbox"), patch("mm: count forks", "fork", HARMLESS));
         List<Integer> indexes = new ArrayList<>();
         for (String place : List.of("here", "there")) {
@@ -320,7 +321,7 @@ class CheckLinuxTest {
         assertThat(linux.run(directory, "run", cex.toString().replace(".cex", ".c"))
                         .err())
                 .hasLineCount(1)
-                .contains("use pagetwin replay");
+                .contains("use pagetwin linux replay");
 
         Output.write(directory.resolve("first.patch"), first);
         CliRun without = linux.run(directory, "replay", "--patch=first.patch", cex);
@@ -475,7 +476,7 @@ class CheckLinuxTest {
         assertThat(replay(cex, "--no-functional-change").code()).isEqualTo(ExitCode.FAIL);
         assertThat(linux.run(directory, "replay", cex).words())
                 .contains("PASS: forks in vmstat is 0; the file says: is +1, was 0");
-        assertThat(CliRun.of("show", cex).words())
+        assertThat(LinuxRun.of("show", cex).words())
                 .contains("changed forks in vmstat")
                 .doesNotContain("FAIL");
         assertThat(Files.readString(directory.resolve("report/index.html")))

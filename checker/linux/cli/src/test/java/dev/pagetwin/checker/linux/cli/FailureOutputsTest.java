@@ -1,9 +1,10 @@
-package dev.pagetwin.checker.cli;
+package dev.pagetwin.checker.linux.cli;
 
-import static dev.pagetwin.checker.cli.FakeLinux.patch;
-import static dev.pagetwin.checker.cli.FakeLinux.seed;
+import static dev.pagetwin.checker.linux.cli.FakeLinux.patch;
+import static dev.pagetwin.checker.linux.cli.FakeLinux.seed;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.pagetwin.checker.cli.CliRun;
 import dev.pagetwin.checker.common.host.Directories;
 import dev.pagetwin.checker.common.result.ExitCode;
 import dev.pagetwin.checker.common.result.Output;
@@ -27,7 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** What the outputs of {@code check --linux} show of one failure, and what they keep private. */
+/** What the outputs of {@code linux check --tree} show of one failure, and what they keep private. */
 @Tag("slow")
 @Needs("patch")
 class FailureOutputsTest {
@@ -147,6 +148,6 @@ class FailureOutputsTest {
         assertThat(mail.lines().filter(line -> line.contains("new_bug+0x") && !line.startsWith("message")))
                 .hasSize(1);
         Path saved = Files.writeString(directory.resolve("mail"), mail);
-        assertThat(CliRun.of("show", saved).words()).contains("FAIL: WARNING in new_bug");
+        assertThat(LinuxRun.of("show", saved).words()).contains("FAIL: WARNING in new_bug");
     }
 }

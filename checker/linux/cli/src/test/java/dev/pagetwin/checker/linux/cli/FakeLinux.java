@@ -1,5 +1,7 @@
-package dev.pagetwin.checker.cli;
+package dev.pagetwin.checker.linux.cli;
 
+import dev.pagetwin.checker.cli.CliRun;
+import dev.pagetwin.checker.cli.Main;
 import dev.pagetwin.checker.common.host.Subprocess;
 import dev.pagetwin.checker.common.result.Output;
 import dev.pagetwin.checker.linux.guest.setup.FakeCache;
@@ -129,7 +131,7 @@ final class FakeLinux implements AutoCloseable {
     CliRun run(Path directory, String command, Object... arguments) {
         System.setProperty(PATH_PROPERTY, path());
         try {
-            return CliRun.of(line(directory, command, arguments).toArray());
+            return LinuxRun.of(line(directory, command, arguments).toArray());
         } finally {
             System.clearProperty(PATH_PROPERTY);
         }
@@ -143,7 +145,7 @@ final class FakeLinux implements AutoCloseable {
                 "-XX:+UseSerialGC",
                 "-cp",
                 System.getProperty("java.class.path"),
-                Main.class.getName()));
+                Main.class.getName(), "linux"));
         line.addAll(line(directory, command, arguments));
         line.add("--progress=none");
         Subprocess.Result result = new Subprocess(line).with("PATH", path()).run(root, Duration.ofMinutes(10));
@@ -165,7 +167,7 @@ final class FakeLinux implements AutoCloseable {
 
     List<String> line(Path directory, String command, Object... arguments) {
         List<String> line = new ArrayList<>(
-                List.of(command, "--linux=" + root.resolve("linux"), "--cache=" + cache, "--no-sandbox"));
+                List.of(command, "--tree=" + root.resolve("linux"), "--cache=" + cache, "--no-sandbox"));
         for (Object argument : arguments) {
             Matcher file = FILE_OPTION.matcher(argument.toString());
             line.add(file.matches() ? file.group(1) + directory.resolve(file.group(2)) : argument.toString());

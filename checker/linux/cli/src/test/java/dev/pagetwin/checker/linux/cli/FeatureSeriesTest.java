@@ -1,8 +1,9 @@
-package dev.pagetwin.checker.cli;
+package dev.pagetwin.checker.linux.cli;
 
-import static dev.pagetwin.checker.cli.FakeLinux.seed;
+import static dev.pagetwin.checker.linux.cli.FakeLinux.seed;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.pagetwin.checker.cli.CliRun;
 import dev.pagetwin.checker.common.host.Directories;
 import dev.pagetwin.checker.common.result.ExitCode;
 import dev.pagetwin.checker.common.result.Output;

@@ -1,10 +1,11 @@
-package dev.pagetwin.checker.cli;
+package dev.pagetwin.checker.linux.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.pagetwin.checker.linux.common.host.Checksums;
+import dev.pagetwin.checker.cli.CliRun;
 import dev.pagetwin.checker.common.host.Directories;
 import dev.pagetwin.checker.common.result.ExitCode;
+import dev.pagetwin.checker.linux.common.host.Checksums;
 import dev.pagetwin.checker.model.fixture.Needs;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -31,7 +32,7 @@ class KernelCommandTest {
     @Needs({"apt-get", "bwrap", "cc", "patch", "make", "gcc", "flex", "bison", "bc", "perl"})
     @Tag("slow")
     void withoutANetworkSetupSaysSoAndLeavesNothingHalfMade() throws IOException {
-        CliRun result = CliRun.of("setup", "--cache", directory, "--mirror", "http://127.0.0.1:9/debian");
+        CliRun result = LinuxRun.of("setup", "--cache", directory, "--mirror", "http://127.0.0.1:9/debian");
         refused(result, "trixie at http://127.0.0.1:9/debian: ");
         try (Stream<Path> left = Files.list(directory)) {
             assertThat(left).extracting(Directories::name).isSubsetOf("lock", "guest");
@@ -42,7 +43,7 @@ class KernelCommandTest {
 
     @Test
     void unknownVersionIsBadInput() {
-        refused(CliRun.of("setup", "--cache", directory, "--kernel", "six"), "kernel 'six': expected newest or");
+        refused(LinuxRun.of("setup", "--cache", directory, "--kernel", "six"), "kernel 'six': expected newest or");
     }
 
     @Test
@@ -51,15 +52,15 @@ class KernelCommandTest {
     void anOldQemuIsRefused() throws IOException {
         Path qemu = Files.writeString(directory.resolve("qemu"), "#!/bin/sh\necho QEMU emulator version 7.2.22\n");
         assertThat(qemu.toFile().setExecutable(true)).isTrue();
-        CliRun result = CliRun.of("setup", "--cache", directory.resolve("cache"), "--qemu", qemu);
+        CliRun result = LinuxRun.of("setup", "--cache", directory.resolve("cache"), "--qemu", qemu);
         refused(result, qemu + ": found QEMU 7.2.22, expected 10 or newer");
     }
 
     @Test
     void reportsAnEmptyCache() {
-        CliRun result = CliRun.of("list", "kernels", "--cache", directory);
+        CliRun result = LinuxRun.of("list", "kernels", "--cache", directory);
         assertThat(result.out())
-                .isEqualTo("no kernel in " + directory + "; pagetwin setup gets some" + System.lineSeparator());
+                .isEqualTo("no kernel in " + directory + "; pagetwin linux setup gets some" + System.lineSeparator());
         assertThat(result.code()).isEqualTo(ExitCode.PASS);
     }
 
@@ -69,7 +70,7 @@ class KernelCommandTest {
         Files.writeString(kernel.resolve("release"), "6.12.107-cloud-arm64\n");
         Files.write(kernel.resolve("Image"), new byte[2_000_000]);
 
-        CliRun result = CliRun.of("list", "kernels", "--cache", directory);
+        CliRun result = LinuxRun.of("list", "kernels", "--cache", directory);
         assertThat(result.out()).isEqualTo("6.12  6.12.107-cloud-arm64  2.0 MB" + System.lineSeparator());
     }
 }

@@ -1,7 +1,8 @@
-package dev.pagetwin.checker.cli;
+package dev.pagetwin.checker.linux.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.pagetwin.checker.cli.CliRun;
 import dev.pagetwin.checker.cli.options.Interrupt;
 import dev.pagetwin.checker.common.host.Directories;
 import dev.pagetwin.checker.common.result.ExitCode;
@@ -29,7 +30,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** {@code check --kernel} when QEMU, the guest or the host misbehaves. */
+/** {@code linux check --kernel} when QEMU, the guest or the host misbehaves. */
 @Timeout(600)
 @Tag("slow")
 class KernelFaultsTest {
@@ -74,7 +75,7 @@ class KernelFaultsTest {
 
     /** The fake misbehaves only in long programs, and the random strategy starts with one. */
     private CliRun check(String defect, Object... more) {
-        return CliRun.of(Stream.concat(Stream.of(arguments(defect, more)), Stream.of("--strategy=random", "--steps=4"))
+        return LinuxRun.of(Stream.concat(Stream.of(arguments(defect, more)), Stream.of("--strategy=random", "--steps=4"))
                 .toArray());
     }
 
@@ -105,19 +106,19 @@ class KernelFaultsTest {
 
     @Test
     void aRunThatJudgesNothingIsInconclusiveAndCountsItsSkips() {
-        CliRun result = CliRun.of((Object[]) arguments("none", "--verbose", "--steps=4"));
+        CliRun result = LinuxRun.of((Object[]) arguments("none", "--verbose", "--steps=4"));
         inconclusive(result, "only 0 tests judged");
         assertThat(result.words())
                 .contains(
                         "leaks of saved tags: needs CONFIG_SLUB_DEBUG",
                         "swap=brd,",
                         "not reached within the budget",
-                        "baseline counterexamples/known/6.12.txt");
+                        "baseline checker/linux/counterexamples/known/6.12.txt");
     }
 
     @Test
     void partOfTheSearchChargesKernelMemoryToCgroups() throws IOException {
-        CliRun.of((Object[]) arguments("none", "--strategy=random", "--steps=2000"));
+        LinuxRun.of((Object[]) arguments("none", "--strategy=random", "--steps=2000"));
         assertThat(Files.readAllLines(cache.resolve("arguments")))
                 .anyMatch(boot -> boot.contains("nokmem"))
                 .anyMatch(boot -> !boot.contains("nokmem"));
@@ -132,7 +133,7 @@ class KernelFaultsTest {
         Path qemu = cache.resolve("qemu/qemu-system-aarch64");
         String script = Files.readString(qemu);
         Files.writeString(qemu, script.replace("version 10.0", "version 11.1"));
-        assertThat(CliRun.of((Object[]) arguments("none", "--verbose", "--strategy=replay,random", "--steps=2000"))
+        assertThat(LinuxRun.of((Object[]) arguments("none", "--verbose", "--strategy=replay,random", "--steps=2000"))
                         .words())
                 .contains(
                         "races on two CPUs: they may not repeat in QEMU 11.1",
@@ -141,7 +142,7 @@ class KernelFaultsTest {
 
         Files.writeString(qemu, script);
         Files.delete(regressions.resolve("race.cex"));
-        CliRun.of((Object[]) arguments("none", "--strategy=random", "--steps=2000"));
+        LinuxRun.of((Object[]) arguments("none", "--strategy=random", "--steps=2000"));
         assertThat(cache.resolve("arguments")).content().contains("-smp 2", "-cpu max");
     }
 
@@ -191,7 +192,7 @@ class KernelFaultsTest {
         assertThat(result.code()).isEqualTo(ExitCode.FAIL);
         assertThat(privateFiles()).hasSize(1);
         Path file = privateFiles().get(0);
-        assertThat(file).content().contains("mmap", "pagetwin replay --kernel 6.12 --append warn");
+        assertThat(file).content().contains("mmap", "pagetwin linux replay --kernel 6.12 --append warn");
         assertThat(Files.getPosixFilePermissions(file.getParent()))
                 .isEqualTo(PosixFilePermissions.fromString("rwx------"));
         assertThat(result.out())
@@ -204,7 +205,7 @@ class KernelFaultsTest {
                         .contains("WARNING in made_up")
                         .doesNotContain("mmap"));
 
-        CliRun shrunk = CliRun.of(
+        CliRun shrunk = LinuxRun.of(
                 "shrink", file, "--kernel=6.12", "--no-sandbox", "--cache", cache, "--append=warn", "--out", out);
         assertThat(shrunk.out()).contains("written to " + file).doesNotContain("mmap");
     }
@@ -242,7 +243,7 @@ class KernelFaultsTest {
         PrintWriter writer = new PrintWriter(text);
         Interrupt interrupt = new Interrupt(writer);
         CompletableFuture<Integer> code = CompletableFuture.supplyAsync(
-                () -> Main.run(writer, writer, interrupt, arguments("none", "--for=1h", "--progress=none")),
+                () -> CliRun.exitCode(writer, writer, interrupt, LinuxRun.line(List.of(arguments("none", "--for=1h", "--progress=none")))),
                 work -> new Thread(work).start());
         Path pids = cache.resolve("pids");
         while (!code.isDone()

@@ -1,4 +1,4 @@
-package dev.pagetwin.checker.cli;
+package dev.pagetwin.checker.linux.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -13,7 +13,6 @@ import dev.pagetwin.checker.common.stop.Stop;
 import dev.pagetwin.checker.common.stop.Unsupported;
 import dev.pagetwin.checker.csource.SourceDesign;
 import dev.pagetwin.checker.csource.wasm.SourceException;
-import dev.pagetwin.checker.linux.cli.ContpteInModel;
 import dev.pagetwin.checker.linux.guest.setup.KernelCache;
 import dev.pagetwin.checker.linux.guest.setup.Mirror;
 import dev.pagetwin.checker.linux.guest.setup.Setup;
@@ -108,7 +107,7 @@ class KernelFilesTest {
         return Files.readString(tree.resolve(ModelCheck.FILE));
     }
 
-    /** The model's part of {@code check --linux}, for a series between these two versions of contpte.c. */
+    /** The model's part of {@code linux check --tree}, for a series between these two versions of contpte.c. */
     private RunResult checkSeries(String before, String after) {
         Overlay base =
                 new Overlay(new TreeMap<>(Map.of(ModelCheck.FILE, new Overlay.Entry(Overlay.Kind.FILE, before))));

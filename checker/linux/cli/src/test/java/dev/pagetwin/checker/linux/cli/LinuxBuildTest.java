@@ -1,8 +1,9 @@
-package dev.pagetwin.checker.cli;
+package dev.pagetwin.checker.linux.cli;
 
-import static dev.pagetwin.checker.cli.FakeLinux.patch;
+import static dev.pagetwin.checker.linux.cli.FakeLinux.patch;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.pagetwin.checker.cli.CliRun;
 import dev.pagetwin.checker.common.result.ExitCode;
 import dev.pagetwin.checker.common.result.Output;
 import dev.pagetwin.checker.linux.guest.vm.FakeVm;
@@ -23,7 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** The build messages of a command with {@code --linux}. */
+/** The build messages of a command with {@code --tree}. */
 @Tag("slow")
 @Needs("patch")
 class LinuxBuildTest {

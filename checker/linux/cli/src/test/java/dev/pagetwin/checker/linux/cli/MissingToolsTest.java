@@ -1,7 +1,8 @@
-package dev.pagetwin.checker.cli;
+package dev.pagetwin.checker.linux.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.pagetwin.checker.cli.CliRun;
 import dev.pagetwin.checker.common.result.ExitCode;
 import dev.pagetwin.checker.linux.guest.setup.FakeCache;
 import java.io.IOException;
@@ -30,7 +31,7 @@ class MissingToolsTest {
     private String refusal(String command) {
         System.setProperty(PATH_PROPERTY, temp.toString());
         try {
-            CliRun result = CliRun.of((Object[]) (command + " --cache=" + temp.resolve("cache")).split(" "));
+            CliRun result = LinuxRun.of((Object[]) (command + " --cache=" + temp.resolve("cache")).split(" "));
             assertThat(result.code()).as(result.err()).isEqualTo(ExitCode.BAD_INPUT);
             assertThat(result.err()).hasLineCount(1);
             return result.err().strip();
@@ -45,7 +46,7 @@ class MissingToolsTest {
         String packages = "bubblewrap qemu-system-aarch64 %s gcc patch make flex bison bc";
         String advice = "dnf install " + packages.formatted("gcc-aarch64-linux-gnu") + " (Fedora) or pacman -S "
                 + packages.formatted("aarch64-linux-gnu-gcc") + " (Arch)";
-        assertThat(refusal("check --linux=" + temp)).endsWith(advice);
+        assertThat(refusal("check --tree=" + temp)).endsWith(advice);
         assertThat(refusal("setup")).endsWith(advice);
         assertThat(refusal("check --kernel=./Image --no-sandbox"))
                 .endsWith("pacman -S qemu-system-aarch64 aarch64-linux-gnu-gcc gcc (Arch)");
@@ -54,7 +55,7 @@ class MissingToolsTest {
     @Test
     void withNeitherAptNorBubblewrapOnlyBubblewrapIsNamed() throws IOException {
         install(BUILD + " qemu-system-aarch64", "echo version 10.1 plugin");
-        assertThat(refusal("check --linux=" + temp))
+        assertThat(refusal("check --tree=" + temp))
                 .isEqualTo("pagetwin: found no working bwrap on PATH; as root, run dnf install bubblewrap (Fedora)"
                         + " or pacman -S bubblewrap (Arch)");
     }
@@ -62,13 +63,13 @@ class MissingToolsTest {
     @Test
     void anOldQemuIsNamedBeforeTheBuild() throws IOException {
         install(BUILD + " bwrap qemu-system-aarch64", "echo version 9.2 plugin");
-        assertThat(refusal("check --linux=" + temp)).contains("no working qemu-system-aarch64 (10 or newer");
+        assertThat(refusal("check --tree=" + temp)).contains("no working qemu-system-aarch64 (10 or newer");
     }
 
     @Test
     void toolsThatAptCanFetchAreNotListed() throws IOException {
         install(BASE + " apt-get apt-cache apt-config dpkg dpkg-deb", "");
-        assertThat(refusal("check --linux=" + temp)).endsWith("apt-get install gcc libc6-dev patch make flex bison bc");
+        assertThat(refusal("check --tree=" + temp)).endsWith("apt-get install gcc libc6-dev patch make flex bison bc");
     }
 
     @Test

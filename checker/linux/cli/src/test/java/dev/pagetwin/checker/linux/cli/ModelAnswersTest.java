@@ -1,9 +1,10 @@
-package dev.pagetwin.checker.cli;
+package dev.pagetwin.checker.linux.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
+import dev.pagetwin.checker.cli.CliRun;
 import dev.pagetwin.checker.common.result.ExitCode;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -16,7 +17,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** What {@code run} says where Linux has a choice, where its releases differ, and where the model has a limit. */
+/** What {@code linux run} says where Linux has a choice, where its releases differ, and where the model has a limit. */
 class ModelAnswersTest {
     private static final String LAZYFREE =
             "setup order=2; mmap len=4; store len=4 data=1; madvise.free len=4; store va=1 data=2; "
@@ -36,7 +37,7 @@ class ModelAnswersTest {
 
     private CliRun run(String lines, Object... options) throws IOException {
         Path file = Files.writeString(directory.resolve("t.litmus"), lines.replace("; ", "\n"));
-        return CliRun.of(Stream.concat(Stream.of("run", file, "--out", directory), Stream.of(options))
+        return LinuxRun.of(Stream.concat(Stream.of("run", file, "--out", directory), Stream.of(options))
                 .toArray());
     }
 
@@ -155,7 +156,7 @@ class ModelAnswersTest {
             Files.writeString(files.resolve(i + ".litmus"), tests.get(i).replace("; ", "\n"));
         }
         CliRun result =
-                CliRun.of("run", files, "--design", "mte", "--kernel", "6.12", "--kernel", "7.3", "--out", directory);
+                LinuxRun.of("run", files, "--design", "mte", "--kernel", "6.12", "--kernel", "7.3", "--out", directory);
 
         assertThat(result.out()).startsWith("outcomes of ");
         String agree = ".litmus: PASS: the outcomes differ in 0 of 1 case";
@@ -169,8 +170,8 @@ class ModelAnswersTest {
     @Test
     @Tag("qemu")
     void largeShmemFoliosBehaveAsTheManualSays() {
-        Path tests = Path.of(System.getProperty("pagetwin.root"), "counterexamples/litmus/shmem");
-        CliRun result = CliRun.of("run", tests, "--kernel", "6.12", "--kernel", "7.3", "--out", directory);
+        Path tests = Path.of(System.getProperty("pagetwin.root"), "checker/linux/counterexamples/litmus/shmem");
+        CliRun result = LinuxRun.of("run", tests, "--kernel", "6.12", "--kernel", "7.3", "--out", directory);
         assertThat(result.words())
                 .contains(
                         "1 0 after:order=0*5,-,0*10 0 1 after:order=2*4,0,-,0*2,3*8",

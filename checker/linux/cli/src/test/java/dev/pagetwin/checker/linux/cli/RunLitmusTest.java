@@ -1,7 +1,8 @@
-package dev.pagetwin.checker.cli;
+package dev.pagetwin.checker.linux.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.pagetwin.checker.cli.CliRun;
 import dev.pagetwin.checker.common.result.ExitCode;
 import dev.pagetwin.checker.common.result.Output;
 import dev.pagetwin.checker.model.fixture.Needs;
@@ -17,7 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** {@code run} and {@code check --run} from a litmus test to the exit code, on a tree that has a bug of its own. */
+/** {@code linux run} and {@code linux check --run} from a litmus test to the exit code, on a tree that has a bug of its own. */
 @Tag("slow")
 @Needs("patch")
 class RunLitmusTest {
@@ -135,7 +136,7 @@ class RunLitmusTest {
 
     @Test
     void reportsSyntaxErrorsWithoutAKernel() {
-        CliRun result = CliRun.of("run", "--linux", directory.resolve("none"), write("", "mmap; lod"));
+        CliRun result = LinuxRun.of("run", "--tree", directory.resolve("none"), write("", "mmap; lod"));
         assertThat(result.code()).isEqualTo(ExitCode.BAD_INPUT);
         assertThat(result.err()).hasLineCount(1).contains("t.litmus:2:1: found 'lod'");
         assertThat(run(ExitCode.BAD_INPUT, "", "mmap", "--exhaustive")).contains("--exhaustive: has no effect");
@@ -172,7 +173,7 @@ class RunLitmusTest {
                 .attr("href");
         assertThat(Jsoup.parse(html.resolve(page).toFile()).text())
                 .contains("va=0 len=2", "at call 3: forbid 3:valid", "first difference")
-                .doesNotContain("pagetwin replay");
+                .doesNotContain("pagetwin linux replay");
     }
 
     @Test

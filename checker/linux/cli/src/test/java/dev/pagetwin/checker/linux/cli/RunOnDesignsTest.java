@@ -1,7 +1,8 @@
-package dev.pagetwin.checker.cli;
+package dev.pagetwin.checker.linux.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.pagetwin.checker.cli.CliRun;
 import dev.pagetwin.checker.common.result.ExitCode;
 import dev.pagetwin.checker.common.result.Output;
 import java.io.IOException;
@@ -14,9 +15,9 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** {@code run} with a litmus test and no kernel. */
+/** {@code linux run} with a litmus test and no kernel. */
 class RunOnDesignsTest {
-    private static final Path EXAMPLES = Path.of(System.getProperty("pagetwin.root"), "checker", "example");
+    private static final Path EXAMPLES = Path.of(System.getProperty("pagetwin.root"), "checker/linux/example");
 
     @TempDir
     private Path directory;
@@ -51,42 +52,35 @@ class RunOnDesignsTest {
             any; r: ldg; assume r:tag=9                          | 3 | assume r:tag=9 does not hold
             """)
     void answersAQuestionAboutATaggedPage(String lines, int code, String expected) throws IOException {
-        CliRun result = run("t.litmus", "mmap mte=yes; store data=1; stg tag=7; " + lines);
+        CliRun result = run( "mmap mte=yes; store data=1; stg tag=7; " + lines);
         assertThat(result.words()).as("%s", result).contains(expected);
         assertThat(result.code()).as("%s", result).isEqualTo(code);
     }
 
-    private CliRun run(String file, String lines) throws IOException {
-        return CliRun.of(
-                "run", Files.writeString(directory.resolve(file), lines.replace("; ", "\n")), "--out", directory);
+    private CliRun run(String lines) throws IOException {
+        return LinuxRun.of(
+                "run", Files.writeString(directory.resolve("t.litmus"), lines.replace("; ", "\n")), "--out", directory);
     }
 
     @Test
     void theLastLineHasSkippedCases() throws IOException {
-        assertThat(run("t.litmus", "for c in load,compact; mmap; $c").words())
+        assertThat(run( "for c in load,compact; mmap; $c").words())
                 .contains("PASS: 1 test passed; some cases were skipped");
     }
 
     @Test
     void advisesUncheckedOnlyWhereItHelps() throws IOException {
-        assertThat(run("t.litmus", "mmap fail-nth=*; show 1:result").err())
+        assertThat(run( "mmap fail-nth=*; show 1:result").err())
                 .contains("on a kernel, not with setup unchecked=yes");
-        assertThat(run("t.litmus", "fork child=B fail-nth=*; show 1:result").err())
+        assertThat(run( "fork child=B fail-nth=*; show 1:result").err())
                 .contains("fork is repeated")
                 .doesNotContain("unchecked");
     }
 
     @Test
-    void aBadStepFileHasNoVerdict() throws IOException {
-        CliRun result = run("t.steps", "# nothing");
-        assertThat(result.code()).isEqualTo(ExitCode.BAD_INPUT);
-        assertThat(result.out()).isEmpty();
-    }
-
-    @Test
     @Tag("slow")
     void oneTestShowsWhereAdiLosesAndLeaksTags() {
-        CliRun result = CliRun.of(
+        CliRun result = LinuxRun.of(
                 "run", EXAMPLES.resolve("swapped.litmus"), "--design=adi", "--design=adi-repaired", "--out", directory);
         assertThat(result.code()).isEqualTo(ExitCode.FAIL);
         assertThat(result.words()).contains("on adi: FAIL", "on adi-repaired: PASS");
@@ -100,18 +94,13 @@ class RunOnDesignsTest {
 
     @Test
     void theModelSaysWhichCallsUnfoldABlock() {
-        assertThat(CliRun.of("run", EXAMPLES.resolve("unfold.litmus"), EXAMPLES.resolve("move.litmus"))
+        assertThat(LinuxRun.of("run", EXAMPLES.resolve("unfold.litmus"), EXAMPLES.resolve("move.litmus"))
                         .words())
                 .contains(
                         "after:!cont for call=madvise.dontneed,munmap,madvise.pageout",
                         "after:cont for call=mlock",
                         "after:cont for to=2*cont ",
                         "after:!cont for to=2*cont+1");
-    }
-
-    @Test
-    void onlyLitmusTestsTakeSeveralDesigns() {
-        assertThat(CliRun.of("check", "--design=adi", "--design=mte").err()).contains("--design: is given 2 times");
     }
 
     @Test

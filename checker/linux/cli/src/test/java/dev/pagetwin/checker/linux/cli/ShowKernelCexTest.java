@@ -1,9 +1,10 @@
-package dev.pagetwin.checker.cli;
+package dev.pagetwin.checker.linux.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
+import dev.pagetwin.checker.cli.CliRun;
 import dev.pagetwin.checker.linux.oracle.Failure;
 import dev.pagetwin.checker.linux.oracle.finding.Finding;
 import dev.pagetwin.checker.linux.search.replay.KernelCex;
@@ -29,16 +30,16 @@ class ShowKernelCexTest {
                 "setup pages=4; mmap len=4 map=shared; fork child=B; munmap mm=B va=1; store data=7; load");
         Violation.Mismatch value = new Violation.Mismatch(Violation.Kind.LOST_DATA, 0, 0, 0, List.of(7L));
         Failure failure = new Failure(Failure.Kind.LOST_DATA, "", 5, "read 0", "<script>f+0x4", value, 0);
-        String text = new KernelCex("6.12", 4096, "pagetwin replay", new Finding(program, failure)).print();
+        String text = new KernelCex("6.12", 4096, "pagetwin linux replay", new Finding(program, failure)).print();
         mail = Files.writeString(directory.resolve("mail"), text.replaceAll("(?m)^", "> "));
         out = directory.resolve("out");
     }
 
     @Test
     void printsTextAndJson() {
-        assertThat(CliRun.of("show", mail).out()).contains("!  5  load", "FAIL: lost data at call 5");
+        assertThat(LinuxRun.of("show", mail).out()).contains("!  5  load", "FAIL: lost data at call 5");
         JsonObject json = JsonParser.parseString(
-                        CliRun.of("show", mail, "--json", "--c", out).out())
+                        LinuxRun.of("show", mail, "--json", "--c", out).out())
                 .getAsJsonObject();
         assertThat(json.getAsJsonArray("calls")).hasSize(5);
         assertThat(json.get("failure").toString()).contains("\"allowed\":[7]");
@@ -47,7 +48,7 @@ class ShowKernelCexTest {
 
     @Test
     void htmlShowsVmasValuesAndTheStack() throws IOException {
-        assertThat(CliRun.of("show", mail, "--html", out).code()).isZero();
+        assertThat(LinuxRun.of("show", mail, "--html", out).code()).isZero();
         Document page = Jsoup.parse(Files.readString(out));
         assertThat(page.select("#call-3").text())
                 .isEqualTo("3 munmap mm=B va=1 VMAs of B: 0 rw shared off=0; 2-3 rw shared off=2");
@@ -59,19 +60,19 @@ class ShowKernelCexTest {
     @Test
     void neverOffersTheFilesOwnCommand() throws IOException {
         Files.writeString(mail, Files.readString(mail).replaceFirst("replay    .*", "replay    echo MARKER"));
-        String command = "pagetwin replay --kernel IMAGE FILE.cex";
-        assertThat(CliRun.of("show", mail).out()).contains(command).doesNotContain("MARKER");
-        assertThat(CliRun.of("show", mail, "--json", "--html", out).out())
+        String command = "pagetwin linux replay --kernel IMAGE FILE.cex";
+        assertThat(LinuxRun.of("show", mail).out()).contains(command).doesNotContain("MARKER");
+        assertThat(LinuxRun.of("show", mail, "--json", "--html", out).out())
                 .contains(command)
                 .doesNotContain("MARKER");
         assertThat(out).content().contains(command).doesNotContain("MARKER");
-        assertThat(CliRun.of("show", mail, "--c", out).code()).isZero();
+        assertThat(LinuxRun.of("show", mail, "--c", out).code()).isZero();
         assertThat(out).content().doesNotContain("echo MARKER");
     }
 
     @Test
     void rejectsStepLevelOptions() {
-        CliRun result = CliRun.of("show", mail, "--itf", out);
+        CliRun result = LinuxRun.of("show", mail, "--itf", out);
         assertThat(result.code()).isEqualTo(2);
         assertThat(result.err()).contains("--itf: has no effect");
         assertThat(out).doesNotExist();
@@ -79,7 +80,7 @@ class ShowKernelCexTest {
 
     @Test
     void translatesStepLevelFiles() {
-        assertThat(CliRun.of("show", "unuse-forgets-restore", "--c", out).code())
+        assertThat(LinuxRun.of("show", "unuse-forgets-restore", "--c", out).code())
                 .isZero();
         assertThat(out)
                 .content()

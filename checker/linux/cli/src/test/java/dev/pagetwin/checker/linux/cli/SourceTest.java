@@ -1,7 +1,8 @@
-package dev.pagetwin.checker.cli;
+package dev.pagetwin.checker.linux.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.pagetwin.checker.cli.CliRun;
 import dev.pagetwin.checker.common.result.ExitCode;
 import dev.pagetwin.checker.model.fixture.Needs;
 import java.io.IOException;
@@ -34,7 +35,7 @@ class SourceTest {
     }
 
     private CliRun check(Path file) {
-        return CliRun.of(
+        return LinuxRun.of(
                 "check",
                 "--source",
                 file,
@@ -59,7 +60,7 @@ class SourceTest {
 
     @Test
     void exhaustiveSearchVisitsEveryState() throws Exception {
-        CliRun result = CliRun.of("explore", "--source", store("", ""), "--preset", "tiny-storage-swap", "--out", temp);
+        CliRun result = LinuxRun.of("explore", "--source", store("", ""), "--preset", "tiny-storage-swap", "--out", temp);
         assertThat(result.out()).containsPattern("all of 28,688 states ");
     }
 
@@ -79,19 +80,19 @@ class SourceTest {
                 .doesNotContain("Reclaim.java");
         Path file = temp.resolve(result.words().replaceFirst(".*; see ", ""));
         assertThat(Files.readString(file)).contains("tagstore.c:");
-        assertThat(CliRun.of("replay", file, "--source", temp.resolve("tagstore.c"))
+        assertThat(LinuxRun.of("replay", file, "--source", temp.resolve("tagstore.c"))
                         .code())
                 .isEqualTo(ExitCode.FAIL);
-        assertThat(CliRun.of("replay", file, "--source", store("", "")).code()).isEqualTo(ExitCode.PASS);
+        assertThat(LinuxRun.of("replay", file, "--source", store("", "")).code()).isEqualTo(ExitCode.PASS);
     }
 
     @Test
     void committedCounterexamplesRunAgainstTheSource() throws Exception {
         Path broken = store("set_page_mte_tagged\\(page\\);", "");
-        CliRun replay = CliRun.of("replay", "--source", broken, "unuse-forgets-restore");
+        CliRun replay = LinuxRun.of("replay", "--source", broken, "unuse-forgets-restore");
         assertThat(replay.code()).isEqualTo(ExitCode.FAIL);
         assertThat(replay.out()).contains("FAIL: ", "step 10");
-        CliRun check = CliRun.of(
+        CliRun check = LinuxRun.of(
                 "check", "--source", broken, "--preset", "fork+swapoff", "--steps", 1, "--verbose", "--out", temp);
         assertThat(check.code()).isEqualTo(ExitCode.FAIL);
         assertThat(check.words()).containsPattern("counterexamples replayed, 1 failed");
@@ -125,7 +126,7 @@ class SourceTest {
     @Test
     void bitopsWorkOnTheStoresOwnWords() throws Exception {
         Path file = store("return xa_err", "unsigned long w = 0; set_bit(0, &w); BUG_ON(w != 1); return xa_err");
-        CliRun result = CliRun.of("replay", "unuse-forgets-restore", "--source", file);
+        CliRun result = LinuxRun.of("replay", "unuse-forgets-restore", "--source", file);
         assertThat(result.code()).as(result.out()).isEqualTo(ExitCode.PASS);
     }
 
@@ -156,7 +157,7 @@ class SourceTest {
     }
 
     private static int replay(Path file, String counterexample) {
-        return CliRun.of("replay", counterexample, "--source", file).code();
+        return LinuxRun.of("replay", counterexample, "--source", file).code();
     }
 
     @Test
@@ -236,8 +237,8 @@ class SourceTest {
                 temp.resolve("one.patch"),
                 "--- a/%s\n+++ b/%s\n@@ -1 +1 @@\n-%s\n+%s\n".formatted(file, file, old, line));
         List<Object> words = new ArrayList<>(List.of(command));
-        words.addAll(List.of("--source", "tagstore.c", "--linux", temp, "--patch", patch));
-        return CliRun.of(words.toArray());
+        words.addAll(List.of("--source", "tagstore.c", "--tree", temp, "--patch", patch));
+        return LinuxRun.of(words.toArray());
     }
 
     @Test
@@ -271,11 +272,11 @@ class SourceTest {
                 -    set_page_mte_tagged(page);
                  }
                 """);
-        CliRun result = CliRun.of(
+        CliRun result = LinuxRun.of(
                 "check",
                 "--source",
                 "tagstore.c",
-                "--linux",
+                "--tree",
                 temp,
                 "--patch",
                 patch,

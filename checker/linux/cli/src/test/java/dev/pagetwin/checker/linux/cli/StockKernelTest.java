@@ -1,7 +1,8 @@
-package dev.pagetwin.checker.cli;
+package dev.pagetwin.checker.linux.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.pagetwin.checker.cli.CliRun;
 import dev.pagetwin.checker.common.result.ExitCode;
 import dev.pagetwin.checker.common.stop.Stop;
 import dev.pagetwin.checker.linux.guest.setup.KernelCache;
@@ -13,10 +14,10 @@ import dev.pagetwin.checker.linux.guest.vm.VmConfig;
 import dev.pagetwin.checker.linux.oracle.Failure;
 import dev.pagetwin.checker.linux.oracle.Outcome;
 import dev.pagetwin.checker.linux.oracle.Runner;
+import dev.pagetwin.checker.linux.oracle.conform.Recordings;
 import dev.pagetwin.checker.linux.oracle.finding.Finding;
 import dev.pagetwin.checker.linux.search.replay.KernelCex;
 import dev.pagetwin.checker.litmus.syscall.Program;
-import dev.pagetwin.checker.model.report.diagram.SeenOnLinux;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
@@ -49,7 +50,7 @@ class StockKernelTest {
     private final KernelCache cache = KernelCache.standard();
 
     private CliRun run(int code, Object... arguments) {
-        CliRun result = CliRun.of(arguments);
+        CliRun result = LinuxRun.of(arguments);
         assertThat(result.code()).as(result.toString()).isEqualTo(code);
         return result;
     }
@@ -231,7 +232,7 @@ class StockKernelTest {
     void aLitmusTestThatInjectsFailuresIsSkippedWithAdvice(@TempDir Path out) throws IOException {
         Path test = Files.writeString(out.resolve("t.litmus"), "mmap\nstore fail-nth=*\n");
         assertThat(run(ExitCode.INCONCLUSIVE, "run", "--kernel=6.12", test).words())
-                .contains("CONFIG_FAULT_INJECTION", "--linux can inject them");
+                .contains("CONFIG_FAULT_INJECTION", "--tree can inject them");
     }
 
     @Test
@@ -254,7 +255,7 @@ class StockKernelTest {
         assertThat(Files.readString(recording).lines().skip(1))
                 .as("the recorded arrows; conformance.md says how to renew them")
                 .containsExactlyElementsOf(
-                        SeenOnLinux.recorded().get(0).text().lines().skip(1).toList());
+                        Recordings.committed().get(0).text().lines().skip(1).toList());
     }
 
     /** The plugin and the kernel count faults independently. */

@@ -1,5 +1,6 @@
-package dev.pagetwin.checker.cli;
+package dev.pagetwin.checker.linux.cli;
 
+import dev.pagetwin.checker.cli.CliRun;
 import dev.pagetwin.checker.cli.options.Interrupt;
 import java.io.PrintWriter;
 import java.io.StringWriter;
@@ -28,10 +29,9 @@ final class Watching {
                 }
             }
         };
-        String[] line = Stream.concat(arguments.stream(), Stream.of("--watch", "--progress=none"))
-                .toArray(String[]::new);
+        String[] line = LinuxRun.line(Stream.concat(arguments.stream(), Stream.of("--watch", "--progress=none")).toList());
         exitCode = new FutureTask<>(() -> {
-            int code = Main.run(new PrintWriter(text), new PrintWriter(text), interrupt, line);
+            int code = CliRun.exitCode(new PrintWriter(text), new PrintWriter(text), interrupt, line);
             answers.add("the command has ended: " + text);
             return code;
         });

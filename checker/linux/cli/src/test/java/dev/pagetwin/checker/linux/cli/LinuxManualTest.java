@@ -1,0 +1,40 @@
+package dev.pagetwin.checker.linux.cli;
+
+import static dev.pagetwin.checker.cli.MarkdownPages.ROOT;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.pagetwin.checker.cli.MarkdownPages;
+import dev.pagetwin.checker.cli.site.SpecMarkdown;
+import dev.pagetwin.checker.model.report.diagram.ArrowTraces;
+import java.io.IOException;
+import java.nio.file.Files;
+import org.junit.jupiter.api.Test;
+
+/** Checks the second manual, and the commands, links and diagram of other pages that need the second program. */
+class LinuxManualTest {
+    @Test
+    void shortCommandsPrintWhatThePagesShow() throws IOException {
+        assertThat(MarkdownPages.commands())
+                .filteredOn(command -> command.isShort() && command.needsSecondProgram())
+                .isNotEmpty()
+                .allSatisfy(MarkdownPages.ShownCommand::assertPrintsItsOutput);
+    }
+
+    @Test
+    void linksLeadSomewhere() throws IOException {
+        assertThat(MarkdownPages.links())
+                .filteredOn(link -> link.needsSecondProgram())
+                .isNotEmpty()
+                .allSatisfy(MarkdownPages.Link::assertLeadsSomewhere);
+    }
+
+    @Test
+    void theManualsDiagramIsCurrent() throws IOException {
+        String page = Files.readString(ROOT.resolve(SpecMarkdown.PAGE));
+        String damaged = page.replace("tags_in_page", "stale");
+        assertThat(page)
+                .as("%s is stale; run checker/pagetwin spec --update", SpecMarkdown.PAGE)
+                .isNotEqualTo(damaged)
+                .isEqualTo(SpecMarkdown.updated(damaged, ArrowTraces.recorded()));
+    }
+}

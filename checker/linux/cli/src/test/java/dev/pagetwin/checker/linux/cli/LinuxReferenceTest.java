@@ -1,0 +1,30 @@
+package dev.pagetwin.checker.linux.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.pagetwin.checker.cli.CliRun;
+import dev.pagetwin.checker.cli.CommandsPage;
+import dev.pagetwin.checker.cli.GeneratedPages;
+import dev.pagetwin.checker.cli.MarkdownPages;
+import java.io.IOException;
+import org.junit.jupiter.api.Test;
+
+/** The generated pages of the second manual are current. */
+class LinuxReferenceTest {
+    private final GeneratedPages pages = new GeneratedPages(LinuxReferenceTest.class, "checker/linux/docs");
+
+    @Test
+    void commands() throws IOException {
+        pages.assertCurrent("commands.md", CommandsPage.text(LinuxRun.parser()));
+    }
+
+    @Test
+    void calls() throws IOException {
+        pages.assertCurrent("calls.md", CallsPage.text());
+    }
+
+    @Test
+    void theFirstManualsCommandsAreTheSameBesideTheSecondProgram() {
+        assertThat(MarkdownPages.ROOT.resolve("checker/docs/commands.md")).content().endsWith(CommandsPage.text(CliRun.parser()));
+    }
+}
