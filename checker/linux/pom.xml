@@ -21,6 +21,7 @@
     <module>csource</module>
     <module>qemu</module>
     <module>cli</module>
+    <module>bench</module>
   </modules>
 
   <dependencyManagement>
@@ -64,4 +65,19 @@
       </dependency>
     </dependencies>
   </dependencyManagement>
+
+  <profiles>
+    <profile>
+      <id>release</id>
+      <modules>
+        <module>archive</module>
+      </modules>
+    </profile>
+    <profile>
+      <id>spark</id>
+      <modules>
+        <module>spark</module>
+      </modules>
+    </profile>
+  </profiles>
 </project>
