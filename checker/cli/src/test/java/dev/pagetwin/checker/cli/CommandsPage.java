@@ -12,7 +12,6 @@ import picocli.CommandLine;
 import picocli.CommandLine.Model.ArgSpec;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
-import picocli.CommandLine.Option;
 
 /** Generates the manual's reference of commands from their help. */
 public final class CommandsPage {
@@ -25,6 +24,10 @@ public final class CommandsPage {
             | exit code | meaning |
             | --- | --- |
             """;
+
+    private record Option(String syntax, String meaning) {}
+
+    private CommandsPage() {}
 
     /** The page of one program. It leaves out a further program among the commands, which has its own page. */
     public static String text(CommandLine program) {

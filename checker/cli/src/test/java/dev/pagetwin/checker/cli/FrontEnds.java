@@ -2,6 +2,7 @@ package dev.pagetwin.checker.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
+import static org.assertj.core.api.Assertions.fail;
 
 import dev.pagetwin.checker.cli.serve.LivePage;
 import dev.pagetwin.checker.common.result.Baseline;

@@ -2,6 +2,7 @@ package dev.pagetwin.checker.cli;
 
 import static dev.pagetwin.checker.cli.MarkdownPages.BLOCK;
 import static dev.pagetwin.checker.cli.MarkdownPages.ROOT;
+import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
 import java.nio.file.Files;

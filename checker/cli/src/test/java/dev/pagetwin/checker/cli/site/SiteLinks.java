@@ -2,6 +2,7 @@ package dev.pagetwin.checker.cli.site;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.net.URI;
 import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;

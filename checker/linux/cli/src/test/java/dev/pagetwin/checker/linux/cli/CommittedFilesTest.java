@@ -1,5 +1,7 @@
 package dev.pagetwin.checker.linux.cli;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import com.google.gson.JsonParser;
 import dev.pagetwin.checker.cli.CliRun;
 import dev.pagetwin.checker.cli.OwnDesign;

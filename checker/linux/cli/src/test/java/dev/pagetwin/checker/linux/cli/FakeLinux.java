@@ -24,7 +24,7 @@ import java.util.stream.Stream;
  * A tiny tree, with fakes of the programs that build and boot it: the script {@code fake-tool}, and a {@link
  * FakeVmServer}. Everything in pagetwin is real.
  */
-final class FakeLinux implements AutoCloseable {
+public final class FakeLinux implements AutoCloseable {
     static final String PATH_PROPERTY = "pagetwin.env.PATH";
     private static final Pattern FILE_OPTION =
             Pattern.compile("(--(?:patch|counterexamples|out|html|baseline|resume)=)(.*)");
@@ -67,7 +67,7 @@ final class FakeLinux implements AutoCloseable {
      *
      * @param bug what is seeded in the tree itself
      */
-    FakeLinux(Path root, String bug) throws IOException {
+    public FakeLinux(Path root, String bug) throws IOException {
         this.root = root;
         Output.write(root.resolve("linux/Makefile"), "VERSION = 6\nPATCHLEVEL = 99\n");
         Output.write(root.resolve("linux/mm/Makefile"), "");
@@ -110,12 +110,12 @@ final class FakeLinux implements AutoCloseable {
     }
 
     /** The statement that gives a kernel a {@link dev.pagetwin.checker.linux.guest.vm.FakeBug}. */
-    static String seed(String bug) {
+    public static String seed(String bug) {
         return "seed(\"" + bug + "\");";
     }
 
     /** A mail with a patch that adds a statement to the function in {@code mm/FILE.c}. */
-    static String patch(String subject, String file, String statement) {
+    public static String patch(String subject, String file, String statement) {
         return MAIL.formatted(subject, file, statement);
     }
 

@@ -1,6 +1,7 @@
 package dev.pagetwin.checker.linux.cli;
 
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
+import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.pagetwin.checker.cli.ArchitectureRules;
 import dev.pagetwin.checker.linux.guest.vm.Vm;
