@@ -36,9 +36,10 @@ import org.junit.jupiter.api.Test;
 @Tag("slow")
 public abstract class ArchitectureRules {
     protected static final Path CHECKER = Path.of(System.getProperty("pagetwin.root"), "checker");
-    
+
     /** The modules of the first program, below {@link #CHECKER}. */
-    protected static final List<String> MODULES = List.of("common", "model", "jqwik", "reviews", "cli", "spark", "bench");
+    protected static final List<String> MODULES =
+            List.of("common", "model", "jqwik", "reviews", "cli", "spark", "bench");
 
     private static final String KERNEL_VIEW = "dev.pagetwin.impl.KernelView";
     private static final String ABSTRACTION = "dev.pagetwin.checker.model.twin.Abstraction";
@@ -76,7 +77,9 @@ public abstract class ArchitectureRules {
     protected static void assertPackageRoot(String module, String root) throws IOException {
         assertThat(sources(List.of(module)))
                 .isNotEmpty()
-                .allSatisfy(file -> assertThat(file.toString()).contains("/dev/pagetwin/checker/" + root + "/").doesNotContain("/target/", "/build/"));
+                .allSatisfy(file -> assertThat(file.toString())
+                        .contains("/dev/pagetwin/checker/" + root + "/")
+                        .doesNotContain("/target/", "/build/"));
     }
 
     @Test
@@ -93,7 +96,8 @@ public abstract class ArchitectureRules {
         noClasses()
                 .that(resideInAPackage("dev.pagetwin.checker..")
                         .and(DescribedPredicate.not(resideInAPackage("dev.pagetwin.checker.common..")))
-                        .and(DescribedPredicate.not(belongToAnyOf(verdictTables().toArray(Class<?>[]::new)))))
+                        .and(DescribedPredicate.not(
+                                belongToAnyOf(verdictTables().toArray(Class<?>[]::new)))))
                 .should()
                 .accessField(Verdict.class, "FAIL")
                 .orShould()

@@ -217,7 +217,8 @@ class BadInputTest {
 
     @Test
     void listFilterMustMatchAnOperation() {
-        assertBadInput("pagetwin: list ops: found 'mmop', expected a part of an operation's name", "list", "ops", "mmop");
+        assertBadInput(
+                "pagetwin: list ops: found 'mmop', expected a part of an operation's name", "list", "ops", "mmop");
         assertBadInput("pagetwin: mmap: has no effect with list bugs", "list", "bugs", "mmap");
     }
 

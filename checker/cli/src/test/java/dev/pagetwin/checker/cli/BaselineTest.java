@@ -99,7 +99,7 @@ class BaselineTest {
                 .isZero();
         assertThat(CliRun.of("replay", BUG, "--design", BROKEN, "--bisect").code())
                 .isEqualTo(1);
-        
+
         assertThat(CliRun.of("explore", "--preset", "tiny-swap", "--depth", 1, "--bisect")
                         .code())
                 .isEqualTo(125);

@@ -257,13 +257,9 @@ class CommandsTest {
         for (Path file : CexFiles.files(List.of(Counterexamples.directory()))) {
             CliRun result = CliRun.of("show", file);
             assertThat(result.code()).as("%s", file).isEqualTo(ExitCode.PASS);
-            
-            assertThat(result.out().lines())
-                    .as("%s", file)
-                    .allMatch(line -> line.length() <= Wrap.WIDTH);
-            assertThat(result.out())
-                    .contains("\n> ", "State changes")
-                    .doesNotContain("\u001b");
+
+            assertThat(result.out().lines()).as("%s", file).allMatch(line -> line.length() <= Wrap.WIDTH);
+            assertThat(result.out()).contains("\n> ", "State changes").doesNotContain("\u001b");
             assertThat(result.out().contains("On replay, "))
                     .isEqualTo(file.getParent().endsWith("fixed"));
             assertThat(JsonParser.parseString(CliRun.of("show", file, "--json").out())
@@ -281,8 +277,8 @@ class CommandsTest {
                 .doesNotContain("mremap");
         assertThat(list("invariants")).hasSizeGreaterThan(Invariants.ALL.size() + Monitors.ALL.size());
         assertThat(CliRun.of("list", "invariants").words())
-                .contains(
-                        "NoLostDirtyBit (monitor)").doesNotContain("checked by", "on kernels");
+                .contains("NoLostDirtyBit (monitor)")
+                .doesNotContain("checked by", "on kernels");
         assertThat(list("presets"))
                 .hasSize(Stream.concat(Presets.exhaustible().stream(), Presets.forRandomTests().stream())
                         .distinct()
@@ -309,7 +305,8 @@ class CommandsTest {
                 "shrink",
                 "show",
                 "list",
-                "spec", "completion",
+                "spec",
+                "completion",
             })
     void helpShowsAnExampleAndTheExitCodes(String command) {
         CliRun result = CliRun.of((Object[]) (command + " --help").split(" "));
@@ -337,14 +334,7 @@ class CommandsTest {
                         .filter(line -> line.matches("  [a-z]+  .*"))
                         .map(line -> line.strip().split(" ")[0]))
                 .containsExactly(
-                        "check", "explore",
-                        "replay",
-                        "shrink",
-                        "show",
-                        "review",
-                        "list",
-                        "spec", "completion",
-                        "help");
+                        "check", "explore", "replay", "shrink", "show", "review", "list", "spec", "completion", "help");
     }
 
     @Test

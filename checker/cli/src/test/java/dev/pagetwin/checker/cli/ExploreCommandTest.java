@@ -141,7 +141,7 @@ class ExploreCommandTest {
         assertBadInput("'maybe' is not one of on, off", "--symmetry", "maybe");
         assertBadInput("'0' is not a number", "--threads", "0");
         assertBadInput("--preset medium: medium has ", "--preset", "medium");
-        
+
         assertBadInput("--checkpoint: needs --engine spark", "--checkpoint", temp);
     }
 

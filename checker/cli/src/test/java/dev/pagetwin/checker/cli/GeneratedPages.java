@@ -17,7 +17,8 @@ public record GeneratedPages(Class<?> test, String directory) {
     public void assertCurrent(String name, String text) throws IOException {
         String page = "<!-- Generated from the code by " + test.getSimpleName() + ". Do not edit. -->\n" + text;
         Path committed = MarkdownPages.ROOT.resolve(directory).resolve(name);
-        Path generated = Files.createDirectories(Path.of("target/reference").toAbsolutePath()).resolve(name);
+        Path generated = Files.createDirectories(Path.of("target/reference").toAbsolutePath())
+                .resolve(name);
         Files.writeString(generated, page);
 
         assertThat(committed).as("to renew it: cp %s %s", generated, committed).hasContent(page);

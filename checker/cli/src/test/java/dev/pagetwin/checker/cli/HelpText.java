@@ -22,7 +22,9 @@ public record HelpText(String text) {
     /** Each option of the command is listed once, and only the global ones are without a group. */
     public void assertGroupsAllOptionsOf(CommandLine command) {
         assertThat(options())
-                .containsExactlyInAnyOrderElementsOf(command.getCommandSpec().options().stream().map(OptionSpec::longestName).toList());
+                .containsExactlyInAnyOrderElementsOf(command.getCommandSpec().options().stream()
+                        .map(OptionSpec::longestName)
+                        .toList());
         assertThat(optionsUnder("General"))
                 .as("a new option needs a place in the command's OptionGroups")
                 .containsExactlyInAnyOrder("--help", "--version", "--stack-trace", "--quiet", "--progress");

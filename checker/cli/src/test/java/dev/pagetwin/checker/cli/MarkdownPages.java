@@ -36,7 +36,10 @@ public final class MarkdownPages {
         public void assertLeadsSomewhere() throws IOException {
             assertThat(target).as("%s", page).exists();
             if (heading != null) {
-                assertThat(BLOCK.matcher(Files.readString(target)).replaceAll("").lines().filter(line -> line.startsWith("#")))
+                assertThat(BLOCK.matcher(Files.readString(target))
+                                .replaceAll("")
+                                .lines()
+                                .filter(line -> line.startsWith("#")))
                         .as("%s: %s", page, heading)
                         .anyMatch(line -> anchor(line).equals(heading));
             }
@@ -46,12 +49,15 @@ public final class MarkdownPages {
     /** A command after a prompt, and the output that the page shows for it. */
     public record ShownCommand(Path page, String line, String output) {
         /** The commands that take a moment, unless they boot a kernel or write files. .ci/examples runs all. */
-        private static final Pattern SHORT = Pattern.compile("cat .*|pagetwin (linux )?(show|help|list)( .*)?|pagetwin (replay|explore)( .*)?");
+        private static final Pattern SHORT =
+                Pattern.compile("cat .*|pagetwin (linux )?(show|help|list)( .*)?|pagetwin (replay|explore)( .*)?");
 
         private static final Set<String> LONG_OPTIONS = Set.of("--out", "--classpath", "--tree", "--kernel");
 
         public boolean needsSecondProgram() {
-            return page.startsWith(SECOND_PROGRAM) || line.startsWith("pagetwin linux ") || line.contains("checker/linux/");
+            return page.startsWith(SECOND_PROGRAM)
+                    || line.startsWith("pagetwin linux ")
+                    || line.contains("checker/linux/");
         }
 
         public boolean isShort() {

@@ -21,7 +21,8 @@ class OldSpellingsTest {
 
         int code = Main.run(new PrintWriter(out), errors, new Interrupt(errors), arguments);
 
-        assertThat(new CliRun(code, out.toString(), err.toString())).isEqualTo(new CliRun(ExitCode.BAD_INPUT, "", "pagetwin: " + error + "\n"));
+        assertThat(new CliRun(code, out.toString(), err.toString()))
+                .isEqualTo(new CliRun(ExitCode.BAD_INPUT, "", "pagetwin: " + error + "\n"));
     }
 
     @ParameterizedTest
@@ -32,19 +33,32 @@ class OldSpellingsTest {
 
     @Test
     void theNewCommandCanBePastedIntoAShell() {
-        assertOnlyError("this has moved in version 4.0; run: pagetwin linux run --kernel 6.12 'mine.c -n 3'", "run", "--kernel", "6.12", "mine.c -n 3");
+        assertOnlyError(
+                "this has moved in version 4.0; run: pagetwin linux run --kernel 6.12 'mine.c -n 3'",
+                "run",
+                "--kernel",
+                "6.12",
+                "mine.c -n 3");
     }
 
     @Test
     void traceIsLeftOutOfTheNewCommand() {
-        assertOnlyError("--trace was removed in version 4.0; run: pagetwin linux replay --tree . a.cex", "replay", "--linux", ".", "--trace", "a.cex");
+        assertOnlyError(
+                "--trace was removed in version 4.0; run: pagetwin linux replay --tree . a.cex",
+                "replay",
+                "--linux",
+                ".",
+                "--trace",
+                "a.cex");
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"linux", "linux check --tree .", "--quiet linux list calls", "help linux", "help linux check"})
+    @ValueSource(
+            strings = {"linux", "linux check --tree .", "--quiet linux list calls", "help linux", "help linux check"})
     void theSecondProgramIsSaidToBeMissing(String line) {
         assertOnlyError(
-                "linux: this build lacks the second program; it needs a checkout with checker/linux, or the release archive", line.split(" "));
+                "linux: this build lacks the second program; it needs a checkout with checker/linux, or the release archive",
+                line.split(" "));
     }
 
     @Test

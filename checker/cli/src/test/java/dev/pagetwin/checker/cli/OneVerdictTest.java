@@ -106,8 +106,8 @@ class OneVerdictTest {
     void aUsersDesignOnACounterexample(String name, String bug, Verdict expected) throws Exception {
         CliRun.committed(temp, bug);
         Verdict ofContract = ofJunit(contract(name)::fixedCounterexamplesPass);
-        Map<String, Verdict> verdicts =
-                new FrontEnds(temp).verdictsOfCounterexample(SeededBugs.named(bug).file(), UserDesign.of(examples.loadClass(name)));
+        Map<String, Verdict> verdicts = new FrontEnds(temp)
+                .verdictsOfCounterexample(SeededBugs.named(bug).file(), UserDesign.of(examples.loadClass(name)));
         verdicts.put("LockstepContract", ofContract);
         assertAll(verdicts, expected);
     }
@@ -143,7 +143,8 @@ class OneVerdictTest {
 
     @Test
     void aUsersFileWithoutItsDesignIsBadInput() throws IOException {
-        Path steps = Files.writeString(temp.resolve("zap.steps"), "mmap mte=yes\nstg tag=7\nreclaim.add-to-swap\nreclaim.unmap\nmunmap\n");
+        Path steps = Files.writeString(
+                temp.resolve("zap.steps"), "mmap mte=yes\nstg tag=7\nreclaim.add-to-swap\nreclaim.unmap\nmunmap\n");
         Path found = temp.resolve("found");
         CliRun.of("replay", steps, "--design=example.ByAddress", "--classpath", classes, "--out", found);
 
@@ -173,8 +174,6 @@ class OneVerdictTest {
             protected Path counterexamples() {
                 return temp;
             }
-
-            
 
             @Override
             protected Path reports() {

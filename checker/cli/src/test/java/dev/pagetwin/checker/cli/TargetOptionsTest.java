@@ -29,7 +29,6 @@ class TargetOptionsTest {
     private static final Map<String, List<String>> MODES = Map.of(
             "check",
             List.of("--steps 1", "--steps 1 --design mte"),
-            
             "replay",
             List.of(UNUSE),
             "show",
@@ -48,7 +47,6 @@ class TargetOptionsTest {
 
     /** The target does not exist, so a command that uses it must fail just as one that rejects it. */
     @TestFactory
-    
     @Tag("slow")
     List<DynamicTest> noCommandIgnoresATargetOption() {
         CommandLine root = CliRun.parser();
@@ -79,7 +77,9 @@ class TargetOptionsTest {
     private DynamicTest rejected(String command, String option, String value) {
         String line = command + " " + option + " " + value;
         return DynamicTest.dynamicTest(line, () -> {
-            CliRun result = CliRun.of(Stream.of(line.split(" +")).map(word -> word.replace("TEMP", temp.toString())).toArray());
+            CliRun result = CliRun.of(Stream.of(line.split(" +"))
+                    .map(word -> word.replace("TEMP", temp.toString()))
+                    .toArray());
             assertThat(result.code()).as(line).isEqualTo(ExitCode.BAD_INPUT);
             assertThat(result.err()).as(line).containsAnyOf(option, "nonexistent");
         });
@@ -125,8 +125,7 @@ class TargetOptionsTest {
                                 "--counterexamples",
                                 Counterexamples.directory())
                         .words())
-                .containsPattern("replayed, 0 failed, \\d+ skipped \\(\\d+: the steps need a swap profile")
-                ;
+                .containsPattern("replayed, 0 failed, \\d+ skipped \\(\\d+: the steps need a swap profile");
     }
 
     /** Every machine is too slow for one millisecond. */
@@ -145,8 +144,26 @@ class TargetOptionsTest {
                 .noneMatch(OptionSpec::hidden)
                 .map(OptionSpec::longestName)
                 .contains("--design")
-                .doesNotContain("--linux", "--tree", "--kernel", "--modules", "--source", "--patch", "--c", "--run", "--resume",
-                        "--state", "--strategy", "--fail-fast", "--append", "--set", "--cache", "--config", "--llvm", "--gdb", "--watch");
+                .doesNotContain(
+                        "--linux",
+                        "--tree",
+                        "--kernel",
+                        "--modules",
+                        "--source",
+                        "--patch",
+                        "--c",
+                        "--run",
+                        "--resume",
+                        "--state",
+                        "--strategy",
+                        "--fail-fast",
+                        "--append",
+                        "--set",
+                        "--cache",
+                        "--config",
+                        "--llvm",
+                        "--gdb",
+                        "--watch");
     }
 
     /** Otherwise a valid command line would be taken for an old spelling. */
@@ -154,7 +171,8 @@ class TargetOptionsTest {
     void noDeclaredOptionIsSentToTheSecondProgram() {
         CliRun.parser().getSubcommands().forEach((name, command) -> {
             for (OptionSpec option : command.getCommandSpec().options()) {
-                assertThat(OldSpellings.error(List.of(name, option.longestName()), Set.of())).isNull();
+                assertThat(OldSpellings.error(List.of(name, option.longestName()), Set.of()))
+                        .isNull();
             }
         });
     }

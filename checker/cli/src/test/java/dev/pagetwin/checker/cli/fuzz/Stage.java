@@ -28,7 +28,6 @@ final class Stage {
         List<byte[]> seeds = new ArrayList<>();
         try (Stream<Path> paths = Files.walk(COMMITTED)) {
             List<Path> files = paths.filter(file -> file.toString().endsWith(".cex"))
-                    
                     .filter(file -> file.toFile().length() < SMALL)
                     .sorted()
                     .toList();

@@ -21,7 +21,6 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** The site without the second program, as far as it needs no browser. */
 class SpecPagesTest {
-    
 
     @Test
     void theExampleReadsItsTagBackAndFreesTheSavedTagsLast() {
@@ -73,13 +72,15 @@ class SpecPagesTest {
     }
 
     private static void assertClaimsNothingAboutLinux(Map<String, String> files) {
-        assertThat(files).containsKeys(SpecSite.INDEX, "arrows/pte_swap-pte_present.html", "arrows/pte_none-pte_migration.html");
+        assertThat(files)
+                .containsKeys(SpecSite.INDEX, "arrows/pte_swap-pte_present.html", "arrows/pte_none-pte_migration.html");
         files.forEach((name, text) -> {
             if (name.equals(SpecSite.INDEX) || name.startsWith("arrows/")) {
                 // Mermaid draws an arrow that was not seen with dots.
                 assertThat(Jsoup.parse(text).text())
                         .as(name)
-                        .doesNotContainIgnoringCase("seen on", "not seen", "not compared", "real kernels", "pagetwin linux", "-.->");
+                        .doesNotContainIgnoringCase(
+                                "seen on", "not seen", "not compared", "real kernels", "pagetwin linux", "-.->");
             }
         });
     }

@@ -67,13 +67,12 @@ public class SpecSiteInBrowserTest {
         follow("svg a[href='" + SWAP_IN + "'] p", "arrows");
         browser.await(DRAWN);
         assertThat(browser.text("h1")).isEqualTo("PTE: swap entry → present");
-        
 
         String unuse = ".operation:has(#unuse)";
         // The first operation is open from the start.
         browser.eval("document.querySelector('" + unuse + "').open = false");
         browser.click(unuse + " > summary");
-        assertThat(browser.text(unuse)).contains("unuse_pte()",  "public record Unuse(");
+        assertThat(browser.text(unuse)).contains("unuse_pte()", "public record Unuse(");
 
         follow(unuse + " .trace", "traces");
         assertThat(browser.text("#steps [aria-current=step] .op")).isEqualTo("unuse");

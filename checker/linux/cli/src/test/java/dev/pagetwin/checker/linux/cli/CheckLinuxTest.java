@@ -100,7 +100,10 @@ class CheckLinuxTest {
         assertThat(Files.readString(directory.resolve("new/pagetwin-report.txt"))
                         .replaceAll("\\s+", " "))
                 .contains(
-                        "rerun pagetwin linux check --tree", "--append new", "--steps 4000 --no-functional-change", "seed 0")
+                        "rerun pagetwin linux check --tree",
+                        "--append new",
+                        "--steps 4000 --no-functional-change",
+                        "seed 0")
                 .doesNotContain("--cache", "files compiled");
         Path index = added.get(0);
         FileTime built = Files.getLastModifiedTime(index);
@@ -169,8 +172,9 @@ class CheckLinuxTest {
 
     @Test
     void theIndexSurvivesAMoveOfTheCounterexamples() throws IOException {
-        Path file =
-                Path.of(System.getProperty("pagetwin.root"), "checker/linux/counterexamples/syscalls/swapoff-restores-no-tags.cex");
+        Path file = Path.of(
+                System.getProperty("pagetwin.root"),
+                "checker/linux/counterexamples/syscalls/swapoff-restores-no-tags.cex");
         Output.write(directory.resolve("series.mbox"), patch("mm: count forks", "fork", HARMLESS));
         List<Integer> indexes = new ArrayList<>();
         for (String place : List.of("here", "there")) {

@@ -36,7 +36,15 @@ class CommittedFilesTest {
 
     @Test
     void checkOfADesignSaysWhyItSkipsThem() {
-        CliRun result = CliRun.of("check", "--design", OwnDesign.class.getName(), "--steps", 1, "--verbose", "--counterexamples", SYSCALLS);
+        CliRun result = CliRun.of(
+                "check",
+                "--design",
+                OwnDesign.class.getName(),
+                "--steps",
+                1,
+                "--verbose",
+                "--counterexamples",
+                SYSCALLS);
 
         assertThat(result.words()).containsPattern("\\(\\d+: a program of system calls needs pagetwin linux replay\\)");
     }
@@ -49,17 +57,23 @@ class CommittedFilesTest {
             assertThat(result.code()).isEqualTo(ExitCode.PASS);
             // The replay command is not wrapped, as it has to survive copying.
             assertThat(result.out().lines())
-                    .allMatch(line -> line.length() <= Wrap.WIDTH || line.matches("  pagetwin linux replay --(kernel|tree) .*"));
+                    .allMatch(line ->
+                            line.length() <= Wrap.WIDTH || line.matches("  pagetwin linux replay --(kernel|tree) .*"));
             assertThat(result.out()).contains("Legend:").doesNotContain("\u001b", "On replay, ");
-            assertThat(JsonParser.parseString(LinuxRun.of("show", file, "--json").out()).isJsonObject()).isTrue();
+            assertThat(JsonParser.parseString(
+                                    LinuxRun.of("show", file, "--json").out())
+                            .isJsonObject())
+                    .isTrue();
         });
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"show", "replay", "shrink"})
-    void theFirstProgramNamesTheCommandForAKernelsCounterexample(String command, @TempDir Path temp) throws IOException {
+    void theFirstProgramNamesTheCommandForAKernelsCounterexample(String command, @TempDir Path temp)
+            throws IOException {
         Path file = Files.copy(SYSCALLS.resolve("swapoff-restores-no-tags.cex"), temp.resolve("a.cex"));
-        String error = "pagetwin: " + file + ": is a kernel's counterexample; run: pagetwin linux " + command + " " + file + "\n";
+        String error = "pagetwin: " + file + ": is a kernel's counterexample; run: pagetwin linux " + command + " "
+                + file + "\n";
 
         assertThat(CliRun.of(command, file)).isEqualTo(new CliRun(ExitCode.BAD_INPUT, "", error));
     }
@@ -69,12 +83,16 @@ class CommittedFilesTest {
         for (Review review : Review.ALL) {
             Path directory = LinuxCounterexamples.directory().resolve("litmus").resolve(review.name());
 
-            assertThat(new TargetOptions().tests(List.of(directory), /* exhaustive= */ false).litmus())
-                    .allSatisfy(test -> assertThat(test.claims()).as(test.name()).isNotEmpty())
+            assertThat(new TargetOptions()
+                            .tests(List.of(directory), /* exhaustive= */ false)
+                            .litmus())
+                    .allSatisfy(
+                            test -> assertThat(test.claims()).as(test.name()).isNotEmpty())
                     .map(test -> test.question().replaceFirst("\\?.*", "?"))
                     .allMatch(question -> question.endsWith("?"))
                     .doesNotHaveDuplicates()
-                    .containsAll(review.concerns().stream().map(Concern::question).toList());
+                    .containsAll(
+                            review.concerns().stream().map(Concern::question).toList());
         }
     }
 }

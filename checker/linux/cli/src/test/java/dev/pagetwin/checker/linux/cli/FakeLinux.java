@@ -145,7 +145,8 @@ public final class FakeLinux implements AutoCloseable {
                 "-XX:+UseSerialGC",
                 "-cp",
                 System.getProperty("java.class.path"),
-                Main.class.getName(), "linux"));
+                Main.class.getName(),
+                "linux"));
         line.addAll(line(directory, command, arguments));
         line.add("--progress=none");
         Subprocess.Result result = new Subprocess(line).with("PATH", path()).run(root, Duration.ofMinutes(10));

@@ -75,8 +75,9 @@ class KernelFaultsTest {
 
     /** The fake misbehaves only in long programs, and the random strategy starts with one. */
     private CliRun check(String defect, Object... more) {
-        return LinuxRun.of(Stream.concat(Stream.of(arguments(defect, more)), Stream.of("--strategy=random", "--steps=4"))
-                .toArray());
+        return LinuxRun.of(
+                Stream.concat(Stream.of(arguments(defect, more)), Stream.of("--strategy=random", "--steps=4"))
+                        .toArray());
     }
 
     private List<Path> privateFiles() {
@@ -243,7 +244,11 @@ class KernelFaultsTest {
         PrintWriter writer = new PrintWriter(text);
         Interrupt interrupt = new Interrupt(writer);
         CompletableFuture<Integer> code = CompletableFuture.supplyAsync(
-                () -> CliRun.exitCode(writer, writer, interrupt, LinuxRun.line(List.of(arguments("none", "--for=1h", "--progress=none")))),
+                () -> CliRun.exitCode(
+                        writer,
+                        writer,
+                        interrupt,
+                        LinuxRun.line(List.of(arguments("none", "--for=1h", "--progress=none")))),
                 work -> new Thread(work).start());
         Path pids = cache.resolve("pids");
         while (!code.isDone()

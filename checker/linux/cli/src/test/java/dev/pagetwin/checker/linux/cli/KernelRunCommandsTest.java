@@ -64,7 +64,8 @@ final class KernelRunCommandsTest {
 
     @Test
     void bisectSkipsAnUntestableKernel() {
-        CliRun result = LinuxRun.of("replay", FILE, "--kernel", cache.resolve("no-Image"), "--cache", cache, "--bisect");
+        CliRun result =
+                LinuxRun.of("replay", FILE, "--kernel", cache.resolve("no-Image"), "--cache", cache, "--bisect");
 
         assertThat(result.code()).isEqualTo(ExitCode.BISECT_SKIP);
     }
@@ -83,7 +84,8 @@ final class KernelRunCommandsTest {
 
     @Test
     void aProgramNeedsAKernel() throws IOException {
-        isOneLine(LinuxRun.of("run", Files.writeString(cache.resolve("a.c"), "int main;\n")), "a program needs --kernel");
+        isOneLine(
+                LinuxRun.of("run", Files.writeString(cache.resolve("a.c"), "int main;\n")), "a program needs --kernel");
     }
 
     @Test

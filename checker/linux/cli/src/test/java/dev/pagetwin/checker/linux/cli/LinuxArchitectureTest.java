@@ -59,7 +59,8 @@ class LinuxArchitectureTest extends ArchitectureRules {
         assertThat(ofSecond)
                 .filteredOn(file -> !file.toString().matches("linux/cli/src/main/.*Command\\.java"))
                 .extracting(Path::getFileName)
-                .doesNotContainAnyElementsOf(sources(MODULES).stream().map(Path::getFileName).toList());
+                .doesNotContainAnyElementsOf(
+                        sources(MODULES).stream().map(Path::getFileName).toList());
     }
 
     @Test
@@ -67,27 +68,49 @@ class LinuxArchitectureTest extends ArchitectureRules {
         List<Path> outside = new ArrayList<>();
         for (Path top : List.of(CHECKER.resolveSibling("spec"), CHECKER.resolveSibling("impl"), CHECKER)) {
             try (Stream<Path> files = Files.walk(top)) {
-                files.filter(file -> file.toString().endsWith(".java") && !file.startsWith(CHECKER.resolve("linux"))).forEach(outside::add);
+                files.filter(file -> file.toString().endsWith(".java") && !file.startsWith(CHECKER.resolve("linux")))
+                        .forEach(outside::add);
             }
         }
 
-        assertThat(outside).map(file -> file.getFileName().toString()).contains("Main.java", "CliRun.java", "SparkCluster.java");
-        assertThat(outside).allSatisfy(file -> assertThat(SECOND_PROGRAM.matcher(Files.readString(file)).results().map(MatchResult::group)).isEmpty());
+        assertThat(outside)
+                .map(file -> file.getFileName().toString())
+                .contains("Main.java", "CliRun.java", "SparkCluster.java");
+        assertThat(outside)
+                .allSatisfy(file -> assertThat(SECOND_PROGRAM
+                                .matcher(Files.readString(file))
+                                .results()
+                                .map(MatchResult::group))
+                        .isEmpty());
     }
 
     @Test
     void litmusTestsStandOnTheModelAndKernelsOnBoth() {
-        assertOrdered(List.of("dev.pagetwin.checker.model..", "dev.pagetwin.checker.litmus..", "dev.pagetwin.checker.linux.guest..", "dev.pagetwin.checker.linux.cli.."));
+        assertOrdered(List.of(
+                "dev.pagetwin.checker.model..",
+                "dev.pagetwin.checker.litmus..",
+                "dev.pagetwin.checker.linux.guest..",
+                "dev.pagetwin.checker.linux.cli.."));
     }
 
     @Test
     void eachGroupOfLitmusTestsUsesOnlyEarlierGroups() {
-        assertOrdered(Stream.of("litmus.syscall..", "litmus", "litmus.plan..", "litmus.run..", "litmus.verdict..", "litmus.check..").map("dev.pagetwin.checker."::concat).toList());
+        assertOrdered(Stream.of(
+                        "litmus.syscall..",
+                        "litmus",
+                        "litmus.plan..",
+                        "litmus.run..",
+                        "litmus.verdict..",
+                        "litmus.check..")
+                .map("dev.pagetwin.checker."::concat)
+                .toList());
     }
 
     @Test
     void eachGroupOfTheKernelCheckerUsesOnlyEarlierGroups() {
-        assertLayered("linux", "common", "guest", "series", "oracle", "search", "triage", "verdict", "report", "run", "jqwik", "cli");
+        assertLayered(
+                "linux", "common", "guest", "series", "oracle", "search", "triage", "verdict", "report", "run", "jqwik",
+                "cli");
     }
 
     @Test

@@ -14,19 +14,26 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** The help of {@code pagetwin linux}. */
 class LinuxHelpTest {
     private static List<String> commandsIn(String help) {
-        return help.lines().filter(line -> line.matches("  [a-z]+  .*")).map(line -> line.strip().split(" ")[0]).toList();
+        return help.lines()
+                .filter(line -> line.matches("  [a-z]+  .*"))
+                .map(line -> line.strip().split(" ")[0])
+                .toList();
     }
 
     @Test
     void theHelpOfTheFirstProgramListsTheSecond() {
-        assertThat(commandsIn(CliRun.of("help").out())).startsWith("check").endsWith("linux").doesNotContain("run", "setup");
+        assertThat(commandsIn(CliRun.of("help").out()))
+                .startsWith("check")
+                .endsWith("linux")
+                .doesNotContain("run", "setup");
     }
 
     @Test
     void listsEveryCommandButConform() {
         String help = LinuxRun.of("--help").out();
 
-        assertThat(commandsIn(help)).containsExactly("check", "run", "replay", "explore", "shrink", "show", "list", "setup", "help");
+        assertThat(commandsIn(help))
+                .containsExactly("check", "run", "replay", "explore", "shrink", "show", "list", "setup", "help");
         assertThat(CliRun.of("help", "linux").out()).isEqualTo(help);
         assertThat(LinuxRun.of("help").out()).isEqualTo(help);
         assertThat(CliRun.of("linux")).isEqualTo(new CliRun(ExitCode.BAD_INPUT, "", help));
@@ -38,7 +45,8 @@ class LinuxHelpTest {
         CliRun result = LinuxRun.of(command, "--help");
 
         assertThat(result.code()).isZero();
-        assertThat(result.out()).contains("Usage: pagetwin linux " + command, "Example", "  pagetwin linux " + command, "Exit codes:");
+        assertThat(result.out())
+                .contains("Usage: pagetwin linux " + command, "Example", "  pagetwin linux " + command, "Exit codes:");
         assertThat(result.out().lines()).allMatch(line -> line.length() <= Wrap.WIDTH);
         assertThat(CliRun.of("help", "linux", command)).isEqualTo(result);
         assertThat(LinuxRun.of("help", command)).isEqualTo(result);
@@ -60,14 +68,17 @@ class LinuxHelpTest {
 
     @Test
     void onlyCheckHasTheOptionsOfItsSearch() {
-        assertThat(LinuxRun.of("run", "--help").out()).contains("--patch=", "--design=").doesNotContain("--strategy");
+        assertThat(LinuxRun.of("run", "--help").out())
+                .contains("--patch=", "--design=")
+                .doesNotContain("--strategy");
         assertThat(LinuxRun.of("list", "--help").out()).doesNotContain("--strategy", "--fail-fast");
         assertThat(LinuxRun.of("check", "--help").out()).contains("--strategy", "--fail-fast");
     }
 
     @Test
     void suggestsTheClosestCommand() {
-        String error = "pagetwin: help: found 'setpu', expected a command; did you mean setup? see pagetwin help linux\n";
+        String error =
+                "pagetwin: help: found 'setpu', expected a command; did you mean setup? see pagetwin help linux\n";
 
         assertThat(CliRun.of("help", "linux", "setpu")).isEqualTo(new CliRun(ExitCode.BAD_INPUT, "", error));
     }

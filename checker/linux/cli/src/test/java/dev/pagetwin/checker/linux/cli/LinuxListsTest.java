@@ -105,7 +105,10 @@ class LinuxListsTest {
     @Test
     void theWordMustMatchACall() {
         assertThat(LinuxRun.of("list", "calls", "mmop"))
-                .isEqualTo(new CliRun(ExitCode.BAD_INPUT, "", "pagetwin: list calls: found 'mmop', expected a part of a call's name\n"));
+                .isEqualTo(new CliRun(
+                        ExitCode.BAD_INPUT,
+                        "",
+                        "pagetwin: list calls: found 'mmop', expected a part of a call's name\n"));
         assertThat(LinuxRun.of("list", "promises", "mmap"))
                 .isEqualTo(new CliRun(ExitCode.BAD_INPUT, "", "pagetwin: mmap: has no effect with list promises\n"));
     }

@@ -31,7 +31,10 @@ class LinuxOptionsTest {
     /** Valid arguments for each mode of a command. A command that is not listed runs without arguments. */
     private static final Map<String, List<String>> MODES = Map.of(
             "check", List.of("--steps 1"),
-            "run", List.of(LinuxCounterexamples.directory().resolve("litmus/adi/zap.litmus").toString()),
+            "run",
+                    List.of(LinuxCounterexamples.directory()
+                            .resolve("litmus/adi/zap.litmus")
+                            .toString()),
             "replay", List.of(UNUSE),
             "show", List.of(UNUSE, UNUSE + " --json", UNUSE + " --quiet", UNUSE + " --c TEMP/a.c"),
             "shrink", List.of(UNUSE + " --out TEMP"),
@@ -99,7 +102,11 @@ class LinuxOptionsTest {
     @ParameterizedTest
     @ValueSource(strings = {"check", "explore", "replay", "shrink", "list", "setup", "conform"})
     void noCommandDeclaresAnOptionThatOnlyTheFirstProgramCanUse(String command) {
-        assertThat(LinuxRun.parser().getSubcommands().get(command).getCommandSpec().optionsMap())
+        assertThat(LinuxRun.parser()
+                        .getSubcommands()
+                        .get(command)
+                        .getCommandSpec()
+                        .optionsMap())
                 .containsKey("--kernel")
                 .doesNotContainKeys("--design", "--classpath", "--bug", "--spec-only", "--shards", "--linux");
     }
@@ -116,7 +123,8 @@ class LinuxOptionsTest {
     void llvmMayBeGivenAsForMake() {
         ParseResult parsed = CliRun.parser().parseArgs("linux", "check", "LLVM=-19");
 
-        assertThat(parsed.subcommand().subcommand().matchedOptionValue("--llvm", "")).isEqualTo("-19");
+        assertThat(parsed.subcommand().subcommand().matchedOptionValue("--llvm", ""))
+                .isEqualTo("-19");
         assertThat(LinuxRun.of("check", "--kernel=6.12", "LLVM=1").err())
                 .isEqualTo("pagetwin: --llvm: has no effect unless --tree builds a kernel\n");
     }

@@ -25,6 +25,8 @@ class LinuxReferenceTest {
 
     @Test
     void theFirstManualsCommandsAreTheSameBesideTheSecondProgram() {
-        assertThat(MarkdownPages.ROOT.resolve("checker/docs/commands.md")).content().endsWith(CommandsPage.text(CliRun.parser()));
+        assertThat(MarkdownPages.ROOT.resolve("checker/docs/commands.md"))
+                .content()
+                .endsWith(CommandsPage.text(CliRun.parser()));
     }
 }

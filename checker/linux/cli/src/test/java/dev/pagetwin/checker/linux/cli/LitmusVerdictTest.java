@@ -48,7 +48,9 @@ class LitmusVerdictTest {
 
     @BeforeAll
     static void compileTheExamples() throws IOException {
-        CompiledDesigns.compile(classes, Map.of("ByAddress", CompiledDesigns.example("ByAddress"), "BySlot", CompiledDesigns.example("BySlot")));
+        CompiledDesigns.compile(
+                classes,
+                Map.of("ByAddress", CompiledDesigns.example("ByAddress"), "BySlot", CompiledDesigns.example("BySlot")));
         examples = new URLClassLoader(new URL[] {classes.toUri().toURL()}, LitmusVerdictTest.class.getClassLoader());
     }
 

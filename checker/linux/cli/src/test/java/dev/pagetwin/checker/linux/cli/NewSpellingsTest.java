@@ -17,8 +17,12 @@ class NewSpellingsTest {
         assertThat(refused.code()).isEqualTo(ExitCode.BAD_INPUT);
         assertThat(refused.out()).isEmpty();
         // CliRun adds an option, which the suggestion keeps.
-        assertThat(refused.err().replace(" --progress=none", "")).hasLineCount(1).endsWith("; run: pagetwin " + current + "\n");
+        assertThat(refused.err().replace(" --progress=none", ""))
+                .hasLineCount(1)
+                .endsWith("; run: pagetwin " + current + "\n");
         assertThat(CliRun.parser().parseArgs(current.split(" ")).unmatched()).isEmpty();
-        assertThat(CliRun.of((Object[]) (current + " --help").split(" ")).code()).as("the new command is no old spelling").isZero();
+        assertThat(CliRun.of((Object[]) (current + " --help").split(" ")).code())
+                .as("the new command is no old spelling")
+                .isZero();
     }
 }

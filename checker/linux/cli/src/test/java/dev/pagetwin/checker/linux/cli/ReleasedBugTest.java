@@ -15,8 +15,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** The bug that the README claims shows on each kernel that it names. When Debian ships a fix, change the README. */
 @Tag("qemu")
 class ReleasedBugTest {
-    private static final Path LITMUS =
-            Path.of(System.getProperty("pagetwin.root"), "checker/linux/counterexamples/released/split-loses-tags.litmus");
+    private static final Path LITMUS = Path.of(
+            System.getProperty("pagetwin.root"), "checker/linux/counterexamples/released/split-loses-tags.litmus");
 
     @ParameterizedTest
     @ValueSource(strings = {"6.1", "6.12", "7.3"})

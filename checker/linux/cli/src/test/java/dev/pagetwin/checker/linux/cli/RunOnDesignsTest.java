@@ -52,7 +52,7 @@ class RunOnDesignsTest {
             any; r: ldg; assume r:tag=9                          | 3 | assume r:tag=9 does not hold
             """)
     void answersAQuestionAboutATaggedPage(String lines, int code, String expected) throws IOException {
-        CliRun result = run( "mmap mte=yes; store data=1; stg tag=7; " + lines);
+        CliRun result = run("mmap mte=yes; store data=1; stg tag=7; " + lines);
         assertThat(result.words()).as("%s", result).contains(expected);
         assertThat(result.code()).as("%s", result).isEqualTo(code);
     }
@@ -64,15 +64,14 @@ class RunOnDesignsTest {
 
     @Test
     void theLastLineHasSkippedCases() throws IOException {
-        assertThat(run( "for c in load,compact; mmap; $c").words())
+        assertThat(run("for c in load,compact; mmap; $c").words())
                 .contains("PASS: 1 test passed; some cases were skipped");
     }
 
     @Test
     void advisesUncheckedOnlyWhereItHelps() throws IOException {
-        assertThat(run( "mmap fail-nth=*; show 1:result").err())
-                .contains("on a kernel, not with setup unchecked=yes");
-        assertThat(run( "fork child=B fail-nth=*; show 1:result").err())
+        assertThat(run("mmap fail-nth=*; show 1:result").err()).contains("on a kernel, not with setup unchecked=yes");
+        assertThat(run("fork child=B fail-nth=*; show 1:result").err())
                 .contains("fork is repeated")
                 .doesNotContain("unchecked");
     }

@@ -35,11 +35,15 @@ class SiteFindingsTest {
     void anArrowSaysWhetherLinuxTookIt() {
         assertThat(text("arrows/pte_swap-pte_present.html")).contains("Seen on Linux 6.12, 7.3");
         assertThat(text("arrows/pte_none-pte_migration.html")).contains("Not seen on Linux", "-.->");
-        assertThat(files.get("arrows/block_tags-block_free.html")).contains("Not compared with Linux").doesNotContainIgnoringCase("not seen");
+        assertThat(files.get("arrows/block_tags-block_free.html"))
+                .contains("Not compared with Linux")
+                .doesNotContainIgnoringCase("not seen");
     }
 
     @Test
     void theIndexHasEveryRuleForKernels() {
-        assertThat(text(SpecSite.INDEX)).contains("Further rules for real kernels").contains(RuleRow.ALL.stream().map(RuleRow::name).toList());
+        assertThat(text(SpecSite.INDEX))
+                .contains("Further rules for real kernels")
+                .contains(RuleRow.ALL.stream().map(RuleRow::name).toList());
     }
 }

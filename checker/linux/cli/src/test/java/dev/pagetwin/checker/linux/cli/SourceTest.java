@@ -60,7 +60,8 @@ class SourceTest {
 
     @Test
     void exhaustiveSearchVisitsEveryState() throws Exception {
-        CliRun result = LinuxRun.of("explore", "--source", store("", ""), "--preset", "tiny-storage-swap", "--out", temp);
+        CliRun result =
+                LinuxRun.of("explore", "--source", store("", ""), "--preset", "tiny-storage-swap", "--out", temp);
         assertThat(result.out()).containsPattern("all of 28,688 states ");
     }
 
@@ -83,7 +84,8 @@ class SourceTest {
         assertThat(LinuxRun.of("replay", file, "--source", temp.resolve("tagstore.c"))
                         .code())
                 .isEqualTo(ExitCode.FAIL);
-        assertThat(LinuxRun.of("replay", file, "--source", store("", "")).code()).isEqualTo(ExitCode.PASS);
+        assertThat(LinuxRun.of("replay", file, "--source", store("", "")).code())
+                .isEqualTo(ExitCode.PASS);
     }
 
     @Test
