@@ -237,7 +237,7 @@ class CoverageGateTest {
         assertThat(report.gaps()).extracting(Gap::text).containsExactly("mm/a.c:12,14, all of unused()");
         assertThat(report.places(Status.EXEMPT)).containsExactly("other architecture: arch/x86/mm/b.c:1,3");
         assertThat(report.places(Status.NOT_BUILT)).containsExactly("inactive #else: mm/a.c:17,19");
-        assertThat(report.lcov()).contains("DA:14,0").doesNotContain("x86", "DA:19");
+        assertThat(report.lcov()).contains("DA:14,0", "DA:19,0").doesNotContain("x86");
         assertThat(judge(new CoverageGate(0), report).verdict()).isEqualTo(Verdict.PASS);
     }
 
