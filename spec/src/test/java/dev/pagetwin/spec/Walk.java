@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Predicate;
 
 /** A random run in a preset, determined by its seed. It favours paging over system calls. */
 public final class Walk {
@@ -22,10 +23,15 @@ public final class Walk {
     private Machine machine;
 
     public Walk(Preset preset, long seed) {
+        this(preset, seed, kind -> false);
+    }
+
+    /** A run that leaves out some operations of the preset. */
+    public Walk(Preset preset, long seed, Predicate<OpKind> leftOut) {
         this.random = new Random(seed);
         this.machine = Machine.boot(preset.bounds());
         for (List<Op> kind : alphabet(preset)) {
-            if (!kind.isEmpty()) {
+            if (!kind.isEmpty() && !leftOut.test(Ops.kindOf(kind.get(0)))) {
                 kinds.addAll(Collections.nCopies(weight(Ops.kindOf(kind.get(0))), kind));
             }
         }
@@ -46,6 +52,11 @@ public final class Walk {
             case "mmap", "fork", "store", "stg", "fault", "unuse", "readahead" -> 4;
             default -> 2;
         };
+    }
+
+    /** Whether no step is enabled, so that {@link #step} would not return. */
+    public boolean isStuck() {
+        return kinds.stream().allMatch(kind -> kind.stream().allMatch(op -> op.guard(machine) != null));
     }
 
     /** One more step, of a kind picked at random; if nothing of that kind is found to be enabled, of another. */

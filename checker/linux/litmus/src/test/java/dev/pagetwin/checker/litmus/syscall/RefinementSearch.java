@@ -1,9 +1,12 @@
 package dev.pagetwin.checker.litmus.syscall;
 
+import dev.pagetwin.checker.litmus.plan.KnownOperations;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.Outcome;
 import dev.pagetwin.spec.Walk;
 import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.op.catalog.OpKind;
+import dev.pagetwin.spec.op.catalog.Ops;
 import dev.pagetwin.spec.preset.Preset;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -27,9 +30,27 @@ record RefinementSearch(int states, int depth, boolean exhausted, Map<CallType, 
         }
     }
 
+    /** The operations of a preset that a search or a random run leaves out. */
+    static List<OpKind> leftOut(Preset preset) {
+        return Walk.alphabet(preset).stream()
+                .filter(ops -> !ops.isEmpty())
+                .map(ops -> Ops.kindOf(ops.get(0)))
+                .filter(KnownOperations.LISTED::lacks)
+                .toList();
+    }
+
     /** Throws an {@link AssertionError} with a shortest trace if {@code step} does not refine the oracle. */
     static RefinementSearch of(Preset preset, int maxStates, BiFunction<Op, Machine, Outcome> step) {
-        List<Op> ops = Walk.alphabet(preset).stream().flatMap(List::stream).toList();
+        return of(preset, KnownOperations.LISTED, maxStates, step);
+    }
+
+    /** Searches with the known operations only. Linearization has no calls for the others. */
+    static RefinementSearch of(
+            Preset preset, KnownOperations known, int maxStates, BiFunction<Op, Machine, Outcome> step) {
+        List<Op> ops = Walk.alphabet(preset).stream()
+                .flatMap(List::stream)
+                .filter(op -> !known.lacks(Ops.kindOf(op)))
+                .toList();
         Map<CallType, Long> calls = new EnumMap<>(CallType.class);
         Refinement boot = Refinement.boot(preset.bounds());
         Set<Refinement> seen = new HashSet<>(Set.of(boot));

@@ -2,11 +2,14 @@ package dev.pagetwin.checker.litmus.syscall;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.junit.jupiter.api.Assumptions.abort;
 
+import dev.pagetwin.checker.litmus.plan.KnownOperations;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.Outcome;
 import dev.pagetwin.spec.Walk;
 import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.op.catalog.OpKind;
 import dev.pagetwin.spec.op.catalog.Ops;
 import dev.pagetwin.spec.preset.Preset;
 import dev.pagetwin.spec.preset.Presets;
@@ -24,8 +27,10 @@ import net.jqwik.api.Provide;
 import net.jqwik.api.ShrinkingMode;
 import net.jqwik.api.statistics.Statistics;
 import net.jqwik.api.statistics.StatisticsReport;
+import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -53,10 +58,15 @@ class RefinementTest {
     @StatisticsReport(onFailureOnly = true)
     @net.jqwik.api.Tag("slow")
     void randomStepsRefineTheOracle(@ForAll("presets") String name, @ForAll long seed) {
-        Walk walk = new Walk(Presets.named(name), seed);
+        Preset preset = Presets.named(name);
+        Walk walk = new Walk(preset, seed, KnownOperations.LISTED::lacks);
+        boolean mayGetStuck = !RefinementSearch.leftOut(preset).isEmpty();
         Refinement state = Refinement.boot(walk.machine().bounds());
         Set<CallType> reached = EnumSet.noneOf(CallType.class);
         for (int i = 0; i < STEPS; i++) {
+            if (mayGetStuck && walk.isStuck()) {
+                break;
+            }
             Op op = walk.step();
             try {
                 state = state.after(op, op.step(state.machine()), reached::add);
@@ -104,6 +114,50 @@ class RefinementTest {
         assertFound(preset, kind, (op, m) -> Outcome.ok(m), message);
     }
 
+    /** Reports each operation that the other tests leave out as a skipped test. */
+    @TestFactory
+    Stream<DynamicTest> unknownOperationsAreNotRefined() {
+        return Ops.KINDS.stream()
+                .filter(KnownOperations.LISTED::lacks)
+                .map(kind -> DynamicTest.dynamicTest(kind.name(), () -> skip(kind)));
+    }
+
+    private static void skip(OpKind kind) {
+        String reason = KnownOperations.whySkipped(kind);
+        // Surefire counts skipped tests, but prints no reasons.
+        System.out.println("SKIP RefinementTest: " + reason);
+        abort(reason);
+    }
+
+    @Test
+    void aSearchLeavesOutOnlyTheUnknownOperation() {
+        Preset preset = Presets.named("tiny-swap");
+        KnownOperations known = KnownOperations.LISTED.without("store");
+        BiFunction<Op, Machine, Outcome> noEffect = (op, m) -> Outcome.ok(m);
+
+        assertThat(RefinementSearch.of(preset, 500, Op::step).calls()).containsKey(CallType.STORE);
+        assertThat(RefinementSearch.of(preset, known, 500, Op::step).calls())
+                .containsKey(CallType.STG)
+                .doesNotContainKey(CallType.STORE);
+        assertThatThrownBy(() -> RefinementSearch.of(preset, known, 500, replacing("stg", noEffect)))
+                .hasMessageContaining("read tag 0");
+    }
+
+    @Test
+    void aRandomRunLeavesOutOnlyTheUnknownOperation() {
+        Preset preset = Presets.named("tiny-swap");
+        Walk walk = new Walk(preset, 1, KnownOperations.LISTED.without("stg")::lacks);
+
+        assertThat(Stream.generate(walk::step)
+                        .limit(STEPS)
+                        .map(op -> Ops.kindOf(op).name()))
+                .contains("ldg")
+                .doesNotContain("stg");
+        assertThat(walk.isStuck()).isFalse();
+        assertThat(new Walk(preset, 1, kind -> !kind.name().equals("ldg")).isStuck())
+                .isTrue();
+    }
+
     @Test
     void aWrongResultIsFound() {
         assertFound("tiny-swap", "ldg", (op, m) -> Outcome.value(9, m), "read tag 9");
@@ -123,11 +177,12 @@ class RefinementTest {
 
     private static void assertFound(
             String preset, String kind, BiFunction<Op, Machine, Outcome> wrong, String message) {
-        assertThatThrownBy(() -> RefinementSearch.of(
-                        Presets.named(preset),
-                        50_000,
-                        (op, m) -> Ops.kindOf(op).name().equals(kind) ? wrong.apply(op, m) : op.step(m)))
+        assertThatThrownBy(() -> RefinementSearch.of(Presets.named(preset), 50_000, replacing(kind, wrong)))
                 .isInstanceOf(AssertionError.class)
                 .hasMessageContaining(message);
+    }
+
+    private static BiFunction<Op, Machine, Outcome> replacing(String kind, BiFunction<Op, Machine, Outcome> wrong) {
+        return (op, m) -> Ops.kindOf(op).name().equals(kind) ? wrong.apply(op, m) : op.step(m);
     }
 }

@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.linux.search.translate;
 
+import dev.pagetwin.checker.litmus.plan.KnownOperations;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.Result;
@@ -27,7 +28,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  */
 record Action(int number, List<Op> ops, Machine before, Machine after) {
     /** Groups steps into actions. A read in the middle of an action follows it. */
-    static List<Action> group(Bounds bounds, List<Op> ops) throws Untranslatable {
+    static List<Action> group(Bounds bounds, List<Op> ops, KnownOperations known) throws Untranslatable {
         List<Action> actions = new ArrayList<>();
         Machine machine = Machine.boot(bounds);
         int open = 0;
@@ -35,6 +36,9 @@ record Action(int number, List<Op> ops, Machine before, Machine after) {
             Op op = ops.get(i);
             var outcome = op.apply(machine);
             Action step = new Action(i + 1, List.of(op), machine, outcome.machine());
+            if (known.lacks(Ops.kindOf(op))) {
+                throw step.impossible(KnownOperations.whySkipped(Ops.kindOf(op)));
+            }
             step.requireCausable(outcome.result());
             if (idle(machine)) {
                 open = actions.size();

@@ -2,6 +2,7 @@ package dev.pagetwin.checker.linux.search.translate;
 
 import dev.pagetwin.checker.linux.guest.calls.Capabilities;
 import dev.pagetwin.checker.linux.guest.calls.Feature;
+import dev.pagetwin.checker.litmus.plan.KnownOperations;
 import dev.pagetwin.checker.litmus.syscall.Arg;
 import dev.pagetwin.checker.litmus.syscall.Call;
 import dev.pagetwin.checker.litmus.syscall.CallType;
@@ -50,7 +51,7 @@ public final class Translator {
     }
 
     static Script script(Bounds bounds, List<Op> ops, Capabilities kernel) throws Untranslatable {
-        List<Action> actions = Action.group(bounds, ops);
+        List<Action> actions = Action.group(bounds, ops, KnownOperations.LISTED);
         int scale = 1 << Math.max(0, scaleOrder(bounds, ops, kernel));
         Script script = new Script(setup(bounds, scale, kernel), scale);
         for (Action action : actions) {

@@ -2,11 +2,13 @@ package dev.pagetwin.checker.linux.search.translate;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.junit.jupiter.api.Assumptions.abort;
 
 import dev.pagetwin.checker.linux.guest.calls.Capabilities;
 import dev.pagetwin.checker.linux.guest.calls.Feature;
 import dev.pagetwin.checker.linux.search.FakeSearch;
 import dev.pagetwin.checker.linux.search.replay.KernelInput;
+import dev.pagetwin.checker.litmus.plan.KnownOperations;
 import dev.pagetwin.checker.litmus.syscall.Call;
 import dev.pagetwin.checker.litmus.syscall.CallType;
 import dev.pagetwin.checker.litmus.syscall.Program;
@@ -14,6 +16,7 @@ import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.cex.Counterexamples;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.id.Prot;
+import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.catalog.OpKind;
 import dev.pagetwin.spec.op.catalog.Ops;
 import dev.pagetwin.spec.op.vma.Mmap;
@@ -30,6 +33,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class TranslatorTest {
     private static final Path FILES = Path.of(System.getProperty("pagetwin.root", ".."), "counterexamples");
@@ -107,22 +112,53 @@ class TranslatorTest {
         assertThat(evidence.shownBy(before, new long[] {missed})).isFalse();
     }
 
-    @Test
-    void everyOperationIsEitherInAnActionOrImpossible() {
+    static List<OpKind> operations() {
+        return Ops.KINDS;
+    }
+
+    @ParameterizedTest
+    @MethodSource("operations")
+    void everyOperationIsEitherInAnActionOrImpossible(OpKind kind) {
         Machine machine = Machine.boot(Presets.get("small-mix").bounds());
         Machine mapped = new Mmap(MmId.of(0), Va.of(0), 2, Prot.RW, /* mte= */ true)
                 .apply(machine)
                 .machine();
-        for (OpKind kind : Ops.KINDS) {
-            assertThat(ActionSteps.continuesAnAction(kind) || hasCalls(kind, mapped))
-                    .as("%s needs either its calls in OpCalls, DirectCalls or Triggers, or a row in ActionSteps", kind)
-                    .isEqualTo(ActionSteps.whyImpossible(kind) == null);
+        boolean inAction = ActionSteps.continuesAnAction(kind) || hasCalls(kind, mapped);
+        boolean impossible = ActionSteps.whyImpossible(kind) != null;
+        if (KnownOperations.LISTED.lacks(kind)) {
+            assertThat(inAction || impossible)
+                    .as("%s has an entry, so it needs its name in KnownOperations", kind)
+                    .isFalse();
+            String reason = KnownOperations.whySkipped(kind);
+            // Surefire counts skipped tests, but prints no reasons.
+            System.out.println("SKIP TranslatorTest: " + reason);
+            abort(reason);
         }
+        assertThat(inAction)
+                .as("%s needs either its calls in OpCalls, DirectCalls or Triggers, or a row in ActionSteps", kind)
+                .isEqualTo(!impossible);
+    }
+
+    /** The first operation starts an action, and the second continues one. */
+    @ParameterizedTest
+    @ValueSource(strings = {"stg", "reclaim.unmap"})
+    void aStepOfAnUnknownOperationIsNamed(String name) throws Exception {
+        Counterexample cex = load("mte/swap/unuse-forgets-restore");
+        assertThat(Action.group(cex.bounds(), cex.ops(), KnownOperations.LISTED))
+                .isNotEmpty();
+        assertThatThrownBy(() -> Action.group(cex.bounds(), cex.ops(), KnownOperations.LISTED.without(name)))
+                .isInstanceOf(Untranslatable.class)
+                .hasMessageContaining(
+                        "(" + name + ") cannot be caused: pagetwin linux does not know the operation " + name + ";");
     }
 
     /** Whether the translator knows how to start the operation, even if it cannot in this state. */
     private static boolean hasCalls(OpKind kind, Machine machine) {
-        Action action = new Action(1, List.of(kind.all(machine.bounds()).get(0)), machine, machine);
+        List<Op> ops = kind.all(machine.bounds());
+        if (ops.isEmpty()) {
+            return false;
+        }
+        Action action = new Action(1, List.of(ops.get(0)), machine, machine);
         try {
             Translator.addCalls(new Script(Call.of(CallType.SETUP), 1), action, kernel(4096));
             return true;
