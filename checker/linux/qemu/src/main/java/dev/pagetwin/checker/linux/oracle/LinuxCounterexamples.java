@@ -9,7 +9,7 @@ import java.util.TreeMap;
 
 /** The committed files that are for kernels: programs of system calls, litmus tests and the lists of known bugs. */
 public final class LinuxCounterexamples {
-    /** Their directory, relative to the top of a checkout or archive. */
+    /** The directory of these files, relative to the top of a checkout or archive. */
     public static final String DIRECTORY = "checker/linux/counterexamples";
 
     private LinuxCounterexamples() {}
