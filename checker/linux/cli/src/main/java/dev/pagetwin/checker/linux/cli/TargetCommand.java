@@ -11,7 +11,7 @@ import java.util.List;
 /** A command that tests a kernel tree, a kernel image or C files, and gives a verdict. */
 abstract class TargetCommand extends Command {
     private static final OptionGroups GROUPS = new OptionGroups(List.of(
-            new Group("Most used", "--tree --patch --for --html"),
+            new Group("Most used", "--tree --patch --for --watch --html"),
             new Group(
                     "For --tree",
                     "--config --llvm --debug --lockdep --no-lockdep --no-functional-change --fail-under --lcov"),
