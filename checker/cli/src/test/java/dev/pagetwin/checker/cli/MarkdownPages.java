@@ -73,7 +73,11 @@ public final class MarkdownPages {
             if (words.get(0).equals("cat")) {
                 return Files.readString(ROOT.resolve(words.get(1)));
             }
-            CliRun result = CliRun.of(words.subList(1, words.size()).toArray());
+            // The pages' commands run at the top of the checkout, and a test in the directory of its module.
+            CliRun result = CliRun.of(words.stream()
+                    .skip(1)
+                    .map(word -> word.startsWith("checker/") ? ROOT.resolve(word) : word)
+                    .toArray());
             return (result.out() + result.err()).replace(ROOT + "/", "");
         }
     }

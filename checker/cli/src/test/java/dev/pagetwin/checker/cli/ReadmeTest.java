@@ -3,7 +3,10 @@ package dev.pagetwin.checker.cli;
 import static dev.pagetwin.checker.cli.MarkdownPages.BLOCK;
 import static dev.pagetwin.checker.cli.MarkdownPages.ROOT;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assertions.assertAll;
 
+import dev.pagetwin.checker.cli.MarkdownPages.Link;
+import dev.pagetwin.checker.cli.MarkdownPages.ShownCommand;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.util.List;
@@ -14,18 +17,22 @@ import org.junit.jupiter.api.Test;
 class ReadmeTest {
     @Test
     void shortCommandsPrintWhatThePagesShow() throws IOException {
-        assertThat(MarkdownPages.commands())
-                .filteredOn(command -> command.isShort() && !command.needsSecondProgram())
-                .hasSizeGreaterThan(3)
-                .allSatisfy(MarkdownPages.ShownCommand::assertPrintsItsOutput);
+        List<ShownCommand> commands = MarkdownPages.commands().stream()
+                .filter(command -> command.isShort() && !command.needsSecondProgram())
+                .toList();
+
+        assertThat(commands).hasSizeGreaterThan(3);
+        assertAll(commands.stream().map(command -> command::assertPrintsItsOutput));
     }
 
     @Test
     void linksLeadSomewhere() throws IOException {
-        assertThat(MarkdownPages.links())
-                .filteredOn(link -> !link.needsSecondProgram())
-                .isNotEmpty()
-                .allSatisfy(MarkdownPages.Link::assertLeadsSomewhere);
+        List<Link> links = MarkdownPages.links().stream()
+                .filter(link -> !link.needsSecondProgram())
+                .toList();
+
+        assertThat(links).isNotEmpty();
+        assertAll(links.stream().map(link -> link::assertLeadsSomewhere));
     }
 
     @Test

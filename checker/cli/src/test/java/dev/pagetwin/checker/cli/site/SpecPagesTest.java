@@ -15,6 +15,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import org.jsoup.Jsoup;
+import org.jsoup.nodes.Document;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -76,11 +77,15 @@ class SpecPagesTest {
                 .containsKeys(SpecSite.INDEX, "arrows/pte_swap-pte_present.html", "arrows/pte_none-pte_migration.html");
         files.forEach((name, text) -> {
             if (name.equals(SpecSite.INDEX) || name.startsWith("arrows/")) {
-                // Mermaid draws an arrow that was not seen with dots.
-                assertThat(Jsoup.parse(text).text())
+                Document page = Jsoup.parse(text);
+                assertThat(page.select(".diagram").eachAttr("data-mermaid"))
+                        .as("%s has no dotted arrow", name)
+                        .isNotEmpty()
+                        .noneMatch(diagram -> diagram.contains("-.->"));
+                assertThat(page.text())
                         .as(name)
                         .doesNotContainIgnoringCase(
-                                "seen on", "not seen", "not compared", "real kernels", "pagetwin linux", "-.->");
+                                "seen on", "not seen", "not compared", "real kernels", "pagetwin linux");
             }
         });
     }

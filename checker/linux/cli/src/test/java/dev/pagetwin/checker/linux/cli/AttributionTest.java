@@ -77,7 +77,7 @@ class AttributionTest {
         };
         System.setProperty(FakeLinux.PATH_PROPERTY, linux.path());
         try {
-            int code = CliRun.exitCode(new PrintWriter(out), watched, interrupt, LinuxRun.line(line));
+            int code = CliRun.exitCode(new PrintWriter(out), watched, interrupt, LinuxCli.line(line));
             return new CliRun(code, out.toString(), err.toString());
         } finally {
             System.clearProperty(FakeLinux.PATH_PROPERTY);

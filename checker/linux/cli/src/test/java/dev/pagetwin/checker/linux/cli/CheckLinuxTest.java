@@ -480,7 +480,7 @@ class CheckLinuxTest {
         assertThat(replay(cex, "--no-functional-change").code()).isEqualTo(ExitCode.FAIL);
         assertThat(linux.run(directory, "replay", cex).words())
                 .contains("PASS: forks in vmstat is 0; the file says: is +1, was 0");
-        assertThat(LinuxRun.of("show", cex).words())
+        assertThat(LinuxCli.of("show", cex).words())
                 .contains("changed forks in vmstat")
                 .doesNotContain("FAIL");
         assertThat(Files.readString(directory.resolve("report/index.html")))

@@ -52,7 +52,7 @@ class CommittedFilesTest {
     @Test
     void showFitsItsWidth() {
         assertThat(CexFiles.below(SYSCALLS)).isNotEmpty().allSatisfy(file -> {
-            CliRun result = LinuxRun.of("show", file);
+            CliRun result = LinuxCli.of("show", file);
 
             assertThat(result.code()).isEqualTo(ExitCode.PASS);
             // The replay command is not wrapped, as it has to survive copying.
@@ -61,7 +61,7 @@ class CommittedFilesTest {
                             line.length() <= Wrap.WIDTH || line.matches("  pagetwin linux replay --(kernel|tree) .*"));
             assertThat(result.out()).contains("Legend:").doesNotContain("\u001b", "On replay, ");
             assertThat(JsonParser.parseString(
-                                    LinuxRun.of("show", file, "--json").out())
+                                    LinuxCli.of("show", file, "--json").out())
                             .isJsonObject())
                     .isTrue();
         });

@@ -148,6 +148,6 @@ class FailureOutputsTest {
         assertThat(mail.lines().filter(line -> line.contains("new_bug+0x") && !line.startsWith("message")))
                 .hasSize(1);
         Path saved = Files.writeString(directory.resolve("mail"), mail);
-        assertThat(LinuxRun.of("show", saved).words()).contains("FAIL: WARNING in new_bug");
+        assertThat(LinuxCli.of("show", saved).words()).contains("FAIL: WARNING in new_bug");
     }
 }

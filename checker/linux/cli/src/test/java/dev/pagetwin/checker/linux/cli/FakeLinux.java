@@ -131,7 +131,7 @@ public final class FakeLinux implements AutoCloseable {
     CliRun run(Path directory, String command, Object... arguments) {
         System.setProperty(PATH_PROPERTY, path());
         try {
-            return LinuxRun.of(line(directory, command, arguments).toArray());
+            return LinuxCli.of(line(directory, command, arguments).toArray());
         } finally {
             System.clearProperty(PATH_PROPERTY);
         }

@@ -32,7 +32,7 @@ class KernelCommandTest {
     @Needs({"apt-get", "bwrap", "cc", "patch", "make", "gcc", "flex", "bison", "bc", "perl"})
     @Tag("slow")
     void withoutANetworkSetupSaysSoAndLeavesNothingHalfMade() throws IOException {
-        CliRun result = LinuxRun.of("setup", "--cache", directory, "--mirror", "http://127.0.0.1:9/debian");
+        CliRun result = LinuxCli.of("setup", "--cache", directory, "--mirror", "http://127.0.0.1:9/debian");
         refused(result, "trixie at http://127.0.0.1:9/debian: ");
         try (Stream<Path> left = Files.list(directory)) {
             assertThat(left).extracting(Directories::name).isSubsetOf("lock", "guest");
@@ -43,7 +43,7 @@ class KernelCommandTest {
 
     @Test
     void unknownVersionIsBadInput() {
-        refused(LinuxRun.of("setup", "--cache", directory, "--kernel", "six"), "kernel 'six': expected newest or");
+        refused(LinuxCli.of("setup", "--cache", directory, "--kernel", "six"), "kernel 'six': expected newest or");
     }
 
     @Test
@@ -52,13 +52,13 @@ class KernelCommandTest {
     void anOldQemuIsRefused() throws IOException {
         Path qemu = Files.writeString(directory.resolve("qemu"), "#!/bin/sh\necho QEMU emulator version 7.2.22\n");
         assertThat(qemu.toFile().setExecutable(true)).isTrue();
-        CliRun result = LinuxRun.of("setup", "--cache", directory.resolve("cache"), "--qemu", qemu);
+        CliRun result = LinuxCli.of("setup", "--cache", directory.resolve("cache"), "--qemu", qemu);
         refused(result, qemu + ": found QEMU 7.2.22, expected 10 or newer");
     }
 
     @Test
     void reportsAnEmptyCache() {
-        CliRun result = LinuxRun.of("list", "kernels", "--cache", directory);
+        CliRun result = LinuxCli.of("list", "kernels", "--cache", directory);
         assertThat(result.out())
                 .isEqualTo("no kernel in " + directory + "; pagetwin linux setup gets some" + System.lineSeparator());
         assertThat(result.code()).isEqualTo(ExitCode.PASS);
@@ -70,7 +70,7 @@ class KernelCommandTest {
         Files.writeString(kernel.resolve("release"), "6.12.107-cloud-arm64\n");
         Files.write(kernel.resolve("Image"), new byte[2_000_000]);
 
-        CliRun result = LinuxRun.of("list", "kernels", "--cache", directory);
+        CliRun result = LinuxCli.of("list", "kernels", "--cache", directory);
         assertThat(result.out()).isEqualTo("6.12  6.12.107-cloud-arm64  2.0 MB" + System.lineSeparator());
     }
 }

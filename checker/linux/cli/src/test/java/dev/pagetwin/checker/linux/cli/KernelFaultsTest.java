@@ -75,7 +75,7 @@ class KernelFaultsTest {
 
     /** The fake misbehaves only in long programs, and the random strategy starts with one. */
     private CliRun check(String defect, Object... more) {
-        return LinuxRun.of(
+        return LinuxCli.of(
                 Stream.concat(Stream.of(arguments(defect, more)), Stream.of("--strategy=random", "--steps=4"))
                         .toArray());
     }
@@ -107,7 +107,7 @@ class KernelFaultsTest {
 
     @Test
     void aRunThatJudgesNothingIsInconclusiveAndCountsItsSkips() {
-        CliRun result = LinuxRun.of((Object[]) arguments("none", "--verbose", "--steps=4"));
+        CliRun result = LinuxCli.of((Object[]) arguments("none", "--verbose", "--steps=4"));
         inconclusive(result, "only 0 tests judged");
         assertThat(result.words())
                 .contains(
@@ -119,7 +119,7 @@ class KernelFaultsTest {
 
     @Test
     void partOfTheSearchChargesKernelMemoryToCgroups() throws IOException {
-        LinuxRun.of((Object[]) arguments("none", "--strategy=random", "--steps=2000"));
+        LinuxCli.of((Object[]) arguments("none", "--strategy=random", "--steps=2000"));
         assertThat(Files.readAllLines(cache.resolve("arguments")))
                 .anyMatch(boot -> boot.contains("nokmem"))
                 .anyMatch(boot -> !boot.contains("nokmem"));
@@ -134,7 +134,7 @@ class KernelFaultsTest {
         Path qemu = cache.resolve("qemu/qemu-system-aarch64");
         String script = Files.readString(qemu);
         Files.writeString(qemu, script.replace("version 10.0", "version 11.1"));
-        assertThat(LinuxRun.of((Object[]) arguments("none", "--verbose", "--strategy=replay,random", "--steps=2000"))
+        assertThat(LinuxCli.of((Object[]) arguments("none", "--verbose", "--strategy=replay,random", "--steps=2000"))
                         .words())
                 .contains(
                         "races on two CPUs: they may not repeat in QEMU 11.1",
@@ -143,7 +143,7 @@ class KernelFaultsTest {
 
         Files.writeString(qemu, script);
         Files.delete(regressions.resolve("race.cex"));
-        LinuxRun.of((Object[]) arguments("none", "--strategy=random", "--steps=2000"));
+        LinuxCli.of((Object[]) arguments("none", "--strategy=random", "--steps=2000"));
         assertThat(cache.resolve("arguments")).content().contains("-smp 2", "-cpu max");
     }
 
@@ -206,7 +206,7 @@ class KernelFaultsTest {
                         .contains("WARNING in made_up")
                         .doesNotContain("mmap"));
 
-        CliRun shrunk = LinuxRun.of(
+        CliRun shrunk = LinuxCli.of(
                 "shrink", file, "--kernel=6.12", "--no-sandbox", "--cache", cache, "--append=warn", "--out", out);
         assertThat(shrunk.out()).contains("written to " + file).doesNotContain("mmap");
     }
@@ -248,7 +248,7 @@ class KernelFaultsTest {
                         writer,
                         writer,
                         interrupt,
-                        LinuxRun.line(List.of(arguments("none", "--for=1h", "--progress=none")))),
+                        LinuxCli.line(List.of(arguments("none", "--for=1h", "--progress=none")))),
                 work -> new Thread(work).start());
         Path pids = cache.resolve("pids");
         while (!code.isDone()

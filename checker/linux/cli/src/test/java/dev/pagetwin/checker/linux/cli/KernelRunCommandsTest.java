@@ -32,20 +32,20 @@ final class KernelRunCommandsTest {
     @Test
     @Needs({"apt-get", "cc"})
     void anUnknownKernelIsNamed() {
-        isOneLine(LinuxRun.of("replay", FILE, "--cache", cache, "--kernel", "six"), "six");
+        isOneLine(LinuxCli.of("replay", FILE, "--cache", cache, "--kernel", "six"), "six");
     }
 
     @Test
     void timeAndStepsExcludeEachOther() {
         isOneLine(
-                LinuxRun.of("check", "--kernel", "6.12", "--for", "1m", "--steps", "5", "--cache", cache),
+                LinuxCli.of("check", "--kernel", "6.12", "--for", "1m", "--steps", "5", "--cache", cache),
                 "mutually exclusive");
     }
 
     @Test
     void rejectsAMissingFileBeforeBooting() {
         isOneLine(
-                LinuxRun.of("replay", "--kernel", "6.12", "nowhere.cex", "--cache", cache),
+                LinuxCli.of("replay", "--kernel", "6.12", "nowhere.cex", "--cache", cache),
                 "nowhere.cex",
                 "no such file");
     }
@@ -54,7 +54,7 @@ final class KernelRunCommandsTest {
     void aDamagedBaselineIsRefusedBeforeAnySetup() throws IOException {
         for (String line : List.of("<<<<<<< HEAD", "=======", "||||||| base", ">>>>>>> topic", "lost tags with frok")) {
             Path known = Files.writeString(cache.resolve("known.txt"), "wrong data\n" + line + "\n");
-            CliRun result = LinuxRun.of(
+            CliRun result = LinuxCli.of(
                     "check", "--tree", cache, "--cache", cache.resolve("new"), "--out", cache, "--baseline", known);
             assertThat(result.code()).isEqualTo(ExitCode.BAD_INPUT);
             assertThat(result.err()).hasLineCount(1).contains("known.txt:2: found ");
@@ -65,7 +65,7 @@ final class KernelRunCommandsTest {
     @Test
     void bisectSkipsAnUntestableKernel() {
         CliRun result =
-                LinuxRun.of("replay", FILE, "--kernel", cache.resolve("no-Image"), "--cache", cache, "--bisect");
+                LinuxCli.of("replay", FILE, "--kernel", cache.resolve("no-Image"), "--cache", cache, "--bisect");
 
         assertThat(result.code()).isEqualTo(ExitCode.BISECT_SKIP);
     }
@@ -77,7 +77,7 @@ final class KernelRunCommandsTest {
         String[] words = line.split(" ");
 
         isOneLine(
-                LinuxRun.of((Object[]) words),
+                LinuxCli.of((Object[]) words),
                 "pagetwin: linux " + words[0] + ": the current directory is not the top of a Linux source tree",
                 "--tree, --kernel or --source");
     }
@@ -85,14 +85,14 @@ final class KernelRunCommandsTest {
     @Test
     void aProgramNeedsAKernel() throws IOException {
         isOneLine(
-                LinuxRun.of("run", Files.writeString(cache.resolve("a.c"), "int main;\n")), "a program needs --kernel");
+                LinuxCli.of("run", Files.writeString(cache.resolve("a.c"), "int main;\n")), "a program needs --kernel");
     }
 
     @Test
     void modelStepsDoNotRunOnAKernel() {
         Path steps = Path.of(System.getProperty("pagetwin.root"), "checker/example/swapoff.steps");
 
-        isOneLine(LinuxRun.of("replay", steps, "--kernel", "6.12"), "model steps do not run");
-        isOneLine(LinuxRun.of("run", steps), "found model steps, expected a litmus test");
+        isOneLine(LinuxCli.of("replay", steps, "--kernel", "6.12"), "model steps do not run");
+        isOneLine(LinuxCli.of("run", steps), "found model steps, expected a litmus test");
     }
 }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.pagetwin.checker.cli.ArchitectureRules;
 import dev.pagetwin.checker.linux.guest.vm.Vm;
+import dev.pagetwin.checker.linux.jqwik.LitmusContract;
 import dev.pagetwin.checker.linux.oracle.Runner;
 import dev.pagetwin.checker.linux.series.kbuild.KernelBuilder;
 import dev.pagetwin.checker.linux.verdict.VerdictTable;
@@ -33,6 +34,9 @@ class LinuxArchitectureTest extends ArchitectureRules {
             "linux/cli", "linux/cli");
 
     private static final Pattern SECOND_PROGRAM = Pattern.compile("pagetwin[./]checker[./](linux|litmus|csource)\\b");
+
+    /** The error of a LockstepContract names the contract to add. That is prose, and no dependency. */
+    private static final String ADVICE = "add a test class that extends " + LitmusContract.class.getName();
 
     @Override
     protected List<Class<?>> verdictTables() {
@@ -76,12 +80,12 @@ class LinuxArchitectureTest extends ArchitectureRules {
         assertThat(outside)
                 .map(file -> file.getFileName().toString())
                 .contains("Main.java", "CliRun.java", "SparkCluster.java");
-        assertThat(outside)
-                .allSatisfy(file -> assertThat(SECOND_PROGRAM
-                                .matcher(Files.readString(file))
-                                .results()
-                                .map(MatchResult::group))
-                        .isEmpty());
+        for (Path file : outside) {
+            String source = Files.readString(file).replace(ADVICE, "");
+            assertThat(SECOND_PROGRAM.matcher(source).results().map(MatchResult::group))
+                    .as("%s", file)
+                    .isEmpty();
+        }
     }
 
     @Test

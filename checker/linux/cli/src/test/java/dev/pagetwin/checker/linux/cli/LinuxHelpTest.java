@@ -30,34 +30,34 @@ class LinuxHelpTest {
 
     @Test
     void listsEveryCommandButConform() {
-        String help = LinuxRun.of("--help").out();
+        String help = LinuxCli.of("--help").out();
 
         assertThat(commandsIn(help))
                 .containsExactly("check", "run", "replay", "explore", "shrink", "show", "list", "setup", "help");
         assertThat(CliRun.of("help", "linux").out()).isEqualTo(help);
-        assertThat(LinuxRun.of("help").out()).isEqualTo(help);
+        assertThat(LinuxCli.of("help").out()).isEqualTo(help);
         assertThat(CliRun.of("linux")).isEqualTo(new CliRun(ExitCode.BAD_INPUT, "", help));
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"check", "run", "replay", "explore", "shrink", "show", "list", "setup", "conform"})
     void eachWayToAskShowsAnExampleAndTheExitCodes(String command) {
-        CliRun result = LinuxRun.of(command, "--help");
+        CliRun result = LinuxCli.of(command, "--help");
 
         assertThat(result.code()).isZero();
         assertThat(result.out())
                 .contains("Usage: pagetwin linux " + command, "Example", "  pagetwin linux " + command, "Exit codes:");
         assertThat(result.out().lines()).allMatch(line -> line.length() <= Wrap.WIDTH);
         assertThat(CliRun.of("help", "linux", command)).isEqualTo(result);
-        assertThat(LinuxRun.of("help", command)).isEqualTo(result);
+        assertThat(LinuxCli.of("help", command)).isEqualTo(result);
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"check", "run", "explore", "replay", "shrink"})
     void listsEveryOptionOnceUnderItsTarget(String command) {
-        HelpText help = new HelpText(LinuxRun.of(command, "--help").out());
+        HelpText help = new HelpText(LinuxCli.of(command, "--help").out());
 
-        help.assertGroupsAllOptionsOf(LinuxRun.parser().getSubcommands().get(command));
+        help.assertGroupsAllOptionsOf(LinuxCli.parser().getSubcommands().get(command));
         List<String> mostUsed = help.optionsUnder("Most used");
         assertThat(mostUsed).startsWith("--tree", "--patch").hasSizeLessThanOrEqualTo(6);
         assertThat(help.options()).startsWith(mostUsed.toArray(String[]::new));
@@ -68,11 +68,11 @@ class LinuxHelpTest {
 
     @Test
     void onlyCheckHasTheOptionsOfItsSearch() {
-        assertThat(LinuxRun.of("run", "--help").out())
+        assertThat(LinuxCli.of("run", "--help").out())
                 .contains("--patch=", "--design=")
                 .doesNotContain("--strategy");
-        assertThat(LinuxRun.of("list", "--help").out()).doesNotContain("--strategy", "--fail-fast");
-        assertThat(LinuxRun.of("check", "--help").out()).contains("--strategy", "--fail-fast");
+        assertThat(LinuxCli.of("list", "--help").out()).doesNotContain("--strategy", "--fail-fast");
+        assertThat(LinuxCli.of("check", "--help").out()).contains("--strategy", "--fail-fast");
     }
 
     @Test

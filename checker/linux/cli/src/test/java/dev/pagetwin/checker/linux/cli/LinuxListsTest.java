@@ -28,7 +28,7 @@ import org.junit.jupiter.api.Test;
 class LinuxListsTest {
     @Test
     void listsEveryInvariantFromItsDeclarationAlone() {
-        CliRun run = LinuxRun.of("list", "invariants");
+        CliRun run = LinuxCli.of("list", "invariants");
         assertThat(run.code()).isZero();
         String text = run.words();
         for (Invariant invariant : Invariants.ALL) {
@@ -42,16 +42,16 @@ class LinuxListsTest {
     @Test
     void listsAreComplete() {
         assertThat(list("calls")).hasSize(CallType.values().length);
-        assertThat(LinuxRun.of("list", "calls").out())
+        assertThat(LinuxCli.of("list", "calls").out())
                 .contains("prot=rw|ro|none", "tag=0..15: the MTE tag", "munlock, see munlock(2)\n  unlocks pages");
         assertThat(list("promises")).hasSize(Promise.ALL.size() + RuleRow.ALL.size());
-        assertThat(LinuxRun.of("list", "promises").words())
+        assertThat(LinuxCli.of("list", "promises").words())
                 .contains(
                         "exec ThreadAbi.STATE abi.exec",
                         "store-only ThreadAbi.ACCESS abi.store-only",
                         "lacks FEAT_MTE_STORE_ONLY");
         assertThat(list("invariants")).hasSizeGreaterThan(Invariants.ALL.size() + Monitors.ALL.size());
-        assertThat(LinuxRun.of("list", "invariants").words())
+        assertThat(LinuxCli.of("list", "invariants").words())
                 .contains(
                         "checked by --design, --source, --tree; on kernels on the state after each call",
                         "not on kernels: no kernel has dynamic tag storage",
@@ -59,10 +59,10 @@ class LinuxListsTest {
     }
 
     private static JsonArray list(String command) {
-        CliRun text = LinuxRun.of("list", command);
+        CliRun text = LinuxCli.of("list", command);
         assertThat(text.code()).isZero();
         assertThat(text.out().lines()).isNotEmpty().allMatch(line -> line.length() <= Wrap.WIDTH);
-        return JsonParser.parseString(LinuxRun.of("list", command, "--json").out())
+        return JsonParser.parseString(LinuxCli.of("list", command, "--json").out())
                 .getAsJsonArray();
     }
 
@@ -72,7 +72,7 @@ class LinuxListsTest {
                         Monitors.DECLARED.stream().map(Monitor::name),
                         RuleRow.ALL.stream().map(RuleRow::name))
                 .toList();
-        String listed = LinuxRun.of("list", "invariants").words();
+        String listed = LinuxCli.of("list", "invariants").words();
         rules.forEach(rule ->
                 assertThat(listed).contains(HardwareRules.rationale(rule).lines()));
         assertThat(listed).containsOnlyOnce("asks for review").doesNotContain("{0}", "{1}");
@@ -85,7 +85,7 @@ class LinuxListsTest {
     @Test
     void eachRuleIsListedWithBugsThatExist() throws IOException {
         String cases = Files.readString(Path.of("../bench/cases.toml"));
-        String listed = LinuxRun.of("list", "promises").words();
+        String listed = LinuxCli.of("list", "promises").words();
         for (RuleRow rule : RuleRow.ALL) {
             assertThat(listed).contains(rule.name() + " " + rule.bug(), rule.inModel());
             String verdict = HardwareRules.rationale(rule.name()).justifiesFailure() ? "FAIL" : "PASS";
@@ -97,19 +97,19 @@ class LinuxListsTest {
 
     @Test
     void aWordSelectsCallsAndKeepsTheCommonArguments() {
-        assertThat(LinuxRun.of("list", "calls", "mte.").out())
+        assertThat(LinuxCli.of("list", "calls", "mte.").out())
                 .containsSubsequence("mte.state", "|\n  preferred|", "every call", "fail-nth=")
                 .doesNotContain("munlock");
     }
 
     @Test
     void theWordMustMatchACall() {
-        assertThat(LinuxRun.of("list", "calls", "mmop"))
+        assertThat(LinuxCli.of("list", "calls", "mmop"))
                 .isEqualTo(new CliRun(
                         ExitCode.BAD_INPUT,
                         "",
                         "pagetwin: list calls: found 'mmop', expected a part of a call's name\n"));
-        assertThat(LinuxRun.of("list", "promises", "mmap"))
+        assertThat(LinuxCli.of("list", "promises", "mmap"))
                 .isEqualTo(new CliRun(ExitCode.BAD_INPUT, "", "pagetwin: mmap: has no effect with list promises\n"));
     }
 }

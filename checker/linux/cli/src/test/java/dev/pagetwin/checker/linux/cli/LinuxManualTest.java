@@ -2,30 +2,38 @@ package dev.pagetwin.checker.linux.cli;
 
 import static dev.pagetwin.checker.cli.MarkdownPages.ROOT;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assertions.assertAll;
 
 import dev.pagetwin.checker.cli.MarkdownPages;
+import dev.pagetwin.checker.cli.MarkdownPages.Link;
+import dev.pagetwin.checker.cli.MarkdownPages.ShownCommand;
 import dev.pagetwin.checker.cli.site.SpecMarkdown;
 import dev.pagetwin.checker.model.report.diagram.ArrowTraces;
 import java.io.IOException;
 import java.nio.file.Files;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /** Checks the second manual, and the commands, links and diagram of other pages that need the second program. */
 class LinuxManualTest {
     @Test
     void shortCommandsPrintWhatThePagesShow() throws IOException {
-        assertThat(MarkdownPages.commands())
-                .filteredOn(command -> command.isShort() && command.needsSecondProgram())
-                .isNotEmpty()
-                .allSatisfy(MarkdownPages.ShownCommand::assertPrintsItsOutput);
+        List<ShownCommand> commands = MarkdownPages.commands().stream()
+                .filter(command -> command.isShort() && command.needsSecondProgram())
+                .toList();
+
+        assertThat(commands).isNotEmpty();
+        assertAll(commands.stream().map(command -> command::assertPrintsItsOutput));
     }
 
     @Test
     void linksLeadSomewhere() throws IOException {
-        assertThat(MarkdownPages.links())
-                .filteredOn(link -> link.needsSecondProgram())
-                .isNotEmpty()
-                .allSatisfy(MarkdownPages.Link::assertLeadsSomewhere);
+        List<Link> links = MarkdownPages.links().stream()
+                .filter(link -> link.needsSecondProgram())
+                .toList();
+
+        assertThat(links).isNotEmpty();
+        assertAll(links.stream().map(link -> link::assertLeadsSomewhere));
     }
 
     @Test

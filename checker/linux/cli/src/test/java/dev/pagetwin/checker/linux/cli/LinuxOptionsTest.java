@@ -6,6 +6,8 @@ import dev.pagetwin.checker.cli.CliRun;
 import dev.pagetwin.checker.common.result.ExitCode;
 import dev.pagetwin.checker.linux.oracle.LinuxCounterexamples;
 import dev.pagetwin.checker.model.fixture.Needs;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -50,12 +52,19 @@ class LinuxOptionsTest {
     @TestFactory
     @Needs({"apt-get", "cc"})
     @Tag("slow")
-    List<DynamicTest> noCommandIgnoresATargetOption() {
-        CommandLine root = LinuxRun.parser();
+    List<DynamicTest> noCommandIgnoresATargetOption() throws IOException {
+        Files.createFile(temp.resolve("a.c"));
+        CommandLine root = LinuxCli.parser();
         List<DynamicTest> tests = new ArrayList<>();
         for (String command : root.getSubcommands().keySet()) {
             for (String mode : MODES.getOrDefault(command, List.of(""))) {
-                TARGET_OPTIONS.forEach(option -> tests.add(rejected(command + " " + mode, option, "nonexistent")));
+                for (String option : TARGET_OPTIONS) {
+                    // Without a target, these commands would only say that the current directory is no kernel tree.
+                    boolean needsTarget =
+                            command.matches("check|replay|shrink|explore") && option.matches("--patch|--modules");
+                    String target = needsTarget ? " --tree TEMP --source a.c" : "";
+                    tests.add(rejected(command + " " + mode + target, option, "nonexistent"));
+                }
             }
         }
         assertThat(root.getSubcommands().keySet()).containsAll(MODES.keySet());
@@ -89,7 +98,7 @@ class LinuxOptionsTest {
     private DynamicTest rejected(String command, String option, String value) {
         String line = command + " " + option + " " + value;
         return DynamicTest.dynamicTest(line, () -> {
-            CliRun result = LinuxRun.of(Stream.of(line.split(" +"))
+            CliRun result = LinuxCli.of(Stream.of(line.split(" +"))
                     .map(word -> word.replace("TEMP", temp.toString()))
                     .toArray());
             assertThat(result.code()).as(line).isEqualTo(ExitCode.BAD_INPUT);
@@ -102,7 +111,7 @@ class LinuxOptionsTest {
     @ParameterizedTest
     @ValueSource(strings = {"check", "explore", "replay", "shrink", "list", "setup", "conform"})
     void noCommandDeclaresAnOptionThatOnlyTheFirstProgramCanUse(String command) {
-        assertThat(LinuxRun.parser()
+        assertThat(LinuxCli.parser()
                         .getSubcommands()
                         .get(command)
                         .getCommandSpec()
@@ -113,7 +122,7 @@ class LinuxOptionsTest {
 
     @Test
     void noOptionIsHidden() {
-        assertThat(LinuxRun.parser().getSubcommands().values())
+        assertThat(LinuxCli.parser().getSubcommands().values())
                 .flatMap(command -> command.getCommandSpec().options())
                 .isNotEmpty()
                 .noneMatch(OptionSpec::hidden);
@@ -125,7 +134,7 @@ class LinuxOptionsTest {
 
         assertThat(parsed.subcommand().subcommand().matchedOptionValue("--llvm", ""))
                 .isEqualTo("-19");
-        assertThat(LinuxRun.of("check", "--kernel=6.12", "LLVM=1").err())
+        assertThat(LinuxCli.of("check", "--kernel=6.12", "LLVM=1").err())
                 .isEqualTo("pagetwin: --llvm: has no effect unless --tree builds a kernel\n");
     }
 }

@@ -15,7 +15,7 @@ class LinuxReferenceTest {
 
     @Test
     void commands() throws IOException {
-        pages.assertCurrent("commands.md", CommandsPage.text(LinuxRun.parser()));
+        pages.assertCurrent("commands.md", CommandsPage.text(LinuxCli.parser()));
     }
 
     @Test

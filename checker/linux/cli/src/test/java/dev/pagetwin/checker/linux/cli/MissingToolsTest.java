@@ -31,7 +31,7 @@ class MissingToolsTest {
     private String refusal(String command) {
         System.setProperty(PATH_PROPERTY, temp.toString());
         try {
-            CliRun result = LinuxRun.of((Object[]) (command + " --cache=" + temp.resolve("cache")).split(" "));
+            CliRun result = LinuxCli.of((Object[]) (command + " --cache=" + temp.resolve("cache")).split(" "));
             assertThat(result.code()).as(result.err()).isEqualTo(ExitCode.BAD_INPUT);
             assertThat(result.err()).hasLineCount(1);
             return result.err().strip();

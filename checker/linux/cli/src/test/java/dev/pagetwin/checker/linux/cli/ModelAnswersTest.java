@@ -37,7 +37,7 @@ class ModelAnswersTest {
 
     private CliRun run(String lines, Object... options) throws IOException {
         Path file = Files.writeString(directory.resolve("t.litmus"), lines.replace("; ", "\n"));
-        return LinuxRun.of(Stream.concat(Stream.of("run", file, "--out", directory), Stream.of(options))
+        return LinuxCli.of(Stream.concat(Stream.of("run", file, "--out", directory), Stream.of(options))
                 .toArray());
     }
 
@@ -156,7 +156,7 @@ class ModelAnswersTest {
             Files.writeString(files.resolve(i + ".litmus"), tests.get(i).replace("; ", "\n"));
         }
         CliRun result =
-                LinuxRun.of("run", files, "--design", "mte", "--kernel", "6.12", "--kernel", "7.3", "--out", directory);
+                LinuxCli.of("run", files, "--design", "mte", "--kernel", "6.12", "--kernel", "7.3", "--out", directory);
 
         assertThat(result.out()).startsWith("outcomes of ");
         String agree = ".litmus: PASS: the outcomes differ in 0 of 1 case";
@@ -171,7 +171,7 @@ class ModelAnswersTest {
     @Tag("qemu")
     void largeShmemFoliosBehaveAsTheManualSays() {
         Path tests = Path.of(System.getProperty("pagetwin.root"), "checker/linux/counterexamples/litmus/shmem");
-        CliRun result = LinuxRun.of("run", tests, "--kernel", "6.12", "--kernel", "7.3", "--out", directory);
+        CliRun result = LinuxCli.of("run", tests, "--kernel", "6.12", "--kernel", "7.3", "--out", directory);
         assertThat(result.words())
                 .contains(
                         "1 0 after:order=0*5,-,0*10 0 1 after:order=2*4,0,-,0*2,3*8",

@@ -22,7 +22,7 @@ class ReleasedBugTest {
     @ValueSource(strings = {"6.1", "6.12", "7.3"})
     void splittingAPartlyTaggedFolioLosesItsTags(String kernel, @TempDir Path out) throws IOException {
         Path emptyBaseline = Files.createFile(out.resolve("empty.txt"));
-        CliRun run = LinuxRun.of("run", "--kernel", kernel, "--baseline", emptyBaseline, "--out", out, LITMUS);
+        CliRun run = LinuxCli.of("run", "--kernel", kernel, "--baseline", emptyBaseline, "--out", out, LITMUS);
         assertThat(run.code()).as(run.toString()).isEqualTo(ExitCode.FAIL);
         // Shrinking keeps only the calls that the failure needs.
         assertThat(run.words()).contains("split mm=A", "FAIL: found 1 new failure: lost tags");

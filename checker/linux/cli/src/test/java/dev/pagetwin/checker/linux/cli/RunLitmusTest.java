@@ -136,7 +136,7 @@ class RunLitmusTest {
 
     @Test
     void reportsSyntaxErrorsWithoutAKernel() {
-        CliRun result = LinuxRun.of("run", "--tree", directory.resolve("none"), write("", "mmap; lod"));
+        CliRun result = LinuxCli.of("run", "--tree", directory.resolve("none"), write("", "mmap; lod"));
         assertThat(result.code()).isEqualTo(ExitCode.BAD_INPUT);
         assertThat(result.err()).hasLineCount(1).contains("t.litmus:2:1: found 'lod'");
         assertThat(run(ExitCode.BAD_INPUT, "", "mmap", "--exhaustive")).contains("--exhaustive: has no effect");

@@ -58,7 +58,7 @@ class RunOnDesignsTest {
     }
 
     private CliRun run(String lines) throws IOException {
-        return LinuxRun.of(
+        return LinuxCli.of(
                 "run", Files.writeString(directory.resolve("t.litmus"), lines.replace("; ", "\n")), "--out", directory);
     }
 
@@ -79,7 +79,7 @@ class RunOnDesignsTest {
     @Test
     @Tag("slow")
     void oneTestShowsWhereAdiLosesAndLeaksTags() {
-        CliRun result = LinuxRun.of(
+        CliRun result = LinuxCli.of(
                 "run", EXAMPLES.resolve("swapped.litmus"), "--design=adi", "--design=adi-repaired", "--out", directory);
         assertThat(result.code()).isEqualTo(ExitCode.FAIL);
         assertThat(result.words()).contains("on adi: FAIL", "on adi-repaired: PASS");
@@ -93,7 +93,7 @@ class RunOnDesignsTest {
 
     @Test
     void theModelSaysWhichCallsUnfoldABlock() {
-        assertThat(LinuxRun.of("run", EXAMPLES.resolve("unfold.litmus"), EXAMPLES.resolve("move.litmus"))
+        assertThat(LinuxCli.of("run", EXAMPLES.resolve("unfold.litmus"), EXAMPLES.resolve("move.litmus"))
                         .words())
                 .contains(
                         "after:!cont for call=madvise.dontneed,munmap,madvise.pageout",

@@ -37,9 +37,9 @@ class ShowKernelCexTest {
 
     @Test
     void printsTextAndJson() {
-        assertThat(LinuxRun.of("show", mail).out()).contains("!  5  load", "FAIL: lost data at call 5");
+        assertThat(LinuxCli.of("show", mail).out()).contains("!  5  load", "FAIL: lost data at call 5");
         JsonObject json = JsonParser.parseString(
-                        LinuxRun.of("show", mail, "--json", "--c", out).out())
+                        LinuxCli.of("show", mail, "--json", "--c", out).out())
                 .getAsJsonObject();
         assertThat(json.getAsJsonArray("calls")).hasSize(5);
         assertThat(json.get("failure").toString()).contains("\"allowed\":[7]");
@@ -48,7 +48,7 @@ class ShowKernelCexTest {
 
     @Test
     void htmlShowsVmasValuesAndTheStack() throws IOException {
-        assertThat(LinuxRun.of("show", mail, "--html", out).code()).isZero();
+        assertThat(LinuxCli.of("show", mail, "--html", out).code()).isZero();
         Document page = Jsoup.parse(Files.readString(out));
         assertThat(page.select("#call-3").text())
                 .isEqualTo("3 munmap mm=B va=1 VMAs of B: 0 rw shared off=0; 2-3 rw shared off=2");
@@ -61,18 +61,18 @@ class ShowKernelCexTest {
     void neverOffersTheFilesOwnCommand() throws IOException {
         Files.writeString(mail, Files.readString(mail).replaceFirst("replay    .*", "replay    echo MARKER"));
         String command = "pagetwin linux replay --kernel IMAGE FILE.cex";
-        assertThat(LinuxRun.of("show", mail).out()).contains(command).doesNotContain("MARKER");
-        assertThat(LinuxRun.of("show", mail, "--json", "--html", out).out())
+        assertThat(LinuxCli.of("show", mail).out()).contains(command).doesNotContain("MARKER");
+        assertThat(LinuxCli.of("show", mail, "--json", "--html", out).out())
                 .contains(command)
                 .doesNotContain("MARKER");
         assertThat(out).content().contains(command).doesNotContain("MARKER");
-        assertThat(LinuxRun.of("show", mail, "--c", out).code()).isZero();
+        assertThat(LinuxCli.of("show", mail, "--c", out).code()).isZero();
         assertThat(out).content().doesNotContain("echo MARKER");
     }
 
     @Test
     void rejectsStepLevelOptions() {
-        CliRun result = LinuxRun.of("show", mail, "--itf", out);
+        CliRun result = LinuxCli.of("show", mail, "--itf", out);
         assertThat(result.code()).isEqualTo(2);
         assertThat(result.err()).contains("--itf: has no effect");
         assertThat(out).doesNotExist();
@@ -80,7 +80,7 @@ class ShowKernelCexTest {
 
     @Test
     void translatesStepLevelFiles() {
-        assertThat(LinuxRun.of("show", "unuse-forgets-restore", "--c", out).code())
+        assertThat(LinuxCli.of("show", "unuse-forgets-restore", "--c", out).code())
                 .isZero();
         assertThat(out)
                 .content()

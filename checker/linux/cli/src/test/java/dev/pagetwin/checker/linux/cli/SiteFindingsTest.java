@@ -34,7 +34,11 @@ class SiteFindingsTest {
     @Test
     void anArrowSaysWhetherLinuxTookIt() {
         assertThat(text("arrows/pte_swap-pte_present.html")).contains("Seen on Linux 6.12, 7.3");
-        assertThat(text("arrows/pte_none-pte_migration.html")).contains("Not seen on Linux", "-.->");
+        assertThat(text("arrows/pte_none-pte_migration.html")).contains("Not seen on Linux");
+        assertThat(Jsoup.parse(files.get("arrows/pte_none-pte_migration.html"))
+                        .select(".diagram")
+                        .attr("data-mermaid"))
+                .contains("-.->");
         assertThat(files.get("arrows/block_tags-block_free.html"))
                 .contains("Not compared with Linux")
                 .doesNotContainIgnoringCase("not seen");

@@ -35,7 +35,7 @@ class SourceTest {
     }
 
     private CliRun check(Path file) {
-        return LinuxRun.of(
+        return LinuxCli.of(
                 "check",
                 "--source",
                 file,
@@ -61,7 +61,7 @@ class SourceTest {
     @Test
     void exhaustiveSearchVisitsEveryState() throws Exception {
         CliRun result =
-                LinuxRun.of("explore", "--source", store("", ""), "--preset", "tiny-storage-swap", "--out", temp);
+                LinuxCli.of("explore", "--source", store("", ""), "--preset", "tiny-storage-swap", "--out", temp);
         assertThat(result.out()).containsPattern("all of 28,688 states ");
     }
 
@@ -81,20 +81,20 @@ class SourceTest {
                 .doesNotContain("Reclaim.java");
         Path file = temp.resolve(result.words().replaceFirst(".*; see ", ""));
         assertThat(Files.readString(file)).contains("tagstore.c:");
-        assertThat(LinuxRun.of("replay", file, "--source", temp.resolve("tagstore.c"))
+        assertThat(LinuxCli.of("replay", file, "--source", temp.resolve("tagstore.c"))
                         .code())
                 .isEqualTo(ExitCode.FAIL);
-        assertThat(LinuxRun.of("replay", file, "--source", store("", "")).code())
+        assertThat(LinuxCli.of("replay", file, "--source", store("", "")).code())
                 .isEqualTo(ExitCode.PASS);
     }
 
     @Test
     void committedCounterexamplesRunAgainstTheSource() throws Exception {
         Path broken = store("set_page_mte_tagged\\(page\\);", "");
-        CliRun replay = LinuxRun.of("replay", "--source", broken, "unuse-forgets-restore");
+        CliRun replay = LinuxCli.of("replay", "--source", broken, "unuse-forgets-restore");
         assertThat(replay.code()).isEqualTo(ExitCode.FAIL);
         assertThat(replay.out()).contains("FAIL: ", "step 10");
-        CliRun check = LinuxRun.of(
+        CliRun check = LinuxCli.of(
                 "check", "--source", broken, "--preset", "fork+swapoff", "--steps", 1, "--verbose", "--out", temp);
         assertThat(check.code()).isEqualTo(ExitCode.FAIL);
         assertThat(check.words()).containsPattern("counterexamples replayed, 1 failed");
@@ -128,7 +128,7 @@ class SourceTest {
     @Test
     void bitopsWorkOnTheStoresOwnWords() throws Exception {
         Path file = store("return xa_err", "unsigned long w = 0; set_bit(0, &w); BUG_ON(w != 1); return xa_err");
-        CliRun result = LinuxRun.of("replay", "unuse-forgets-restore", "--source", file);
+        CliRun result = LinuxCli.of("replay", "unuse-forgets-restore", "--source", file);
         assertThat(result.code()).as(result.out()).isEqualTo(ExitCode.PASS);
     }
 
@@ -159,7 +159,7 @@ class SourceTest {
     }
 
     private static int replay(Path file, String counterexample) {
-        return LinuxRun.of("replay", counterexample, "--source", file).code();
+        return LinuxCli.of("replay", counterexample, "--source", file).code();
     }
 
     @Test
@@ -240,7 +240,7 @@ class SourceTest {
                 "--- a/%s\n+++ b/%s\n@@ -1 +1 @@\n-%s\n+%s\n".formatted(file, file, old, line));
         List<Object> words = new ArrayList<>(List.of(command));
         words.addAll(List.of("--source", "tagstore.c", "--tree", temp, "--patch", patch));
-        return LinuxRun.of(words.toArray());
+        return LinuxCli.of(words.toArray());
     }
 
     @Test
@@ -274,7 +274,7 @@ class SourceTest {
                 -    set_page_mte_tagged(page);
                  }
                 """);
-        CliRun result = LinuxRun.of(
+        CliRun result = LinuxCli.of(
                 "check",
                 "--source",
                 "tagstore.c",

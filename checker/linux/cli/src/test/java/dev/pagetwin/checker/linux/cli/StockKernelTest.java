@@ -50,7 +50,7 @@ class StockKernelTest {
     private final KernelCache cache = KernelCache.standard();
 
     private CliRun run(int code, Object... arguments) {
-        CliRun result = LinuxRun.of(arguments);
+        CliRun result = LinuxCli.of(arguments);
         assertThat(result.code()).as(result.toString()).isEqualTo(code);
         return result;
     }

@@ -29,7 +29,7 @@ final class Watching {
                 }
             }
         };
-        String[] line = LinuxRun.line(Stream.concat(arguments.stream(), Stream.of("--watch", "--progress=none"))
+        String[] line = LinuxCli.line(Stream.concat(arguments.stream(), Stream.of("--watch", "--progress=none"))
                 .toList());
         exitCode = new FutureTask<>(() -> {
             int code = CliRun.exitCode(new PrintWriter(text), new PrintWriter(text), interrupt, line);

@@ -6,8 +6,8 @@ import java.util.stream.Stream;
 import picocli.CommandLine;
 
 /** Runs the commands of {@code pagetwin linux} in this JVM. */
-final class LinuxRun {
-    private LinuxRun() {}
+final class LinuxCli {
+    private LinuxCli() {}
 
     /** @param arguments the words after {@code pagetwin linux} */
     static CliRun of(Object... arguments) {
