@@ -7,8 +7,8 @@ import dev.pagetwin.checker.model.cex.OpText;
 import dev.pagetwin.checker.model.explain.Hunt;
 import dev.pagetwin.checker.model.report.RecordedRun;
 import dev.pagetwin.checker.model.script.steps.Finish;
-import dev.pagetwin.checker.model.script.steps.Refusals;
 import dev.pagetwin.checker.model.script.steps.StepCandidates;
+import dev.pagetwin.checker.model.script.steps.StepRefusals;
 import dev.pagetwin.checker.model.script.steps.Transcript;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Divergence;
@@ -72,7 +72,7 @@ final class ChosenRun {
         Op op = read(near.complete(step, arguments, "mm", "va"));
         Rejection reason = op.guard(run.machine());
         if (reason != null) {
-            String advice = Refusals.advice(op, run.machine());
+            String advice = StepRefusals.advice(op, run.machine());
             throw new BadInput(OpText.of(op) + " is not possible: " + reason.description()
                     + (advice == null ? "" : "; " + advice));
         }

@@ -60,7 +60,7 @@ final class StepRun {
         }
         Rejection reason = op.guard(run.machine());
         if (reason != null && !Objects.equals(new Result.Rejected(reason), step.expected())) {
-            String advice = Refusals.advice(op, run.machine());
+            String advice = StepRefusals.advice(op, run.machine());
             String problem =
                     OpText.of(op) + " is not possible: " + reason.description() + " (rejected " + reason.text() + ")";
             throw advice == null

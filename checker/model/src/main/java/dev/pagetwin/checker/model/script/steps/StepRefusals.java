@@ -18,7 +18,7 @@ import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** Tells the author of a refused step which lines it lacks. */
-public final class Refusals {
+public final class StepRefusals {
     /** The rejections of a step that would have to wait for other work. */
     private static final Set<Rejection> WAITING = Set.of(
             Rejection.MMAP_LOCKED,
@@ -32,7 +32,7 @@ public final class Refusals {
     /** Enough for a swap-in, a COW fault and tag storage together. The limit ends a step that fails again and again. */
     private static final int MOST_FAULT_STEPS = 12;
 
-    private Refusals() {}
+    private StepRefusals() {}
 
     /** What to add before a step that the specification rejects; null if it lacks neither a finish nor a page fault. */
     public static @Nullable String advice(Op refused, Machine machine) {
