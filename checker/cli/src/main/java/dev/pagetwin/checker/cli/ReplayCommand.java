@@ -10,6 +10,7 @@ import dev.pagetwin.checker.model.bug.input.CexFiles;
 import dev.pagetwin.checker.model.check.FileCheck;
 import dev.pagetwin.checker.model.check.StepFileRunner;
 import dev.pagetwin.checker.model.twin.Design;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -60,6 +61,7 @@ final class ReplayCommand extends Command {
     public Integer call() {
         List<Path> inputs = CexFiles.files(files);
         if (inputs.size() == 1) {
+            rejectMissing(inputs.get(0));
             OldSpellings.rejectSystemCalls(this, inputs.get(0));
         }
         // The steps of a step file, with their results, are its answer.
@@ -69,6 +71,13 @@ final class ReplayCommand extends Command {
             Design design = designs.selected();
             return new FileCheck(design, comparison.of(design), context).run(inputs);
         });
+    }
+
+    /** A mistyped name must stop git bisect. Within the run, an error would make it skip each commit. */
+    private static void rejectMissing(Path file) {
+        if (!file.toString().equals("-") && Files.notExists(file)) {
+            throw new BadInput(file + ": cannot be read, no such file");
+        }
     }
 
     @Override
