@@ -40,6 +40,8 @@ class LinuxArchiveIT {
     @BeforeAll
     static void unpack() throws IOException {
         linux = new FakeLinux(root, "warning old_bug on mlock, mremap");
+        // Without --tree, a command knows the top of a tree by this file.
+        Output.write(root.resolve("linux/Kconfig"), "");
         Output.write(
                 root.resolve("wrong.patch"),
                 FakeLinux.patch("mm: warn", "mmap", FakeLinux.seed("warning new_bug on mlock")));
