@@ -155,7 +155,10 @@ class ExampleTest {
             if (test.isAnnotationPresent(Property.class) || test.isAnnotationPresent(Example.class)) {
                 Jqwik.Result result = Jqwik.run(Correct.class, test.getName(), temp);
                 assertThat(result.failure()).as("neither failed nor skipped").isNull();
-                assertThat(result.printed()).contains(test.getName());
+                // That test only guards against litmus tests that nothing runs, and is silent without any.
+                if (!test.getName().equals("litmusTestsHaveAContract")) {
+                    assertThat(result.printed()).contains(test.getName());
+                }
                 printed.addAll(result.printed().lines().toList());
             }
         }

@@ -144,7 +144,8 @@ class OneVerdictTest {
     @Test
     void aUsersFileWithoutItsDesignIsBadInput() throws IOException {
         Path steps = Files.writeString(
-                temp.resolve("zap.steps"), "mmap mte=yes\nstg tag=7\nreclaim.add-to-swap\nreclaim.unmap\nmunmap\n");
+                temp.resolve("zap.steps"),
+                "mmap mte=yes\nfault\nstg tag=7\nreclaim.add-to-swap\nreclaim.unmap\nmunmap\nfinish\n");
         Path found = temp.resolve("found");
         CliRun.of("replay", steps, "--design=example.ByAddress", "--classpath", classes, "--out", found);
 
