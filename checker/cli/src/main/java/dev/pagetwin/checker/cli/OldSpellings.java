@@ -1,16 +1,17 @@
 package dev.pagetwin.checker.cli;
 
-import dev.pagetwin.checker.cli.options.Command;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.model.bug.input.CexFiles;
 import dev.pagetwin.checker.model.script.steps.StepFile;
 import java.nio.file.Files;
+import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** The command lines of version 3.0 that have moved, most of them to the second program, and what to type for each now. */
@@ -35,16 +36,34 @@ final class OldSpellings {
 
     private static final Set<String> REVIEWS_WITH_LITMUS_TESTS = Set.of("adi", "mte-2020", "contpte");
 
+    /** The options of version 3.0 that take no value. The word after any other option is its value. */
+    private static final Pattern FLAGS = Pattern.compile("--(json|quiet|verbose|stack-trace|help|version|bisect|strict"
+            + "|serve|exhaustive|watch|spec-only|posted|policies|trace|gdb|debug|lockdep|no-lockdep|no-functional-change"
+            + "|fail-fast|no-sandbox|allow-expired)|.*=.*");
+
     /** The words before the command, which are global options. */
     private final List<String> globalOptions;
 
     private final String command;
     private final List<String> arguments;
 
+    /** The arguments that are neither options nor their values. */
+    private final List<String> operands;
+
     private OldSpellings(List<String> args, int commandIndex) {
         this.globalOptions = args.subList(0, commandIndex);
         this.command = args.get(commandIndex);
         this.arguments = args.subList(commandIndex + 1, args.size());
+        this.operands = IntStream.range(commandIndex + 1, args.size())
+                .filter(index -> isOperand(args, index))
+                .mapToObj(args::get)
+                .toList();
+    }
+
+    private static boolean isOperand(List<String> args, int index) {
+        String previous = index == 0 ? "" : args.get(index - 1);
+        boolean isValue = previous.matches("--.+") && !FLAGS.matcher(previous).matches();
+        return !isValue && !args.get(index).startsWith("-") && !args.get(index).startsWith("LLVM=");
     }
 
     /**
@@ -54,16 +73,16 @@ final class OldSpellings {
      * @param commands the commands that the parser has for these arguments
      */
     static @Nullable String error(List<String> args, Set<String> commands) {
-        int index = 0;
-        while (index < args.size() && args.get(index).startsWith("-")) {
-            index += args.get(index).equals("--progress") ? 2 : 1;
-        }
-        if (index >= args.size()) {
+        int index = IntStream.range(0, args.size()).filter(i -> isOperand(args, i)).findFirst().orElse(-1);
+        if (index < 0) {
             return null;
         }
         OldSpellings line = new OldSpellings(args, index);
         if (line.topic().equals(SECOND_PROGRAM) && !commands.contains(SECOND_PROGRAM)) {
             return "linux: this build lacks the second program; it needs a checkout with checker/linux, or the release archive";
+        }
+        if (Set.of("run", "replay").contains(line.command) && line.hasFile(StepFile.EXTENSION) && line.hasFile(".litmus")) {
+            return "found step files among litmus tests; give the first to pagetwin replay, and the others to pagetwin linux run";
         }
         List<String> current = line.currentSpelling();
         if (current.equals(args)) {
@@ -75,28 +94,15 @@ final class OldSpellings {
                 + current.stream().map(OldSpellings::quoted).collect(Collectors.joining(" "));
     }
 
-    /**
-     * Rejects a kernel's counterexample, which the commands of version 3.0 took. Other input, and what can be read only
-     * once, is left to the command.
-     *
-     * @throws BadInput if the file has system calls
-     */
-    static void rejectSystemCalls(Command command, Path file) {
-        if (Files.isRegularFile(file) && CexFiles.input(file).hasSystemCalls()) {
-            throw new BadInput(file + ": is a kernel's counterexample; run: pagetwin " + SECOND_PROGRAM + " "
-                    + command.name() + " " + quoted(file.toString()));
-        }
-    }
-
     /** The command, or for {@code help} the one that it asks about. */
     private String topic() {
-        return command.equals("help") && !arguments.isEmpty() ? arguments.get(0) : command;
+        return command.equals("help") && !operands.isEmpty() ? operands.get(0) : command;
     }
 
     private List<String> currentSpelling() {
         List<String> words = new ArrayList<>(globalOptions);
         List<String> rest = new ArrayList<>(arguments);
-        String series = arguments.stream()
+        String series = operands.stream()
                 .filter(REVIEWS_WITH_LITMUS_TESTS::contains)
                 .findFirst()
                 .orElse(null);
@@ -125,10 +131,24 @@ final class OldSpellings {
 
     private boolean hasMovedToSecondProgram() {
         return MOVED_COMMANDS.contains(topic())
-                || command.equals("list") && arguments.stream().limit(1).anyMatch(MOVED_LISTS::contains)
+                || command.equals("list") && operands.stream().limit(1).anyMatch(MOVED_LISTS::contains)
                 || command.equals("show") && hasFile(".litmus")
+                || Set.of("replay", "shrink", "show").contains(command) && hasOnlyCounterexampleOfKernel()
                 || SPLIT_COMMANDS.contains(command)
                         && (hasMovedOption() || arguments.stream().anyMatch(OldSpellings::isMovedFile));
+    }
+
+    /** Whether the only input has system calls. Among other files, replay skips such a file. A pipe is not read. */
+    private boolean hasOnlyCounterexampleOfKernel() {
+        if (operands.size() != 1) {
+            return false;
+        }
+        try {
+            Path file = CexFiles.named(Path.of(operands.get(0)));
+            return Files.isRegularFile(file) && CexFiles.input(file).hasSystemCalls();
+        } catch (BadInput | InvalidPathException reportedByTheCommand) {
+            return false;
+        }
     }
 
     private boolean hasMovedOption() {
@@ -136,7 +156,7 @@ final class OldSpellings {
     }
 
     private boolean hasFile(String extension) {
-        return arguments.stream().anyMatch(argument -> argument.endsWith(extension));
+        return operands.stream().anyMatch(operand -> operand.endsWith(extension));
     }
 
     /** Whether an argument is the old path of one of our files. A user's own file may have the same path. */
@@ -145,10 +165,14 @@ final class OldSpellings {
     }
 
     private static String currentArgument(String argument) {
+        String[] optionAndValue = argument.split("=", 2);
+        if (argument.startsWith("--") && optionAndValue.length == 2) {
+            return currentArgument(optionAndValue[0]) + "=" + currentArgument(optionAndValue[1]);
+        }
         if (isMovedFile(argument)) {
             return "checker/linux/" + argument.replaceFirst("^checker/", "");
         }
-        return argument.replaceFirst("^--linux(?==|$)", "--tree");
+        return argument.equals("--linux") ? "--tree" : argument;
     }
 
     private static String quoted(String word) {

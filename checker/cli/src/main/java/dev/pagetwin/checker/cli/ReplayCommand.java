@@ -62,7 +62,6 @@ final class ReplayCommand extends Command {
         List<Path> inputs = CexFiles.files(files);
         if (inputs.size() == 1) {
             rejectMissing(inputs.get(0));
-            OldSpellings.rejectSystemCalls(this, inputs.get(0));
         }
         // The steps of a step file, with their results, are its answer.
         listsEveryFile = inputs.size() == 1 || inputs.stream().allMatch(StepFileRunner::accepts);

@@ -51,7 +51,6 @@ final class ShowCommand extends Command {
                     this, designs.selected(), selected -> Opening.of(file, selected, comparison.of(selected)));
         }
         Path given = ShowOptions.required(file);
-        OldSpellings.rejectSystemCalls(this, given);
         CexFiles.Input input = CexFiles.input(given);
         StepShow steps = outputs.of(this);
         if (!steps.usesDesign(input)) {

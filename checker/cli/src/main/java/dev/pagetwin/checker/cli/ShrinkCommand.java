@@ -29,7 +29,6 @@ final class ShrinkCommand extends Command {
     @Override
     public Integer call() {
         Path input = shrinking.input(this);
-        OldSpellings.rejectSystemCalls(this, input);
         return shrinking.run(this, input, context -> shrinking.onDesign(designs.selected()));
     }
 }

@@ -93,7 +93,8 @@ public final class StepShow {
         } else {
             CexFile read = input.steps();
             command.reject("in show, since the file says how it was judged", "--strict");
-            showFailure(read, name, DesignTarget.designOf(read.counterexample(), selected));
+            Design design = DesignTarget.designOf(read.counterexample(), selected);
+            showFailure(read, design, FailureAdvice.replayCommand(read.counterexample(), design, name));
         }
         return ExitCode.PASS;
     }
@@ -108,24 +109,24 @@ public final class StepShow {
         if (run.hasFailed()) {
             Counterexample cex = Hunt.byHand(design, compare, null, bounds, run.replayFailure(design))
                     .withSource("hand-written steps");
-            showFailure(new CexFile(input.name(), "", cex), name, design);
+            showFailure(new CexFile(input.name(), "", cex), design, FailureAdvice.replayCommandOfSteps(cex, design, name));
             return;
         }
+        String wrongResult = taken.lines().wrongResult();
         if (json) {
             throw new BadInput("--json: the steps of " + input.name()
-                    + " do not fail, so there is no counterexample to print; use replay --json for the result");
+                    + " agree with the specification, so there is no counterexample to print; use replay --json for the result");
         }
         DesignOutput.show(bounds, design, compare, ownSteps.ops());
-        String title = "No failure in " + Phrases.count(ownSteps.ops().size(), "step") + " of " + design.name();
+        String title = wrongResult == null
+                ? "No failure in " + Phrases.count(ownSteps.ops().size(), "step") + " of " + design.name()
+                : "Stopped at " + wrongResult;
         if (writesFiles()) {
             writePassing(input.name(), title, bounds, design, compare, ownSteps);
         } else if (!command.root().quiet()) {
             command.print(taken.transcript().lines().toList());
         }
-        String wrongResult = taken.lines().wrongResult();
-        if (wrongResult != null) {
-            command.out().println("# Stopped at " + wrongResult);
-        } else if (!writesFiles()) {
+        if (wrongResult != null || !writesFiles()) {
             command.out().println("# " + title);
         }
     }
@@ -145,7 +146,7 @@ public final class StepShow {
     }
 
     /** @param design null if the counterexample's design is not at hand */
-    private void showFailure(CexFile file, String name, @Nullable Design design) {
+    private void showFailure(CexFile file, @Nullable Design design, String replay) {
         Counterexample cex = file.counterexample();
         CexFiles.check(file, itf == null ? null : ReplayCost.tooLargeToExport(cex));
         // Without the design, what it did is what the file says, beside the specification.
@@ -153,7 +154,6 @@ public final class StepShow {
         if (design != null) {
             DesignOutput.show(cex.bounds(), design, cex.compare(), cex.ops());
         }
-        String replay = FailureAdvice.replayCommand(cex, design, name);
         write(html, () -> CexPage.ofFailure(cex, recording, design, replay).html());
         write(itf, () -> Json.text(Itf.of(cex, withAllStates(cex, design, recording))) + "\n");
         if (json) {

@@ -4,9 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.pagetwin.checker.cli.options.Interrupt;
 import dev.pagetwin.checker.common.result.ExitCode;
+import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvFileSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -59,6 +63,23 @@ class OldSpellingsTest {
         assertOnlyError(
                 "linux: this build lacks the second program; it needs a checkout with checker/linux, or the release archive",
                 line.split(" "));
+    }
+
+    @Test
+    void aKernelsCounterexampleKeepsItsOptions(@TempDir Path directory) throws IOException {
+        String file = Files.writeString(directory.resolve("a.cex"), "cex syscalls 1\n").toString();
+
+        assertOnlyError("this has moved in version 4.0; run: pagetwin linux show --json " + file, "show", "--json", file);
+    }
+
+    @Test
+    void stepFilesAndLitmusTestsGetACommandEach() {
+        assertThat(CliRun.of("run", "a.steps", "b.litmus").err()).contains("pagetwin replay", "pagetwin linux run");
+    }
+
+    @Test
+    void theValueOfAnOptionIsNoInput(@TempDir Path directory) {
+        assertThat(CliRun.of("show", "unuse-forgets-restore", "--html", directory.resolve("run.litmus")).code()).isZero();
     }
 
     @Test

@@ -59,8 +59,19 @@ class ShowStepsTest {
     }
 
     @Test
+    void theReplayCommandOfAFailureNamesTheDesign() throws IOException {
+        Path html = directory.resolve("a.html");
+        CliRun.of("show", EXAMPLE, "--design", "adi", "--html", html);
+        assertThat(html).content().contains("swapoff.steps --design adi");
+    }
+
+    @Test
     void saysWhichLineHasAnotherResult() throws IOException {
         Path file = Files.writeString(directory.resolve("a.steps"), "mmap\nfault\nload = 1\nmunmap\n");
         assertThat(CliRun.of("show", file).out()).contains("# Stopped at line 3: load gives 0");
+
+        Path html = directory.resolve("a.html");
+        CliRun.of("show", file, "--html", html);
+        assertThat(html).content().contains("Stopped at line 3").doesNotContain("No failure");
     }
 }

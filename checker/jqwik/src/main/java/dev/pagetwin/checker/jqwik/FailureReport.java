@@ -20,9 +20,11 @@ import java.util.List;
 
 /** The files and the assertion message of a failed test. */
 final class FailureReport {
-    /** The build directory of Gradle, which marks its test workers by this property, or else that of Maven. */
-    static final Path DEFAULT_DIRECTORY =
-            Path.of(System.getProperty("org.gradle.test.worker") == null ? "target" : "build", "pagetwin");
+    /** Gradle marks its test workers by this property. */
+    static final boolean IN_GRADLE = System.getProperty("org.gradle.test.worker") != null;
+
+    /** In the build directory of Gradle, or else in that of Maven. */
+    static final Path DEFAULT_DIRECTORY = Path.of(IN_GRADLE ? "build" : "target", "pagetwin");
 
     private FailureReport() {}
 

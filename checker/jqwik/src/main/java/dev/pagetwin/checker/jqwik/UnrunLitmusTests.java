@@ -11,11 +11,15 @@ import java.nio.file.Path;
 import java.security.CodeSource;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.regex.Pattern;
 import net.jqwik.api.Disabled;
 import org.junit.platform.commons.support.ReflectionSupport;
 
 /** Finds the litmus tests of a project that none of its test classes runs. */
 final class UnrunLitmusTests {
+    /** The names of the classes that Surefire runs by default. Gradle runs a class of any name. */
+    private static final Pattern RUN_BY_MAVEN = Pattern.compile("Test.*|.*(Test|Tests|TestCase)");
+
     private UnrunLitmusTests() {}
 
     /**
@@ -37,18 +41,17 @@ final class UnrunLitmusTests {
             throw new AssertionError("no test runs "
                     + Phrases.first(
                             2, unrun.stream().map(Path::toString).sorted().toList())
-                    + "; add a test class that extends dev.pagetwin.checker.linux.jqwik.LitmusContract, "
+                    + "; add a class whose name ends in Test, and that extends dev.pagetwin.checker.linux.jqwik.LitmusContract, "
                     + "from the artifact dev.pagetwin:pagetwin-linux-jqwik");
         }
     }
 
     private static List<RunsLitmusTests> contractsBeside(Class<?> sibling) {
-        return ReflectionSupport.findAllClassesInClasspathRoot(
-                        rootOf(sibling), UnrunLitmusTests::isContract, name -> true)
-                .stream()
-                .map(type -> ReflectionSupport.newInstance(type.asSubclass(RunsLitmusTests.class)))
-                .map(RunsLitmusTests.class::cast)
-                .toList();
+        List<RunsLitmusTests> contracts = new ArrayList<>();
+        for (Class<?> type : ReflectionSupport.findAllClassesInClasspathRoot(rootOf(sibling), UnrunLitmusTests::isContract, name -> true)) {
+            contracts.add((RunsLitmusTests) ReflectionSupport.newInstance(type));
+        }
+        return contracts;
     }
 
     /** A build runs only top-level classes by default, and jqwik leaves out a disabled one. */
@@ -56,6 +59,7 @@ final class UnrunLitmusTests {
         return RunsLitmusTests.class.isAssignableFrom(type)
                 && !Modifier.isAbstract(type.getModifiers())
                 && type.getEnclosingClass() == null
+                && (FailureReport.IN_GRADLE || RUN_BY_MAVEN.matcher(type.getSimpleName()).matches())
                 && !type.isAnnotationPresent(Disabled.class);
     }
 

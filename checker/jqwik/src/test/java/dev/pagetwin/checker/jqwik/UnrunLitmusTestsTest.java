@@ -10,7 +10,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 class UnrunLitmusTestsTest {
     /** No build runs this class, since it is nested. */
-    static class NestedContract implements RunsLitmusTests {
+    static class NestedTest implements RunsLitmusTests {
         @Override
         public boolean runs(Path file) {
             return true;

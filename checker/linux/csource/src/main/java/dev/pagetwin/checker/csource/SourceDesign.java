@@ -284,6 +284,11 @@ public final class SourceDesign implements Design {
         return Shim.TABLES.headers();
     }
 
+    @Override
+    public String replayCommand() {
+        return "linux replay";
+    }
+
     /** Names the functions and lines that no run has reached so far, and the CPU features with which the others ran. */
     @Override
     public List<String> notes() {

@@ -57,13 +57,22 @@ public final class FailureAdvice {
      * @param design null if it is not at hand
      */
     public static String replayCommand(Counterexample cex, @Nullable Design design, String file) {
-        String command = launcher() + " replay " + quoted(file);
+        String command = launcher() + " " + (design == null ? "replay" : design.replayCommand()) + " " + quoted(file);
         if (design instanceof UserDesign own && isUsers(own)) {
             return command + (cex.compare() == Compare.STATE ? " --strict" : "") + " --design " + quoted(own.fullName())
                     + classpath(own);
         }
         boolean isNamedByFile = cex.bug() != null || design != null && isOurs(design);
         return isNamedByFile ? command : command + "  # add the options that choose " + cex.design();
+    }
+
+    /** Like {@link #replayCommand}, for a step file, which names no design. Standard input must first be saved. */
+    public static String replayCommandOfSteps(Counterexample cex, Design design, String file) {
+        String command = replayCommand(cex, design, file.equals("-") ? "FILE.steps" : file);
+        if (!isOurs(design) || design == Designs.reference()) {
+            return command;
+        }
+        return command + (cex.compare() == Compare.STATE ? " --strict" : "") + " --design " + quoted(design.name());
     }
 
     private static boolean isUsers(Design design) {

@@ -63,6 +63,11 @@ public interface Design {
     /** Throws {@code Unsupported} if the design is known to have infinitely many states. */
     default void checkFinite() {}
 
+    /** The words after "pagetwin" of the command that replays a file on this design. */
+    default String replayCommand() {
+        return "replay";
+    }
+
     /** All that was and was not judged in this design, for --verbose, JSON and HTML. */
     default List<String> notes() {
         return List.of();

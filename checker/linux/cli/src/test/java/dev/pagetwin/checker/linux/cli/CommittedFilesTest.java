@@ -72,8 +72,7 @@ class CommittedFilesTest {
     void theFirstProgramNamesTheCommandForAKernelsCounterexample(String command, @TempDir Path temp)
             throws IOException {
         Path file = Files.copy(SYSCALLS.resolve("swapoff-restores-no-tags.cex"), temp.resolve("a.cex"));
-        String error = "pagetwin: " + file + ": is a kernel's counterexample; run: pagetwin linux " + command + " "
-                + file + "\n";
+        String error = "pagetwin: this has moved in version 4.0; run: pagetwin linux " + command + " " + file + " --progress=none\n";
 
         assertThat(CliRun.of(command, file)).isEqualTo(new CliRun(ExitCode.BAD_INPUT, "", error));
     }

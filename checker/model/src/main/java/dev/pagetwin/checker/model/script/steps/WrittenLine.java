@@ -11,7 +11,7 @@ sealed interface WrittenLine permits WrittenStep, WrittenLine.FinishLine {
     static List<WrittenStep> steps(List<WrittenLine> lines) {
         return lines.stream()
                 .filter(WrittenStep.class::isInstance)
-                .map(WrittenStep.class::cast)
+                .map(line -> (WrittenStep) line)
                 .toList();
     }
 
