@@ -209,7 +209,7 @@ class ArchiveIT {
     @Test
     void hasLicencesAndCompletion() {
         assertThat(installed.resolve("NOTICE")).isNotEmptyFile();
-        assertThat(sh(0, "pagetwin completion")).contains("slow-paths", "invariants");
+        assertThat(sh(0, "pagetwin completion")).contains("mte-slab", "invariants");
         assertThat(installed.resolve("LICENSE")).hasSameBinaryContentAs(CHECKOUT.resolve("LICENSE"));
         assertThat(installed.resolve("THIRD-PARTY.txt")).content().contains("picocli");
         assertThat(installed.resolve("share/bash-completion/completions/pagetwin"))

@@ -101,7 +101,7 @@ class LinuxArchiveIT {
     @Test
     void hasLicencesCompletionAndManPages() {
         assertThat(installed.resolve("THIRD-PARTY.txt")).content().contains("run.endive");
-        assertThat(sh(0, "pagetwin completion")).contains("promises");
+        assertThat(sh(0, "pagetwin completion")).contains("slow-paths", "promises");
         assertThat(installed.resolve("share/man/man1/pagetwin-linux-check.1"))
                 .content()
                 .contains(".TH ", "\\-\\-baseline", ".SH \"EXAMPLES\"");
