@@ -73,7 +73,10 @@ final class OldSpellings {
      * @param commands the commands that the parser has for these arguments
      */
     static @Nullable String error(List<String> args, Set<String> commands) {
-        int index = IntStream.range(0, args.size()).filter(i -> isOperand(args, i)).findFirst().orElse(-1);
+        int index = IntStream.range(0, args.size())
+                .filter(i -> isOperand(args, i))
+                .findFirst()
+                .orElse(-1);
         if (index < 0) {
             return null;
         }
@@ -81,7 +84,9 @@ final class OldSpellings {
         if (line.topic().equals(SECOND_PROGRAM) && !commands.contains(SECOND_PROGRAM)) {
             return "linux: this build lacks the second program; it needs a checkout with checker/linux, or the release archive";
         }
-        if (Set.of("run", "replay").contains(line.command) && line.hasFile(StepFile.EXTENSION) && line.hasFile(".litmus")) {
+        if (Set.of("run", "replay").contains(line.command)
+                && line.hasFile(StepFile.EXTENSION)
+                && line.hasFile(".litmus")) {
             return "found step files among litmus tests; give the first to pagetwin replay, and the others to pagetwin linux run";
         }
         List<String> current = line.currentSpelling();

@@ -109,13 +109,15 @@ public final class StepShow {
         if (run.hasFailed()) {
             Counterexample cex = Hunt.byHand(design, compare, null, bounds, run.replayFailure(design))
                     .withSource("hand-written steps");
-            showFailure(new CexFile(input.name(), "", cex), design, FailureAdvice.replayCommandOfSteps(cex, design, name));
+            showFailure(
+                    new CexFile(input.name(), "", cex), design, FailureAdvice.replayCommandOfSteps(cex, design, name));
             return;
         }
         String wrongResult = taken.lines().wrongResult();
         if (json) {
-            throw new BadInput("--json: the steps of " + input.name()
-                    + " agree with the specification, so there is no counterexample to print; use replay --json for the result");
+            throw new BadInput(
+                    "--json: the steps of " + input.name()
+                            + " agree with the specification, so there is no counterexample to print; use replay --json for the result");
         }
         DesignOutput.show(bounds, design, compare, ownSteps.ops());
         String title = wrongResult == null

@@ -67,9 +67,11 @@ class OldSpellingsTest {
 
     @Test
     void aKernelsCounterexampleKeepsItsOptions(@TempDir Path directory) throws IOException {
-        String file = Files.writeString(directory.resolve("a.cex"), "cex syscalls 1\n").toString();
+        String file = Files.writeString(directory.resolve("a.cex"), "cex syscalls 1\n")
+                .toString();
 
-        assertOnlyError("this has moved in version 4.0; run: pagetwin linux show --json " + file, "show", "--json", file);
+        assertOnlyError(
+                "this has moved in version 4.0; run: pagetwin linux show --json " + file, "show", "--json", file);
     }
 
     @Test
@@ -79,7 +81,9 @@ class OldSpellingsTest {
 
     @Test
     void theValueOfAnOptionIsNoInput(@TempDir Path directory) {
-        assertThat(CliRun.of("show", "unuse-forgets-restore", "--html", directory.resolve("run.litmus")).code()).isZero();
+        assertThat(CliRun.of("show", "unuse-forgets-restore", "--html", directory.resolve("run.litmus"))
+                        .code())
+                .isZero();
     }
 
     @Test

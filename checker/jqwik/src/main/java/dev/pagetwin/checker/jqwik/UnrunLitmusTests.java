@@ -48,7 +48,8 @@ final class UnrunLitmusTests {
 
     private static List<RunsLitmusTests> contractsBeside(Class<?> sibling) {
         List<RunsLitmusTests> contracts = new ArrayList<>();
-        for (Class<?> type : ReflectionSupport.findAllClassesInClasspathRoot(rootOf(sibling), UnrunLitmusTests::isContract, name -> true)) {
+        for (Class<?> type : ReflectionSupport.findAllClassesInClasspathRoot(
+                rootOf(sibling), UnrunLitmusTests::isContract, name -> true)) {
             contracts.add((RunsLitmusTests) ReflectionSupport.newInstance(type));
         }
         return contracts;
@@ -59,7 +60,8 @@ final class UnrunLitmusTests {
         return RunsLitmusTests.class.isAssignableFrom(type)
                 && !Modifier.isAbstract(type.getModifiers())
                 && type.getEnclosingClass() == null
-                && (FailureReport.IN_GRADLE || RUN_BY_MAVEN.matcher(type.getSimpleName()).matches())
+                && (FailureReport.IN_GRADLE
+                        || RUN_BY_MAVEN.matcher(type.getSimpleName()).matches())
                 && !type.isAnnotationPresent(Disabled.class);
     }
 
