@@ -673,6 +673,7 @@
                     <dependency>dev.pagetwin:*</dependency>
                     <dependency>com.google.code.gson:gson</dependency>
                     <dependency>org.apiguardian:apiguardian-api</dependency>
+                    <dependency>org.opentest4j:opentest4j</dependency>
                   </ignoredNonTestScopedDependencies>
                   <ignoredUnusedDeclaredDependencies>
                     <!-- Annotations alone, and not in every module. -->
