@@ -35,6 +35,12 @@ class ReplayLineTest {
     }
 
     @Test
+    void aLineOfVersion3GetsTheNewSpelling() {
+        assertThat(ReplayLine.rebuild("pagetwin replay --linux . --patch a.patch a.cex"))
+                .isEqualTo("pagetwin linux replay --tree . --patch a.patch a.cex");
+    }
+
+    @Test
     void aPortableCommandHasNoAbsolutePathOfTheHost() {
         assertThat(ReplayLine.portable("pagetwin linux replay --tree '/my tree' --patch a.patch --set /sys/a=1 a.cex"))
                 .isEqualTo("pagetwin linux replay --tree TREE --patch a.patch --set /sys/a=1 a.cex");
