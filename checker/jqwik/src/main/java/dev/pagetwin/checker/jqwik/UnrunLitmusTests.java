@@ -50,7 +50,7 @@ final class UnrunLitmusTests {
         List<RunsLitmusTests> contracts = new ArrayList<>();
         for (Class<?> type : ReflectionSupport.findAllClassesInClasspathRoot(
                 rootOf(sibling), UnrunLitmusTests::isContract, name -> true)) {
-            contracts.add((RunsLitmusTests) ReflectionSupport.newInstance(type));
+            contracts.add(ReflectionSupport.newInstance(type.asSubclass(RunsLitmusTests.class)));
         }
         return contracts;
     }
