@@ -36,7 +36,7 @@ class LinuxArchitectureTest extends ArchitectureRules {
     private static final Pattern SECOND_PROGRAM = Pattern.compile("pagetwin[./]checker[./](linux|litmus|csource)\\b");
 
     /** The error of a LockstepContract names the contract to add. That is prose, and no dependency. */
-    private static final String ADVICE = "add a test class that extends " + LitmusContract.class.getName();
+    private static final String ADVICE = "that extends " + LitmusContract.class.getName();
 
     @Override
     protected List<Class<?>> verdictTables() {
