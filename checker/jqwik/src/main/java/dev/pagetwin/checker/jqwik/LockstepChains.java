@@ -74,6 +74,10 @@ public final class LockstepChains implements Arbitrary<ActionChain<Twin>> {
     boolean fullCoverage;
     List<Tuple2<Integer, Action<Twin>>> ownActions = List.of();
     boolean isBesideSearch;
+    boolean isRestricted;
+
+    /** Whether the design is one of pagetwin's own. Only those get bulk calls, which test our loops and not a user's hooks. */
+    boolean isBuiltIn;
 
     private LockstepChains(Design design, List<Preset> asked) {
         this.compare = Designs.compare(design);
@@ -107,7 +111,8 @@ public final class LockstepChains implements Arbitrary<ActionChain<Twin>> {
     }
 
     /**
-     * Chains for a built-in design.
+     * Chains for a built-in design. Unless presets are named or operations are restricted, some run on wider machines,
+     * and also make whole calls on ranges of pages. Those run the implementation's fast loops.
      *
      * @param design a name from {@code pagetwin list designs}; {@code mte} is the reference
      * @throws BadInput if the design or a preset is unknown, or no preset applies
@@ -118,7 +123,7 @@ public final class LockstepChains implements Arbitrary<ActionChain<Twin>> {
             List<String> names = Designs.ALL.stream().map(Design::name).toList();
             throw BadInput.unknown("design", design, "a built-in design", names, "list designs");
         }
-        return applying(named, presets);
+        return ofBuiltIn(named, presets);
     }
 
     /**
@@ -130,7 +135,13 @@ public final class LockstepChains implements Arbitrary<ActionChain<Twin>> {
     @API(status = API.Status.INTERNAL)
     public static LockstepChains of(SeededBug bug, String... presets) {
         Design base = Objects.requireNonNullElse(Designs.named(bug.design().name()), bug.design());
-        return applying(bug.design(), presets).comparing(Designs.compare(base));
+        return ofBuiltIn(bug.design(), presets).comparing(Designs.compare(base));
+    }
+
+    static LockstepChains ofBuiltIn(Design design, String... presets) {
+        LockstepChains chains = applying(design, presets);
+        chains.isBuiltIn = true;
+        return chains;
     }
 
     private static LockstepChains applying(Design design, String... names) {
@@ -168,6 +179,7 @@ public final class LockstepChains implements Arbitrary<ActionChain<Twin>> {
     /** Uses only the operations that match, such as {@code op -> !(op instanceof Mmap mmap) || mmap.mte()}. */
     public LockstepChains where(Predicate<Op> condition) {
         LockstepChains copy = copy();
+        copy.isRestricted = true;
         copy.allowed = allowed.and(op -> condition.test(Raced.without(op)));
         return copy;
     }
@@ -247,6 +259,8 @@ public final class LockstepChains implements Arbitrary<ActionChain<Twin>> {
         LockstepChains copy = new LockstepChains(design, asked);
         copy.ownActions = ownActions;
         copy.isBesideSearch = isBesideSearch;
+        copy.isRestricted = isRestricted;
+        copy.isBuiltIn = isBuiltIn;
         copy.allowed = allowed;
         copy.compare = compare;
         copy.reports = reports;

@@ -8,11 +8,13 @@ import dev.pagetwin.checker.model.twin.LiveRun;
 import dev.pagetwin.checker.model.twin.Twin;
 import dev.pagetwin.checker.model.twin.cleanup.Cleanup;
 import dev.pagetwin.checker.model.twin.cleanup.KernelGoals;
+import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.core.TaggedSwap.Address;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.SavesTags;
 import dev.pagetwin.spec.op.catalog.Ops;
+import dev.pagetwin.spec.op.compound.Bulk;
 import dev.pagetwin.spec.op.compound.Race;
 import dev.pagetwin.spec.op.compound.Raced;
 import dev.pagetwin.spec.preset.Preset;
@@ -44,23 +46,26 @@ final class MmActions {
     /** The name of the action with which every chain also ends. */
     static final String CLEANUP = "read back and free all pages";
 
+    private final Bounds bounds;
     private final MmArbitraries draw;
     private final KernelGoals kernel;
     private final Predicate<Op> allowed;
     private final int maxSteps;
 
     /**
+     * @param draw the arguments of single steps, which may come from a smaller machine than the preset's
      * @param allowed the user's restriction, which holds for each step of an action
      * @param maxSteps the steps after which actions do nothing
      */
-    MmActions(Preset preset, Predicate<Op> allowed, int maxSteps) {
-        this.draw = new MmArbitraries(preset, allowed);
-        this.kernel = new KernelGoals(preset.bounds(), allowed.and(op -> preset.enables(Ops.kindOf(op))));
+    MmActions(Preset preset, MmArbitraries draw, Predicate<Op> allowed, int maxSteps) {
+        this.bounds = preset.bounds();
+        this.draw = draw;
+        this.kernel = new KernelGoals(bounds, allowed.and(op -> preset.enables(Ops.kindOf(op))));
         this.allowed = allowed;
         this.maxSteps = maxSteps;
     }
 
-    /** The chains that start from a twin of the preset. Its pages may have more granules and tags than the preset's. */
+    /** The chains that start from a twin of the preset. */
     ActionChainArbitrary<Twin> chains(Supplier<Twin> boot) {
         return ActionChain.startWith(boot)
                 .withAction(30, singleStep())
@@ -200,6 +205,18 @@ final class MmActions {
                 kernel.finish().next(twin.machine()) == null
                         ? Transformer.noop()
                         : transformer("finish all work", kernel::finish));
+    }
+
+    // ---- The implementation's own entry points
+
+    /** Adds the {@link RangeActions}, which run the fast loops. */
+    ActionChainArbitrary<Twin> withCallsOnRanges(ActionChainArbitrary<Twin> chains) {
+        return new RangeActions(bounds, call -> transformer(OpText.brief(call), () -> only(call))).addTo(chains);
+    }
+
+    /** The implementation saves its state and restores it, as it does in an exhaustive search. */
+    Action<Twin> snapshot() {
+        return Action.just(transformer("save and restore the state", () -> only(new Bulk.Snapshot())));
     }
 
     // ---- From goals to jqwik's transformers

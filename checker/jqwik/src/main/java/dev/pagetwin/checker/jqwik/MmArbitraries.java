@@ -25,6 +25,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
@@ -51,6 +52,9 @@ final class MmArbitraries {
     /** Each preset has this weight. Each operation adds as much again, divided among the small presets that have it. */
     private static final int PRESET_WEIGHT = 100;
 
+    /** The operations of each preset. All designs share them, since they take long to list. */
+    private static final Map<Preset, List<List<Op>>> ALPHABETS = new ConcurrentHashMap<>();
+
     private final boolean hasRaces;
 
     /** Each kind of operation with its weight and all its arguments. The injected failures of a kind are listed apart. */
@@ -61,7 +65,7 @@ final class MmArbitraries {
 
     MmArbitraries(Preset preset, Predicate<Op> allowed) {
         hasRaces = preset.hasRaces();
-        for (List<Op> kind : preset.alphabet()) {
+        for (List<Op> kind : ALPHABETS.computeIfAbsent(preset, Preset::alphabet)) {
             addKind(
                     SUCCESSES_PER_FAILURE,
                     kind.stream()
@@ -197,7 +201,7 @@ final class MmArbitraries {
         return matching.isEmpty() ? Optional.empty() : Optional.of(Arbitraries.of(matching));
     }
 
-    private static Arbitrary<Integer> between(int min, int max) {
+    static Arbitrary<Integer> between(int min, int max) {
         return Arbitraries.integers().between(min, max).withDistribution(RandomDistribution.uniform());
     }
 

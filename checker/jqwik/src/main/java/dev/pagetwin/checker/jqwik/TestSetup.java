@@ -25,30 +25,44 @@ import net.jqwik.api.state.ActionChainArbitrary;
 
 /** Turns the settings of a {@link LockstepChains} into jqwik's chains, or into runs of pagetwin's engine. */
 record TestSetup(LockstepChains settings) {
+    /** The share of the chains that run on a wide machine, where they can. */
+    private static final int PERCENT_WIDE = 40;
+
     /** @throws BadInput if the restrictions leave no operation */
     RandomGenerator<ActionChain<Twin>> generator(int genSize) {
         ChainStatistics statistics = prepareStatistics();
         if (!settings.isBesideSearch) {
             statistics.addUntested("real sizes, seeded bugs and exhaustive searches, which LockstepContract has");
         }
+        if (settings.isBuiltIn && !makesBulkCalls()) {
+            statistics.addUntested("whole calls on ranges, which cannot keep to presets or restrictions");
+        }
         RandomGenerator<Preset> anyPreset =
                 MmArbitraries.presets(settings.presets, settings.design).generator(genSize);
-        Map<Preset, MmActions> actions = new ConcurrentHashMap<>();
+        Map<Preset, MmArbitraries> draws = new ConcurrentHashMap<>();
         // Not flatMap: jqwik never shrinks a chain behind that.
         return random -> {
             Preset preset = anyPreset.next(random).value();
-            Preset machine = MmArbitraries.variants(preset, settings.design)
+            boolean isWide = makesBulkCalls() && WideMachines.canWiden(preset) && random.nextInt(100) < PERCENT_WIDE;
+            Arbitrary<Preset> machines =
+                    isWide ? WideMachines.of(preset, settings.design) : MmArbitraries.variants(preset, settings.design);
+            Preset machine = machines.generator(genSize).next(random).value();
+            MmArbitraries draw = draws.computeIfAbsent(preset, key -> new MmArbitraries(preset, settings.allowed));
+            MmActions actions =
+                    new MmActions(preset.withBounds(machine.bounds()), draw, settings.allowed, settings.maxSteps);
+            return new RerunnableChain(chains(machine, isWide, actions, statistics)
                     .generator(genSize)
-                    .next(random)
-                    .value();
-            MmActions ofPreset =
-                    actions.computeIfAbsent(preset, key -> new MmActions(preset, settings.allowed, settings.maxSteps));
-            return new RerunnableChain(
-                    chains(machine, ofPreset, statistics).generator(genSize).next(random));
+                    .next(random));
         };
     }
 
-    private Arbitrary<LockstepChain> chains(Preset machine, MmActions actions, ChainStatistics statistics) {
+    /** A bulk call takes many kinds of steps, and so would not keep to named presets or to a restriction. */
+    private boolean makesBulkCalls() {
+        return settings.isBuiltIn && !settings.isRestricted && !hasNamedPresets();
+    }
+
+    private Arbitrary<LockstepChain> chains(
+            Preset machine, boolean isWide, MmActions actions, ChainStatistics statistics) {
         // Only the first run counts. The later ones belong to its shrinking.
         AtomicInteger boots = new AtomicInteger();
         ActionChainArbitrary<Twin> chains = actions.chains(() -> new Twin(
@@ -56,6 +70,12 @@ record TestSetup(LockstepChains settings) {
                 settings.design,
                 settings.compare,
                 boots.incrementAndGet() == 1 ? statistics.start("chain", settings.design, machine) : Observer.NONE));
+        if (isWide) {
+            chains = actions.withCallsOnRanges(chains);
+        }
+        if (makesBulkCalls()) {
+            chains = chains.withAction(4, actions.snapshot());
+        }
         if (settings.design.triesLocks()) {
             chains = chains.withAction(16, actions.callWithBusyLock());
         }

@@ -29,6 +29,11 @@ class ImplementationTest {
         Watchdog.watch(chain::run);
     }
 
+    @Property(tries = ImplementationChains.TRIES_OF_OTHER_DESIGNS)
+    void otherDesignsFollowTheSpecification(@ForAll("otherDesigns") ActionChain<Twin> chain) {
+        Watchdog.watch(chain::run);
+    }
+
     @Property(seed = "7")
     @ShrinksTo(breaks = "ProgramReadsItsTags", chain = """
             step mmap mm=A va=v0 len=1 prot=rw mte=yes
@@ -64,7 +69,12 @@ class ImplementationTest {
 
     @Provide
     Arbitrary<ActionChain<Twin>> reference() {
-        return LockstepChains.of("mte");
+        return ImplementationChains.ofReference();
+    }
+
+    @Provide
+    Arbitrary<ActionChain<Twin>> otherDesigns() {
+        return ImplementationChains.ofOtherDesigns();
     }
 
     @Provide

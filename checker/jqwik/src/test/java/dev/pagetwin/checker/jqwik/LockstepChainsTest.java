@@ -239,11 +239,17 @@ class LockstepChainsTest {
             }
         };
         run("defaultTries", LockstepChains.of("mte"), recording);
-        // Five operations need more chains in their presets than those get among all.
+        // Six operations need more chains in their presets than those get among all.
         run(
                 "defaultTries",
                 LockstepChains.of(
-                        "mte", "tiny-storage-alloc-large", "fork+ksm", "zap+migration", "fork+thp", "split+zero-page"),
+                        "mte",
+                        "tiny-storage-alloc-large",
+                        "fork+ksm",
+                        "zap+migration",
+                        "fork+thp",
+                        "split+zero-page",
+                        "fork+zero-page"),
                 recording);
         assertThat(taken).map(Ops::kindOf).containsAll(Ops.KINDS);
         assertThat(taken)

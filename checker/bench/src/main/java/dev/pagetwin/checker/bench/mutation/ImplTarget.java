@@ -1,6 +1,6 @@
 package dev.pagetwin.checker.bench.mutation;
 
-import dev.pagetwin.checker.jqwik.LockstepChains;
+import dev.pagetwin.checker.jqwik.ImplementationChains;
 import dev.pagetwin.checker.model.bug.SeededBug;
 import dev.pagetwin.checker.model.bug.SeededBugs;
 import dev.pagetwin.checker.model.bug.input.CexFiles;
@@ -18,6 +18,7 @@ import dev.pagetwin.impl.Kernel;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
+import net.jqwik.api.Arbitrary;
 import net.jqwik.api.RandomGenerator;
 import net.jqwik.api.state.ActionChain;
 import org.checkerframework.checker.nullness.qual.Nullable;
@@ -44,7 +45,12 @@ record ImplTarget(boolean byChains) implements MutationTarget {
     @Override
     public List<Group> groups() {
         if (byChains) {
-            return List.of(chains());
+            return List.of(
+                    chains("the reference's chains", ImplementationChains.ofReference(), TRIES),
+                    chains(
+                            "the other designs' chains",
+                            ImplementationChains.ofOtherDesigns(),
+                            ImplementationChains.TRIES_OF_OTHER_DESIGNS));
         }
         List<Group> groups = new ArrayList<>();
         for (SuitePart part : SuitePart.values()) {
@@ -55,13 +61,13 @@ record ImplTarget(boolean byChains) implements MutationTarget {
         return groups;
     }
 
-    private static Group chains() {
-        RandomGenerator<ActionChain<Twin>> chains = LockstepChains.of("mte").generator(TRIES);
-        List<Test> tests = IntStream.range(0, TRIES)
+    private static Group chains(String name, Arbitrary<ActionChain<Twin>> property, int tries) {
+        RandomGenerator<ActionChain<Twin>> chains = property.generator(tries);
+        List<Test> tests = IntStream.range(0, tries)
                 .<Test>mapToObj(number ->
                         () -> failure(chains.next(RandomNumbers.of(number)).value()))
                 .toList();
-        return new Group("jqwik's chains", tests);
+        return new Group(name, tests);
     }
 
     private static @Nullable String failure(ActionChain<Twin> chain) {

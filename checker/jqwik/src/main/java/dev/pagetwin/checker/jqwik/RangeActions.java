@@ -1,0 +1,204 @@
+package dev.pagetwin.checker.jqwik;
+
+import static net.jqwik.api.Combinators.combine;
+
+import dev.pagetwin.checker.model.twin.Twin;
+import dev.pagetwin.spec.Bounds;
+import dev.pagetwin.spec.Machine;
+import dev.pagetwin.spec.core.TaggedSwap.Address;
+import dev.pagetwin.spec.id.Prot;
+import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.op.compound.Bulk;
+import dev.pagetwin.spec.op.swap.Swapon;
+import dev.pagetwin.spec.op.vma.Mmap;
+import dev.pagetwin.spec.state.MmId;
+import dev.pagetwin.spec.state.Pfn;
+import dev.pagetwin.spec.state.Va;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import net.jqwik.api.Arbitraries;
+import net.jqwik.api.Arbitrary;
+import net.jqwik.api.Tuple;
+import net.jqwik.api.Tuple.Tuple2;
+import net.jqwik.api.state.Action;
+import net.jqwik.api.state.ActionChainArbitrary;
+import net.jqwik.api.state.Transformer;
+
+/**
+ * The actions that make a whole call on a range of pages. The specification takes such a {@link Bulk} call one PTE at a
+ * time, and the implementation runs its fast loops.
+ */
+final class RangeActions {
+    private static final Arbitrary<Integer> LENGTHS = Arbitraries.of(1, 2, 3, 4, 6, 8, 12);
+    private static final Arbitrary<Boolean> MOSTLY_TAGGED = Arbitraries.of(true, true, false);
+    private static final Arbitrary<Prot> MOSTLY_WRITABLE =
+            Arbitraries.frequency(Tuple.of(4, Prot.RW), Tuple.of(1, Prot.RO), Tuple.of(1, Prot.NONE));
+
+    /** These weights are relative to that of a range which begins where its call has nothing to do. */
+    private static final int WEIGHT_OF_USEFUL_RANGE = 100;
+
+    private static final int WEIGHT_OF_OVERLONG_RANGE = 40;
+
+    private final Bounds bounds;
+    private final Function<Op, Transformer<Twin>> asTransformer;
+
+    private record Range(MmId mm, Va va, int len) {
+        Range cutTo(int maxLen) {
+            return new Range(mm, va, Math.min(len, maxLen));
+        }
+    }
+
+    /** @param asTransformer gives the transformer that makes one call */
+    RangeActions(Bounds bounds, Function<Op, Transformer<Twin>> asTransformer) {
+        this.bounds = bounds;
+        this.asTransformer = asTransformer;
+    }
+
+    /** Adds these actions. Their weights are relative to those of {@link MmActions#chains}. */
+    ActionChainArbitrary<Twin> addTo(ActionChainArbitrary<Twin> chains) {
+        return chains.withAction(25, call(this::mmap))
+                .withAction(40, call(this::populate))
+                .withAction(30, call(this::setTags))
+                .withAction(40, call(this::swapOut))
+                .withAction(25, call(this::swapIn))
+                .withAction(8, call(this::swapoff))
+                .withAction(16, call(m -> Arbitraries.of(bounds.deviceIds()).map(Swapon::new)))
+                .withAction(18, call(this::fork))
+                .withAction(18, call(this::mremap))
+                .withAction(18, call(this::mprotect))
+                .withAction(10, call(this::munmap))
+                .withAction(5, call(m -> processes(m::alive).map(Bulk.Exit::new)));
+    }
+
+    private Action.Dependent<Twin> call(Function<Machine, Arbitrary<Op>> calls) {
+        return twin -> calls.apply(twin.machine()).map(asTransformer).dontShrink();
+    }
+
+    // ---- The calls
+
+    private Arbitrary<Op> mmap(Machine m) {
+        return combine(ranges(m, at -> !isMapped(m, at)), MOSTLY_TAGGED)
+                .as((range, mte) -> new Mmap(range.mm(), range.va(), range.len(), Prot.RW, mte));
+    }
+
+    private Arbitrary<Op> populate(Machine m) {
+        return combine(ranges(m, at -> isMapped(m, at) && !hasPte(m, at)), frames(m), below(bounds.data()))
+                .as((range, page, data) -> new Bulk.Populate(
+                        range.mm(), range.va(), Math.min(range.len(), bounds.pages() - page.index()), page, data));
+    }
+
+    private Arbitrary<Op> setTags(Machine m) {
+        Arbitrary<Integer> objects = Arbitraries.of(1, Math.min(2, bounds.granules()), bounds.granules());
+        return combine(ranges(m, at -> isPresent(m, at) && isTaggable(m, at)), objects, below(bounds.tags()))
+                .as((range, count, tag) -> new Bulk.SetTags(range.mm(), range.va(), range.len(), count, tag));
+    }
+
+    private Arbitrary<Op> swapOut(Machine m) {
+        return combine(ranges(m, at -> isPresent(m, at)), mostlyFirst(bounds.slotIds()))
+                .as((range, slot) -> new Bulk.SwapOut(range.mm(), range.va(), range.len(), slot));
+    }
+
+    private Arbitrary<Op> swapIn(Machine m) {
+        return combine(ranges(m, at -> m.mm(at.mm()).swap(at.va()) != null), frames(m))
+                .as((range, page) -> new Bulk.SwapIn(range.mm(), range.va(), range.len(), page));
+    }
+
+    private Arbitrary<Op> swapoff(Machine m) {
+        return combine(Arbitraries.of(bounds.deviceIds()), frames(m)).as(Bulk.Swapoff::new);
+    }
+
+    private Arbitrary<Op> fork(Machine m) {
+        return combine(processes(m::alive), processes(mm -> !m.alive(mm))).as(Bulk.Fork::new);
+    }
+
+    /** The range keeps its size, shrinks or grows. Without a destination it stays in place. */
+    private Arbitrary<Op> mremap(Machine m) {
+        Arbitrary<Integer> growth = Arbitraries.of(0, 0, 1, -1, -2);
+        return combine(ranges(m, at -> hasPte(m, at)), growth, below(bounds.vas() + 1))
+                .as((range, extra, to) -> new Bulk.Mremap(
+                        range.mm(),
+                        range.va(),
+                        range.len(),
+                        Math.max(1, Math.min(range.len() + extra, bounds.vas())),
+                        to < bounds.vas() ? Va.of(to) : null));
+    }
+
+    private Arbitrary<Op> mprotect(Machine m) {
+        return combine(ranges(m, at -> hasPte(m, at)), MOSTLY_WRITABLE, MOSTLY_TAGGED)
+                .as((range, prot, mte) -> new Bulk.Mprotect(range.mm(), range.va(), range.len(), prot, mte));
+    }
+
+    private Arbitrary<Op> munmap(Machine m) {
+        return ranges(m, at -> hasPte(m, at)).map(range -> new Bulk.Munmap(range.mm(), range.va(), range.len()));
+    }
+
+    // ---- Their arguments
+
+    /**
+     * Most ranges cover only addresses at which the call has work to do. Some go on beyond those, so that a fast loop
+     * meets a PTE at which it must stop. A few lie anywhere.
+     */
+    private Arbitrary<Range> ranges(Machine m, Predicate<Address> hasWork) {
+        List<Tuple2<Integer, Range>> longestRanges = new ArrayList<>();
+        for (MmId mm : bounds.mmIds()) {
+            for (Va va : bounds.vaIds()) {
+                Range toTheEnd = new Range(mm, va, bounds.vas() - va.index());
+                int usefulPages = m.alive(mm) ? leadingPages(toTheEnd, hasWork) : 0;
+                if (usefulPages > 0) {
+                    longestRanges.add(Tuple.of(WEIGHT_OF_USEFUL_RANGE, new Range(mm, va, usefulPages)));
+                    longestRanges.add(Tuple.of(WEIGHT_OF_OVERLONG_RANGE, toTheEnd));
+                } else {
+                    longestRanges.add(Tuple.of(1, toTheEnd));
+                }
+            }
+        }
+        return combine(Arbitraries.frequency(longestRanges), LENGTHS).as(Range::cutTo);
+    }
+
+    /** The number of pages at the start of a range that all match. */
+    private static int leadingPages(Range range, Predicate<Address> condition) {
+        int pages = 0;
+        while (pages < range.len()
+                && condition.test(new Address(range.mm(), range.va().plus(pages)))) {
+            pages++;
+        }
+        return pages;
+    }
+
+    private Arbitrary<MmId> processes(Predicate<MmId> wanted) {
+        List<MmId> matching = bounds.mmIds().stream().filter(wanted).toList();
+        return Arbitraries.of(matching.isEmpty() ? bounds.mmIds() : matching);
+    }
+
+    private Arbitrary<Pfn> frames(Machine m) {
+        List<Pfn> free = bounds.pfns().stream().filter(m::free).toList();
+        return mostlyFirst(free.isEmpty() ? bounds.pfns() : free);
+    }
+
+    /** Taking the first id reuses frames and slots, which may still hold the tags of their last owner. */
+    private static <T> Arbitrary<T> mostlyFirst(List<T> ids) {
+        return below(2 * ids.size()).map(index -> ids.get(index < ids.size() ? index : 0));
+    }
+
+    private static Arbitrary<Integer> below(int count) {
+        return MmArbitraries.between(0, count - 1);
+    }
+
+    private static boolean isMapped(Machine m, Address at) {
+        return m.mm(at.mm()).vmas().has(at.va());
+    }
+
+    private static boolean isTaggable(Machine m, Address at) {
+        return isMapped(m, at) && m.mm(at.mm()).vmas().at(at.va()).mte();
+    }
+
+    private static boolean hasPte(Machine m, Address at) {
+        return m.mm(at.mm()).ptes().has(at.va());
+    }
+
+    private static boolean isPresent(Machine m, Address at) {
+        return m.mm(at.mm()).present(at.va()) != null;
+    }
+}
