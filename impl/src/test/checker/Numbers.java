@@ -30,6 +30,12 @@ class Numbers {
         return entry.slot();
     }
 
+    /** impl/README.md says that subscripts and comparisons are not checked. */
+    boolean unchecked(@PfnNo int pfn, @SlotNo int slot, @VpnNo int vpn) {
+        frames[slot] = pfn;
+        return pfn == vpn;
+    }
+
     boolean plainUse(@PfnNo long pfn, long word) {
         return pfn << 12 == word && pfn < 9 && (word >>> pfn & 1) != 0;
     }
