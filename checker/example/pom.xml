@@ -53,6 +53,14 @@
           <!-- A property ends before the optimising compiler has paid for itself. Without it, it takes half the CPU time. -->
           <!-- Java 24 and later would warn that Kryo, which copies a design's state, uses Unsafe. -->
           <argLine>-XX:TieredStopAtLevel=1 -Dsun.misc.unsafe.memory.access=allow</argLine>
+          <!-- By default Maven leaves out a nested test class, and one without "Test" in its name, and still passes. -->
+          <includes>
+            <include>**/*</include>
+          </includes>
+          <excludes>
+            <exclude>none</exclude>
+          </excludes>
+          <failIfNoTests>true</failIfNoTests>
           <systemPropertyVariables>
             <!-- Where jqwik keeps a failing chain, to try it first next time. -->
             <jqwik.database>target/jqwik-database</jqwik.database>

@@ -5,10 +5,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.pagetwin.checker.common.result.ExitCode;
 import dev.pagetwin.checker.jqwik.Breakpoint;
+import dev.pagetwin.checker.jqwik.DiscardOutput;
 import dev.pagetwin.checker.jqwik.Jqwik;
 import dev.pagetwin.checker.jqwik.LockstepContract;
 import dev.pagetwin.checker.model.bug.input.CexFiles;
-import dev.pagetwin.checker.model.report.Scope;
 import dev.pagetwin.impl.arch.ArchHooks;
 import example.SlotTags;
 import example.StaticCounter;
@@ -30,6 +30,7 @@ import net.jqwik.api.PropertyDefaults;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -155,14 +156,11 @@ class ExampleTest {
             if (test.isAnnotationPresent(Property.class) || test.isAnnotationPresent(Example.class)) {
                 Jqwik.Result result = Jqwik.run(Correct.class, test.getName(), temp);
                 assertThat(result.failure()).as("neither failed nor skipped").isNull();
-                // That test only guards against litmus tests that nothing runs, and is silent without any.
-                if (!test.getName().equals("litmusTestsHaveAContract")) {
-                    assertThat(result.printed()).contains(test.getName());
-                }
+                assertThat(result.printed()).hasLineCount(1).contains(test.getName());
                 printed.addAll(result.printed().lines().toList());
             }
         }
-        assertThat(printed).hasSizeBetween(6, Scope.MAX_LINES).anyMatch(line -> line.contains("not tested: "));
+        assertThat(printed).anyMatch(line -> line.contains("not tested: "));
     }
 
     /** The chains run only on small machines. */
@@ -290,6 +288,7 @@ class ExampleTest {
     }
 
     @Test
+    @ExtendWith(DiscardOutput.class)
     void replayFailsUntilTheChosenDirectoryHasACounterexample(@TempDir Path temp) throws Exception {
         Path directory = temp.resolve("fixed");
         LockstepContract test = new Correct() {
@@ -304,9 +303,13 @@ class ExampleTest {
         Files.createDirectory(directory);
         assertThatThrownBy(test::fixedCounterexamplesPass)
                 .isInstanceOf(AssertionError.class)
-                .hasMessageContaining(directory + ": has no .cex file");
+                .hasMessageContaining(directory + ": has no .cex or .steps file");
         Files.copy(ROOT.resolve("counterexamples/mte/swap/unuse-forgets-restore.cex"), directory.resolve("unuse.cex"));
         test.fixedCounterexamplesPass();
+        Path linked = Files.createDirectory(temp.resolve("elsewhere"));
+        Files.createSymbolicLink(directory.resolve("linked"), linked);
+        Files.writeString(linked.resolve("typo.steps"), "mmpa\n");
+        assertThatThrownBy(test::fixedCounterexamplesPass).hasMessageContaining("typo.steps");
     }
 
     @Test

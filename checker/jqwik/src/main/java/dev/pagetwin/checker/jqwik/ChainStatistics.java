@@ -44,6 +44,10 @@ final class ChainStatistics {
     /** The designs whose coverage is judged, by name. A provider may load one anew for each try. */
     private final Map<String, Set<Design>> designs = new LinkedHashMap<>();
 
+    /** The user's actions, each with the number of its runs in earlier properties. */
+    private final Map<OwnAction, Long> ownActions = new LinkedHashMap<>();
+
+    private boolean hasFailed;
     private String unit = "chain";
     private boolean expectsRuns;
     private Path reports = FailureReport.DEFAULT_DIRECTORY;
@@ -85,6 +89,16 @@ final class ChainStatistics {
         kinds.forEach(kind -> requiredOperations.add(kind.name()));
     }
 
+    /** Requires a run of an action of the user. */
+    void require(OwnAction action) {
+        ownActions.putIfAbsent(action, action.runs());
+    }
+
+    /** Notes that the property itself has failed. A hook that expects the failure can still pass the test. */
+    void propertyFailed() {
+        hasFailed = true;
+    }
+
     /** Adds a gap that does not prevent a PASS. */
     void addUntested(String gap) {
         untested.add(gap);
@@ -111,7 +125,7 @@ final class ChainStatistics {
     /** Takes note of how a run has ended. A property can pass though a chain has failed, if it catches the error. */
     void ended(Twin twin) {
         if (twin.divergence() != null) {
-            notes.add("the " + unit + "s found a bug, which the test expects or catches");
+            notes.add("the " + unit + "s found a bug, which the test catches");
         } else if (!Cleanup.leftOver(twin.machine()).isEmpty()) {
             addUntested("reading back and freeing some pages, which the restrictions prevent");
         }
@@ -155,10 +169,24 @@ final class ChainStatistics {
         addGap(gaps, "presets in which no " + unit + " ran: ", requiredPresets, presetOfEachRun);
         addGap(gaps, "operations that never took effect: ", requiredOperations, effective);
         addGap(gaps, "designs on which no " + unit + " ran: ", designs.keySet(), steps.keySet());
+        gaps.addAll(unrunActions());
         designs.forEach((name, loads) -> {
             List<String> neverMet = steps.getOrDefault(name, new Coverage()).conditionsNeverMet();
             addGap(gaps, "no " + unit + " met @Sometimes ", neverMet, List.of());
             gaps.addAll(loads.iterator().next().untested());
+        });
+        return gaps;
+    }
+
+    /** A provider may create its actions anew for each try, so those of one name count together. */
+    private List<String> unrunActions() {
+        Map<String, Long> runsByName = new LinkedHashMap<>();
+        ownActions.forEach((action, before) -> runsByName.merge(action.name(), action.runs() - before, Long::sum));
+        List<String> gaps = new ArrayList<>();
+        runsByName.forEach((name, runs) -> {
+            if (runs == 0) {
+                gaps.add(name + " never ran; check its precondition, or raise its weight");
+            }
         });
         return gaps;
     }
@@ -172,21 +200,22 @@ final class ChainStatistics {
     }
 
     /** How much has run. */
-    String summary() {
+    private String summary() {
         return Phrases.count(presetOfEachRun.size(), unit) + " with " + Phrases.count(total().steps(), "step") + " in "
                 + Phrases.count(Set.copyOf(presetOfEachRun).size(), "preset");
     }
 
-    /** The further lines of a PASS: one for what was not tested, and one for other notes. On request, the inventory follows. */
-    List<String> notes(boolean withInventory) {
+    /** The text of a PASS: how much has run, what was not tested, and other notes. */
+    String conclusion() {
+        if (hasFailed) {
+            return "the expected failure came after " + Phrases.count(presetOfEachRun.size(), unit);
+        }
         Coverage coverage = total();
         List<String> gaps = new ArrayList<>(untested);
         List<String> remarks = new ArrayList<>(notes);
-        List<String> details = new ArrayList<>(inventory);
         for (Set<Design> loads : designs.values()) {
             Design first = loads.iterator().next();
             gaps.addAll(first.reservations());
-            details.addAll(first.notes());
             if (first instanceof UserDesign own) {
                 loads.stream()
                         .skip(1)
@@ -200,16 +229,18 @@ final class ChainStatistics {
             remarks.add("chooses otherwise than the reference in " + Phrases.first(3, coverage.differing())
                     + ", see strict()");
         }
-        List<String> lines = new ArrayList<>();
+        List<String> parts = new ArrayList<>(List.of(summary()));
+        parts.addAll(remarks);
         if (!gaps.isEmpty()) {
-            lines.add("not tested: " + String.join("; ", gaps));
+            parts.add("not tested: " + String.join("; ", gaps));
         }
-        if (!remarks.isEmpty()) {
-            lines.add(String.join("; ", remarks));
-        }
-        if (withInventory) {
-            lines.addAll(details);
-        }
+        return String.join("; ", parts);
+    }
+
+    /** The further lines that a property with {@code @StatisticsReport} prints. */
+    List<String> inventory() {
+        List<String> lines = new ArrayList<>(inventory);
+        designs.values().forEach(loads -> lines.addAll(loads.iterator().next().notes()));
         return lines;
     }
 }

@@ -27,9 +27,9 @@ record EngineRuns(Predicate<Op> allowed, int maxSteps, Path reports) {
     static final Arbitrary<Long> SEEDS = Arbitraries.randomValue(Random::nextLong);
 
     /** @throws DivergenceError for the first run that fails */
-    void execute(String work, List<PlannedRun> runs) {
+    void execute(String test, List<PlannedRun> runs) {
         ChainStatistics statistics = ChainStatistics.current();
-        Heartbeat progress = Heartbeat.start(work);
+        Heartbeat progress = Heartbeat.ofTest(test);
         Watchdog.watch(() -> {
             int done = 0;
             for (PlannedRun planned : runs) {

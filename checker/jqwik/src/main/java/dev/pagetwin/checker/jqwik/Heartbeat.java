@@ -3,25 +3,34 @@ package dev.pagetwin.checker.jqwik;
 import dev.pagetwin.checker.common.result.Progress;
 import dev.pagetwin.checker.common.stop.Stop;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 
 /**
- * Prints how far long work has come, after a second and then every five. It does so when the work reports progress, or asks whether to
+ * Prints how far long work has come, every five seconds. It does so when the work reports progress, or asks whether to
  * stop. It never stops the work.
  */
 final class Heartbeat implements Stop, Progress {
     private static final int PERIOD_SECONDS = 5;
 
-    private final String work;
+    private final Consumer<String> printer;
     private final long start = System.nanoTime();
-    private long dueSeconds = 1;
+    private long dueSeconds = PERIOD_SECONDS;
     private String status = "";
 
-    private Heartbeat(String work) {
-        this.work = work;
+    private Heartbeat(Consumer<String> printer) {
+        this.printer = printer;
     }
 
+    /** For the work of a test that may still pass. The progress goes on the test's own line. */
+    static Heartbeat ofTest(String test) {
+        TestLine.begin(test);
+        return new Heartbeat(TestLine::progress);
+    }
+
+    /** For the work after a failure. The progress gets lines of its own. */
     static Heartbeat start(String work) {
-        return new Heartbeat(work);
+        TestLine.endWithoutPass();
+        return new Heartbeat(text -> System.err.println("pagetwin: " + work + ": " + text));
     }
 
     @Override
@@ -40,7 +49,7 @@ final class Heartbeat implements Stop, Progress {
         long seconds = TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - start);
         if (seconds >= dueSeconds) {
             dueSeconds = seconds + PERIOD_SECONDS;
-            System.err.println("pagetwin: " + work + ": " + (status.isEmpty() ? seconds + " s" : status));
+            printer.accept(status.isEmpty() ? seconds + " s" : status);
         }
     }
 }

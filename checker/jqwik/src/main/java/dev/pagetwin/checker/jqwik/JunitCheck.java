@@ -17,6 +17,7 @@ import dev.pagetwin.checker.model.check.ImplementationBugs;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.UnshrunkFailure;
 import java.io.IOException;
+import java.nio.file.FileVisitOption;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -50,23 +51,33 @@ public final class JunitCheck implements FailureWriter {
     }
 
     /**
-     * The files of a contract's directory that have this suffix, sorted.
+     * The files of a contract's directory that have one of these suffixes, sorted.
      *
      * @throws AssertionError if the directory is missing, or has no such file
      * @throws IOException if it cannot be read
      */
-    public static List<Path> files(Path directory, String suffix) throws IOException {
+    public static List<Path> files(Path directory, List<String> suffixes) throws IOException {
         if (!Files.isDirectory(directory)) {
             throw new AssertionError(directory + ": no such directory");
         }
-        try (Stream<Path> paths = Files.walk(directory)) {
-            List<Path> files =
-                    paths.filter(f -> f.toString().endsWith(suffix)).sorted().toList();
-            if (files.isEmpty()) {
-                throw new AssertionError(directory + ": has no " + suffix + " file");
-            }
-            return files;
+        List<Path> files = filesBelow(directory).stream()
+                .filter(file -> hasSuffix(file.toString(), suffixes))
+                .toList();
+        if (files.isEmpty()) {
+            throw new AssertionError(directory + ": has no " + String.join(" or ", suffixes) + " file");
         }
+        return files;
+    }
+
+    /** Follows links. A broken link counts as a file, so that its test fails. */
+    static List<Path> filesBelow(Path directory) throws IOException {
+        try (Stream<Path> paths = Files.walk(directory, FileVisitOption.FOLLOW_LINKS)) {
+            return paths.filter(path -> !Files.isDirectory(path)).sorted().toList();
+        }
+    }
+
+    static boolean hasSuffix(String name, List<String> suffixes) {
+        return suffixes.stream().anyMatch(name::endsWith);
     }
 
     /**
@@ -77,12 +88,15 @@ public final class JunitCheck implements FailureWriter {
      * @throws AssertionError for a FAIL, and for any other INCONCLUSIVE
      */
     public RunResult run(Function<RunContext, RunResult> check) {
-        Heartbeat heartbeat = Heartbeat.start(name);
-        heartbeat.at("starting", 0, 0);
+        Heartbeat heartbeat = Heartbeat.ofTest(name);
         RunContext context = context(heartbeat, heartbeat);
-        RunResult result = ImplementationBugs.reportedBy(() -> check.apply(context), this, context);
-        conclude(result);
-        return result;
+        try {
+            RunResult result = ImplementationBugs.reportedBy(() -> check.apply(context), this, context);
+            conclude(result);
+            return result;
+        } finally {
+            TestLine.endWithoutPass();
+        }
     }
 
     /** Writes the file of a failure that cannot be shrunk, and returns the test's error. */
@@ -116,7 +130,8 @@ public final class JunitCheck implements FailureWriter {
                     .filter(TestResult::isSkipped)
                     .map(JunitCheck::headline)
                     .toList();
-            printPass(name, result.conclusion() + (skipped.isEmpty() ? "" : "; " + Phrases.first(2, skipped)));
+            TestLine.finish(
+                    name, "PASS: " + result.conclusion() + (skipped.isEmpty() ? "" : "; " + Phrases.first(2, skipped)));
             // The table of a litmus test is its answer.
             details(result, test -> !test.isSkipped()).forEach(System.out::println);
             return;
@@ -126,13 +141,8 @@ public final class JunitCheck implements FailureWriter {
                         .map(line -> System.lineSeparator() + line)
                         .collect(Collectors.joining());
         // Maven does not print the reason for a skip.
-        System.out.println("pagetwin: " + name + " is skipped: " + report);
+        TestLine.finish(name, "skipped: " + report);
         throw new TestAbortedException(report);
-    }
-
-    /** Prints the line of a test that has passed. */
-    static void printPass(String test, String conclusion) {
-        System.out.println("pagetwin: PASS: " + test + ": " + conclusion);
     }
 
     /** The message has the first failure, or the first that has a counterexample, with its steps. The steps of the others are in the cause, which is printed only once. */

@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.jqwik;
 
+import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.stop.Unsupported;
 import dev.pagetwin.checker.model.twin.Divergence;
 import dev.pagetwin.checker.model.twin.Twin;
@@ -102,14 +103,22 @@ final class LockstepChain implements ActionChain<Twin> {
 
     @Override
     public ActionChain<Twin> withInvariant(@Nullable String label, Consumer<Twin> invariant) {
+        requireNotRun("withInvariant");
         chain.withInvariant(label, invariant);
         return this;
     }
 
     @Override
     public ActionChain<Twin> peek(Consumer<? super Twin> peeker) {
+        requireNotRun("peek");
         chain.peek(peeker);
         return this;
+    }
+
+    private void requireNotRun(String method) {
+        if (state != RunningState.NOT_RUN) {
+            throw new BadInput(method + ": the chain has already run, so this code never would; call it before run()");
+        }
     }
 
     @Override

@@ -72,7 +72,7 @@ public final class LockstepChains implements Arbitrary<ActionChain<Twin>> {
     Path reports = FailureReport.DEFAULT_DIRECTORY;
     int maxSteps = Integer.MAX_VALUE;
     boolean fullCoverage;
-    List<Tuple2<Integer, Action<Twin>>> ownActions = List.of();
+    List<Tuple2<Integer, OwnAction>> ownActions = List.of();
     boolean isBesideSearch;
 
     private LockstepChains(Design design, List<Preset> asked) {
@@ -199,7 +199,7 @@ public final class LockstepChains implements Arbitrary<ActionChain<Twin>> {
     /**
      * Adds an action of your own. The steps that it takes with {@link Twin#step} are checked and recorded like any others, but are not
      * restricted. The machine differs from try to try, and jqwik may remove earlier actions. So take ids from {@code
-     * twin.machine().bounds()}, and expect any state.
+     * twin.machine().bounds()}, and expect any state. The property fails if the action never runs.
      *
      * @param weight how often jqwik picks it: a single step has 30, and "swap out" has 10
      * @throws BadInput if the weight is not positive
@@ -210,7 +210,8 @@ public final class LockstepChains implements Arbitrary<ActionChain<Twin>> {
         }
         LockstepChains copy = copy();
         copy.ownActions = new ArrayList<>(ownActions);
-        copy.ownActions.add(Tuple.of(weight, action));
+        String name = "action " + (ownActions.size() + 1) + " of withAction for " + design.name();
+        copy.ownActions.add(Tuple.of(weight, OwnAction.of(name, action)));
         return copy;
     }
 
@@ -259,6 +260,7 @@ public final class LockstepChains implements Arbitrary<ActionChain<Twin>> {
     /** @throws BadInput if the restrictions leave no operation */
     @Override
     public RandomGenerator<ActionChain<Twin>> generator(int genSize) {
+        ownActions.forEach(own -> ChainStatistics.current().require(own.get2()));
         return new TestSetup(this).generator(genSize);
     }
 

@@ -9,6 +9,7 @@ import dev.pagetwin.checker.model.check.Rehearsal;
 import dev.pagetwin.checker.model.design.UserDesign;
 import dev.pagetwin.checker.model.random.PlannedRun;
 import dev.pagetwin.checker.model.random.RunSchedule;
+import dev.pagetwin.checker.model.script.steps.StepFile;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.Twin;
 import dev.pagetwin.impl.arch.DesignHooks;
@@ -31,13 +32,22 @@ import org.opentest4j.TestAbortedException;
  * A base class for testing a design against the specification: extend it and implement {@link #design}. It runs jqwik's chains,
  * and the searches of pagetwin's own engine, which find more. A failure prints the shortest run found and writes its counterexample file and
  * HTML report to {@link #reports}.
+ *
+ * <p>The system property {@code pagetwin.seed} sets the seed. {@code pagetwin.tries} sets the number of chains, and the
+ * search has twice as many runs.
  */
 @API(status = API.Status.MAINTAINED, since = "1.0")
 public abstract class LockstepContract {
-    private static final Path DEFAULT_COUNTEREXAMPLES = Path.of("src", "test", "counterexamples");
+    static final Path DEFAULT_COUNTEREXAMPLES = Path.of("src", "test", "counterexamples");
+
+    /** The suffixes of the files that {@link #fixedCounterexamplesPass} runs. */
+    static final List<String> SUFFIXES = List.of(Counterexamples.EXTENSION, StepFile.EXTENSION);
 
     /** The runs of the search. It begins with the replays, which count for its coverage. For hooks, they include each real size and all exhaustive runs. */
-    private static final int RUNS = 2_000;
+    private static final int DEFAULT_RUNS = 2_000;
+
+    /** The runs of the search for each chain that {@code pagetwin.tries} asks for, as in the defaults. */
+    private static final int RUNS_PER_TRY = 2;
 
     /** Small presets in which swap, tag storage and contpte each meet fork, mremap, mprotect, zap and migration. */
     private static final List<String> DEFAULT_EXHAUSTED = List.of(
@@ -73,7 +83,7 @@ public abstract class LockstepContract {
     }
 
     /**
-     * The directory with counterexamples of fixed bugs. The default one is optional. Any other
+     * The directory with counterexamples of fixed bugs, and step files. The default one is optional. Any other
      * missing directory, or one without counterexamples, fails.
      */
     protected Path counterexamples() {
@@ -123,11 +133,12 @@ public abstract class LockstepContract {
     public void searchAgrees(@ForAll("anySeed") long seed) {
         TestSetup setup = new TestSetup(chains());
         RunSchedule schedule = setup.schedule();
-        setup.engine().execute("searchAgrees", runs(schedule, RUNS, seed));
+        int count = TestOptions.tries().map(tries -> RUNS_PER_TRY * tries).orElse(DEFAULT_RUNS);
+        setup.engine().execute("searchAgrees", runs(schedule, count, seed));
         ChainStatistics statistics = ChainStatistics.current();
-        schedule.leftOut(RUNS).forEach(statistics::addUntested);
-        statistics.addInventory("real sizes: " + schedule.describeStressRuns(RUNS));
-        statistics.addInventory("exhaustive: " + schedule.describeExhausted(RUNS));
+        schedule.leftOut(count).forEach(statistics::addUntested);
+        statistics.addInventory("real sizes: " + schedule.describeStressRuns(count));
+        statistics.addInventory("exhaustive: " + schedule.describeExhausted(count));
     }
 
     private static List<PlannedRun> runs(RunSchedule schedule, int count, long seed) {
@@ -168,26 +179,16 @@ public abstract class LockstepContract {
                     "fixedCounterexamplesPass", "the optional " + DEFAULT_COUNTEREXAMPLES + " does not exist");
             return;
         }
-        List<Path> files = JunitCheck.files(counterexamples(), Counterexamples.EXTENSION);
+        List<Path> files = JunitCheck.files(counterexamples(), SUFFIXES);
         Rehearsal.of(() -> UserDesign.uninspected(design(), parameters()), files);
         Design design = LockstepChains.load(design(), parameters());
         JunitCheck check = new JunitCheck("fixedCounterexamplesPass", reports());
         check.run(context -> new FileCheck(design, chains().compare(), context).run(files));
     }
 
-    /**
-     * Each litmus test in {@code src/test/litmus} is run by another contract. This one runs no litmus tests, and a green build must not hide that.
-     *
-     * @throws AssertionError if no class beside this one runs such a file
-     */
-    @Example
-    public void litmusTestsHaveAContract() {
-        UnrunLitmusTests.requireNone(RunsLitmusTests.DEFAULT_DIRECTORY, getClass());
-    }
-
     /** Such a test is not reported as skipped, since Maven would warn of it in every build. */
     private static void printNothingToRun(String test, String reason) {
-        System.out.println("pagetwin: " + test + ": nothing to run, since " + reason);
+        TestLine.finish(test, "nothing to run, since " + reason);
     }
 
     /** One of the {@link #chains}. jqwik would not find an overriding method that lacks the annotation. */

@@ -5,7 +5,7 @@ import org.apiguardian.api.API;
 
 /**
  * A test class that runs litmus tests. The second program has the base class for those. Through this interface,
- * {@link LockstepContract} can tell that a project has such a test, without depending on that program.
+ * {@link UnrunFiles} can tell that a project has such a test, without depending on that program.
  */
 @API(status = API.Status.INTERNAL, since = "4.0")
 public interface RunsLitmusTests {
@@ -15,7 +15,7 @@ public interface RunsLitmusTests {
     /** The name of the method that runs them, and prints its own verdict. */
     String TEST = "litmusTestsPass";
 
-    /** Whether this test runs a file. */
+    /** The directory whose litmus tests this class runs. */
     @API(status = API.Status.INTERNAL, since = "4.0")
-    boolean runs(Path file);
+    Path directory();
 }

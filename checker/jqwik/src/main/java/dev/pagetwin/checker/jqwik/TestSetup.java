@@ -3,6 +3,7 @@ package dev.pagetwin.checker.jqwik;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.model.design.DesignPresets;
+import dev.pagetwin.checker.model.design.UserDesign;
 import dev.pagetwin.checker.model.random.RunSchedule;
 import dev.pagetwin.checker.model.random.SeededBugRun;
 import dev.pagetwin.checker.model.report.Scope;
@@ -19,7 +20,6 @@ import java.util.function.Consumer;
 import net.jqwik.api.Arbitrary;
 import net.jqwik.api.RandomGenerator;
 import net.jqwik.api.Tuple.Tuple2;
-import net.jqwik.api.state.Action;
 import net.jqwik.api.state.ActionChain;
 import net.jqwik.api.state.ActionChainArbitrary;
 
@@ -59,7 +59,7 @@ record TestSetup(LockstepChains settings) {
         if (settings.design.triesLocks()) {
             chains = chains.withAction(16, actions.callWithBusyLock());
         }
-        for (Tuple2<Integer, Action<Twin>> own : settings.ownActions) {
+        for (Tuple2<Integer, OwnAction> own : settings.ownActions) {
             chains = chains.withAction(own.get1(), own.get2());
         }
         ChainSetup setup =
@@ -103,8 +103,14 @@ record TestSetup(LockstepChains settings) {
         if (!settings.isBesideSearch) {
             statistics.judge(settings.design);
             statistics.addUntested(Scope.LINUX);
-            DesignPresets.skipReasons(settings.asked, settings.design)
-                    .forEach(reason -> statistics.addUntested("what does not apply: " + reason));
+            for (String reason : DesignPresets.skipReasons(settings.asked, settings.design)) {
+                // What a built-in design lacks is no gap in its test, unless the test has asked for it.
+                if (hasNamedPresets() || settings.design instanceof UserDesign) {
+                    statistics.addUntested("what does not apply: " + reason);
+                } else {
+                    statistics.addInventory("what does not apply: " + reason);
+                }
+            }
             DesignPresets.notes(settings.asked, settings.design).forEach(statistics::addInventory);
             if (settings.fullCoverage) {
                 statistics.require(

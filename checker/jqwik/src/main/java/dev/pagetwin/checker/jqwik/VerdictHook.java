@@ -5,7 +5,6 @@ import java.lang.reflect.Parameter;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
 import net.jqwik.api.Example;
-import net.jqwik.api.ForAll;
 import net.jqwik.api.lifecycle.AroundPropertyHook;
 import net.jqwik.api.lifecycle.PropagationMode;
 import net.jqwik.api.lifecycle.PropertyExecutionResult;
@@ -33,32 +32,40 @@ public final class VerdictHook implements AroundPropertyHook {
         context.wrapReporter(shown -> new QuietReporter(
                 shown, () -> statistics.hasStarted() && !wantsTables, () -> reported.get() && hasOnlyChain));
 
-        PropertyExecutionResult result = property.execute();
-        if (result.status() == PropertyExecutionResult.Status.SUCCESSFUL) {
-            if (statistics.hasStarted()) {
-                boolean usesSeed = context.targetMethod().getParameterCount() > 0;
-                String seed = usesSeed ? ", seed " + result.seed().orElse("unknown") : "";
-                JunitCheck.printPass(context.label(), statistics.summary() + seed);
+        try {
+            PropertyExecutionResult result = property.execute();
+            if (result.status() == PropertyExecutionResult.Status.SUCCESSFUL) {
+                if (statistics.hasStarted()) {
+                    TestLine.finish(name(context, result), "PASS: " + statistics.conclusion());
+                    reported.set(true);
+                } else {
+                    TestLine.end("PASS: no chain of pagetwin ran");
+                }
+                if (wantsTables) {
+                    statistics.inventory().forEach(note -> System.out.println("pagetwin: " + note));
+                }
+            } else if (result.throwable().map(Throwable::getCause).orElse(null) instanceof DetailedFailure) {
+                // Without a counterexample, only jqwik's report has the steps.
                 reported.set(true);
             }
-            statistics.notes(wantsTables).forEach(note -> System.out.println("pagetwin: " + note));
-        } else if (result.throwable().map(Throwable::getCause).orElse(null) instanceof DetailedFailure) {
-            // Without a counterexample, only jqwik's report has the steps.
-            reported.set(true);
+            return result;
+        } finally {
+            TestLine.endWithoutPass();
         }
-        return result;
+    }
+
+    /** The name for a property whose parameters did not show {@link SeedHook} that it would run chains. */
+    private static String name(PropertyLifecycleContext context, PropertyExecutionResult result) {
+        boolean usesSeed = context.targetMethod().getParameterCount() > 0;
+        return context.label() + (usesSeed ? ", seed " + result.seed().orElse("unknown") : "");
     }
 
     /** Only jqwik's report has the values of other parameters. The seed of a search follows from the property's. */
     private static boolean takesAtMostAChain(Method test) {
         Parameter[] parameters = test.getParameters();
         return parameters.length == 0
-                || parameters.length == 1 && (parameters[0].getType() == ActionChain.class || isSeed(parameters[0]));
-    }
-
-    private static boolean isSeed(Parameter parameter) {
-        ForAll values = parameter.getAnnotation(ForAll.class);
-        return values != null && values.value().equals(EngineRuns.SEEDS_PROVIDER);
+                || parameters.length == 1
+                        && (parameters[0].getType() == ActionChain.class || TestMethods.isSeed(parameters[0]));
     }
 
     private static boolean isCheckOfContract(Method test) {

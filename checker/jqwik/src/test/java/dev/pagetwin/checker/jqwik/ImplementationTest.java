@@ -9,8 +9,6 @@ import net.jqwik.api.Property;
 import net.jqwik.api.PropertyDefaults;
 import net.jqwik.api.Provide;
 import net.jqwik.api.ShrinkingMode;
-import net.jqwik.api.lifecycle.AddLifecycleHook;
-import net.jqwik.api.lifecycle.PropagationMode;
 import net.jqwik.api.state.ActionChain;
 
 /**
@@ -21,7 +19,6 @@ import net.jqwik.api.state.ActionChain;
  * <p>In the chains, A is a process, v0 a virtual page and p0 a page frame. An action that begins with "step" does not finish its call.
  */
 @PropertyDefaults(shrinking = ShrinkingMode.FULL)
-@AddLifecycleHook(value = SeedFromEnvironment.class, propagateTo = PropagationMode.ALL_DESCENDANTS)
 class ImplementationTest {
     @Property
     void followsTheSpecification(@ForAll("reference") ActionChain<Twin> chain) {

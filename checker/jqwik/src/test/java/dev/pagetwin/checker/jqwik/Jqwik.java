@@ -25,6 +25,7 @@ import java.util.stream.Stream;
 import net.jqwik.api.state.Action;
 import net.jqwik.api.state.ActionChain;
 import net.jqwik.api.state.Transformer;
+import org.junit.platform.engine.DiscoverySelector;
 import org.junit.platform.engine.TestExecutionResult;
 import org.junit.platform.engine.discovery.DiscoverySelectors;
 import org.junit.platform.engine.reporting.ReportEntry;
@@ -67,8 +68,32 @@ public final class Jqwik {
                 entry.getKeyValuePairs().forEach((key, value) -> report.append(key + value + "\n"));
             }
         };
+        String printed = execute(DiscoverySelectors.selectMethod(test, method), directory, listener);
+        assertThat(results).hasSize(1);
+        return new Result(
+                results.get(0).getStatus() == TestExecutionResult.Status.ABORTED,
+                results.get(0).getThrowable().map(Jqwik::text).orElse(null),
+                results.get(0).getThrowable().map(Throwable::getMessage).orElse(null),
+                report.toString(),
+                printed);
+    }
+
+    /** Runs all tests of a class, and returns the messages with which they or the whole run have failed. */
+    static List<String> failuresOf(Class<?> test, Path directory) {
+        List<String> failures = new ArrayList<>();
+        TestExecutionListener listener = new TestExecutionListener() {
+            @Override
+            public void executionFinished(TestIdentifier id, TestExecutionResult result) {
+                result.getThrowable().ifPresent(error -> failures.add(error.getMessage()));
+            }
+        };
+        execute(DiscoverySelectors.selectClass(test), directory, listener);
+        return failures;
+    }
+
+    private static String execute(DiscoverySelector tests, Path directory, TestExecutionListener listener) {
         var request = LauncherDiscoveryRequestBuilder.request()
-                .selectors(DiscoverySelectors.selectMethod(test, method))
+                .selectors(tests)
                 .filters(EngineFilter.includeEngines("jqwik"))
                 .configurationParameter(
                         "jqwik.database", directory.resolve("jqwik-database").toString())
@@ -77,14 +102,7 @@ public final class Jqwik {
                 // The result must not depend on the machine's load.
                 .configurationParameter("jqwik.shrinking.bounded.seconds", "600")
                 .build();
-        String printed = outputOf(() -> LauncherFactory.create().execute(request, listener));
-        assertThat(results).hasSize(1);
-        return new Result(
-                results.get(0).getStatus() == TestExecutionResult.Status.ABORTED,
-                results.get(0).getThrowable().map(Jqwik::text).orElse(null),
-                results.get(0).getThrowable().map(Throwable::getMessage).orElse(null),
-                report.toString(),
-                printed);
+        return outputOf(() -> LauncherFactory.create().execute(request, listener));
     }
 
     /** Many of these properties fail on purpose. Their progress and jqwik's log would make a green build look broken. */

@@ -51,6 +51,7 @@ import net.jqwik.api.state.Transformer;
 import net.jqwik.api.statistics.StatisticsReport;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 import outside.FewSlots;
 import outside.Watched;
@@ -181,6 +182,7 @@ class LockstepChainsTest {
 
     @Test
     @Tag("slow")
+    @ExtendWith(DiscardOutput.class)
     void aBreakpointInAHookIsFirstHitInTheStepsOfAFile() throws IOException {
         Files.copy(SeededBugs.named("unuse-forgets-restore").file(), temp.resolve("fixed.cex"));
         LockstepContract contract = new LockstepContract() {
@@ -362,11 +364,10 @@ class LockstepChainsTest {
     @Test
     void aPassSaysWhatItLeftOutAndThatADivergenceWasCaught() {
         Jqwik.Result result = run("fixedSeed", buggy(PRESET), chain -> catchThrowable(chain::run));
-        assertThat(result.printed().lines())
-                .satisfiesExactly(
-                        verdict -> assertThat(verdict).startsWith("pagetwin: PASS: fixedSeed: 30 chains"),
-                        gaps -> assertThat(gaps).contains("not tested: ", "real sizes", "Linux itself"),
-                        note -> assertThat(note).contains("the chains found a bug"));
+        assertThat(result.printed())
+                .hasLineCount(1)
+                .startsWith("pagetwin: fixedSeed, seed -7000000000000000001: PASS: 30 chains")
+                .contains("the chains found a bug", "not tested: ", "real sizes", "Linux itself");
     }
 
     @Test

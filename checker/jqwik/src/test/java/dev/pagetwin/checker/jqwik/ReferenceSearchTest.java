@@ -25,15 +25,12 @@ import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.PropertyDefaults;
 import net.jqwik.api.Provide;
-import net.jqwik.api.lifecycle.AddLifecycleHook;
-import net.jqwik.api.lifecycle.PropagationMode;
 
 /**
  * Verifies the reference implementation with pagetwin's own engine, which reaches what the chains of {@link ImplementationTest} do not. Each
  * property runs one {@link SuitePart}, and takes only its seed from jqwik. A failure names a counterexample file.
  */
 @PropertyDefaults(tries = 1)
-@AddLifecycleHook(value = SeedFromEnvironment.class, propagateTo = PropagationMode.ALL_DESCENDANTS)
 class ReferenceSearchTest {
     /** Every operation, in every preset and on machines of real size. */
     @Property

@@ -9,6 +9,7 @@ import dev.pagetwin.checker.cli.serve.LivePage;
 import dev.pagetwin.checker.common.result.Progress;
 import dev.pagetwin.checker.common.result.Verdict;
 import dev.pagetwin.checker.common.stop.Stop;
+import dev.pagetwin.checker.jqwik.DiscardOutput;
 import dev.pagetwin.checker.linux.cli.serve.WholeCalls;
 import dev.pagetwin.checker.linux.jqwik.LitmusContract;
 import dev.pagetwin.checker.litmus.Litmus;
@@ -32,11 +33,13 @@ import java.util.Map;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** A litmus test gets the same verdict from every front end that runs it or its steps. */
+@ExtendWith(DiscardOutput.class)
 class LitmusVerdictTest {
     @TempDir
     private static Path classes;

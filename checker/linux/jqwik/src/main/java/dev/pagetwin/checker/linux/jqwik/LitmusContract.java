@@ -56,7 +56,7 @@ public abstract class LitmusContract implements RunsLitmusTests {
      */
     @Example
     public void litmusTestsPass() throws IOException {
-        List<Path> files = JunitCheck.files(litmusTests(), Litmus.EXTENSION);
+        List<Path> files = JunitCheck.files(litmusTests(), List.of(Litmus.EXTENSION));
         Design design = LockstepChains.load(design(), parameters());
         Compare compare = strict() ? Compare.STATE : Compare.REFINEMENT;
         LitmusDesigns.Judged judged = new LitmusDesigns.Judged(design.name(), design, compare);
@@ -67,9 +67,7 @@ public abstract class LitmusContract implements RunsLitmusTests {
 
     @Override
     @API(status = API.Status.INTERNAL, since = "4.0")
-    public final boolean runs(Path file) {
-        return file.toAbsolutePath()
-                .normalize()
-                .startsWith(litmusTests().toAbsolutePath().normalize());
+    public final Path directory() {
+        return litmusTests();
     }
 }

@@ -3,6 +3,7 @@ package dev.pagetwin.checker.linux.jqwik;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.pagetwin.checker.jqwik.DiscardOutput;
 import dev.pagetwin.impl.arch.ArchHooks;
 import dev.pagetwin.impl.arch.mte.MteSaveAtUnmap;
 import dev.pagetwin.impl.arch.mte.MteSwapTags;
@@ -11,6 +12,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 import org.opentest4j.TestAbortedException;
 
@@ -27,6 +29,7 @@ class LitmusContractTest {
     }
 
     @Test
+    @ExtendWith(DiscardOutput.class)
     void litmusTestsFailOnAClaimAndOnADivergence(@TempDir Path temp) throws IOException {
         class WithTests extends LitmusContract {
             @Override
@@ -50,6 +53,7 @@ class LitmusContractTest {
                 return ForgetfulDesign.class;
             }
         };
+        assertThat(new WithTests().directory()).isEqualTo(temp);
         assertThatThrownBy(new WithTests()::litmusTestsPass).hasMessageContaining("has no .litmus file");
         Path test = Files.writeString(temp.resolve("a.litmus"), "compact\n");
         assertThatThrownBy(new WithTests()::litmusTestsPass).isInstanceOf(TestAbortedException.class);
@@ -72,20 +76,6 @@ class LitmusContractTest {
         assertThatThrownBy(new WithTests()::litmusTestsPass)
                 .isInstanceOf(AssertionError.class)
                 .hasMessageContaining("assume r:tag=3 does not hold");
-    }
-
-    @Test
-    void claimsOnlyTheFilesOfItsDirectory() {
-        LitmusContract contract = new LitmusContract() {
-            @Override
-            protected Class<? extends ArchHooks> design() {
-                return CorrectDesign.class;
-            }
-        };
-
-        assertThat(contract.runs(Path.of("src/test/litmus/swap/a.litmus").toAbsolutePath()))
-                .isTrue();
-        assertThat(contract.runs(Path.of("src/test/litmus-old/a.litmus"))).isFalse();
     }
 
     @Test

@@ -1,0 +1,84 @@
+package dev.pagetwin.checker.jqwik;
+
+import dev.pagetwin.checker.common.result.BadInput;
+import dev.pagetwin.checker.model.twin.Twin;
+import java.util.concurrent.atomic.AtomicLong;
+import net.jqwik.api.Arbitrary;
+import net.jqwik.api.state.Action;
+import net.jqwik.api.state.Transformer;
+
+/** An action that a user has added. It counts its runs, since jqwik says nothing of an action that it never picks. */
+abstract class OwnAction implements Action<Twin> {
+    private final String name;
+    private final Action<Twin> action;
+    private final AtomicLong runs = new AtomicLong();
+
+    private OwnAction(String name, Action<Twin> action) {
+        this.name = name;
+        this.action = action;
+    }
+
+    /**
+     * Keeps the kind of the action, by which jqwik shrinks it.
+     *
+     * @throws BadInput if the action is of neither kind
+     */
+    static OwnAction of(String name, Action<Twin> action) {
+        if (action instanceof Action.Dependent<Twin> dependent) {
+            return new OfState(name, dependent);
+        }
+        if (action instanceof Action.Independent<Twin> independent) {
+            return new OfAnyState(name, independent);
+        }
+        throw new BadInput("withAction: found a plain Action, expected an Action.Dependent or an Action.Independent");
+    }
+
+    String name() {
+        return name;
+    }
+
+    long runs() {
+        return runs.get();
+    }
+
+    @Override
+    public boolean precondition(Twin twin) {
+        return action.precondition(twin);
+    }
+
+    /** jqwik applies each transformer that it draws, except {@link Transformer#noop}. */
+    Transformer<Twin> count(Transformer<Twin> drawn) {
+        if (!drawn.equals(Transformer.noop())) {
+            runs.incrementAndGet();
+        }
+        return drawn;
+    }
+
+    private static final class OfState extends OwnAction implements Action.Dependent<Twin> {
+        private final Action.Dependent<Twin> dependent;
+
+        OfState(String name, Action.Dependent<Twin> dependent) {
+            super(name, dependent);
+            this.dependent = dependent;
+        }
+
+        @Override
+        public Arbitrary<Transformer<Twin>> transformer(Twin twin) {
+            return dependent.transformer(twin).map(this::count);
+        }
+    }
+
+    private static final class OfAnyState extends OwnAction implements Action.Independent<Twin> {
+        private final Action.Independent<Twin> independent;
+
+        OfAnyState(String name, Action.Independent<Twin> independent) {
+            super(name, independent);
+            this.independent = independent;
+        }
+
+        @Override
+        public Arbitrary<Transformer<Twin>> transformer() {
+            return independent.transformer().map(this::count);
+        }
+    }
+}

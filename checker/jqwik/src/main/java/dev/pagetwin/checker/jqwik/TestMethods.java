@@ -1,0 +1,33 @@
+package dev.pagetwin.checker.jqwik;
+
+import dev.pagetwin.checker.model.twin.Twin;
+import java.lang.reflect.Method;
+import java.lang.reflect.Parameter;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import net.jqwik.api.ForAll;
+
+/** Tells pagetwin's tests from the other tests of a project, which its hooks leave alone. */
+final class TestMethods {
+    private static final Pattern NAMES_TWIN = Pattern.compile(Pattern.quote(Twin.class.getName()) + "\\b");
+
+    private TestMethods() {}
+
+    /** Whether a parameter is an {@code ActionChain<Twin>}, or a list or tuple of those. */
+    static boolean takesChain(Method test) {
+        return Stream.of(test.getParameters())
+                .filter(parameter -> parameter.isAnnotationPresent(ForAll.class))
+                .map(parameter -> parameter.getParameterizedType().getTypeName())
+                .anyMatch(type -> NAMES_TWIN.matcher(type).find());
+    }
+
+    /** Whether a parameter is the seed of a search by pagetwin's own engine. */
+    static boolean takesSeed(Method test) {
+        return Stream.of(test.getParameters()).anyMatch(TestMethods::isSeed);
+    }
+
+    static boolean isSeed(Parameter parameter) {
+        ForAll values = parameter.getAnnotation(ForAll.class);
+        return values != null && values.value().equals(EngineRuns.SEEDS_PROVIDER);
+    }
+}

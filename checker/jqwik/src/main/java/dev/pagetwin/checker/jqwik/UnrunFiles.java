@@ -1,0 +1,145 @@
+package dev.pagetwin.checker.jqwik;
+
+import dev.pagetwin.checker.common.text.Phrases;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.lang.reflect.Modifier;
+import java.net.URI;
+import java.net.URISyntaxException;
+import java.net.URL;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.CodeSource;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.regex.Pattern;
+import net.jqwik.api.Disabled;
+import org.junit.platform.commons.support.ReflectionSupport;
+
+/** Finds the counterexamples, step files and litmus tests of a project that none of its contracts runs. */
+final class UnrunFiles {
+    /** The names of the classes that Surefire runs by default. Gradle runs a class of any name. */
+    private static final Pattern RUN_BY_MAVEN = Pattern.compile("Test.*|.*(Test|Tests|TestCase)");
+
+    private static final List<String> LITMUS_SUFFIXES = List.of(".litmus");
+
+    /** A directory whose files a contract runs, if they have one of the suffixes. */
+    private record ContractDirectory(Path path, List<String> suffixes) {
+        boolean runs(Path file) {
+            return absolute(file).startsWith(absolute(path)) && JunitCheck.hasSuffix(file.toString(), suffixes);
+        }
+    }
+
+    private UnrunFiles() {}
+
+    /**
+     * One line for each kind of file that nothing runs.
+     *
+     * @param running a test class of the project. The others are in the same directory or jar
+     */
+    static List<String> of(Path project, Class<?> running) {
+        List<ContractDirectory> directories = new ArrayList<>();
+        for (Class<?> type : ReflectionSupport.findAllClassesInClasspathRoot(
+                rootOf(running), type -> isContract(type) && (type == running || isRunByDefault(type)), name -> true)) {
+            Object contract = ReflectionSupport.newInstance(type);
+            if (contract instanceof LockstepContract lockstep) {
+                directories.add(
+                        new ContractDirectory(project.resolve(lockstep.counterexamples()), LockstepContract.SUFFIXES));
+            }
+            if (contract instanceof RunsLitmusTests litmus) {
+                directories.add(new ContractDirectory(project.resolve(litmus.directory()), LITMUS_SUFFIXES));
+            }
+        }
+        return outside(directories, project);
+    }
+
+    /** Looks at each file below {@code src} that has one of our suffixes, and at every file in a directory for those. */
+    private static List<String> outside(List<ContractDirectory> directories, Path project) {
+        Set<Path> files = new TreeSet<>(filesBelow(project.resolve("src")));
+        files.removeIf(file -> !hasAnyCase(file, LockstepContract.SUFFIXES) && !hasAnyCase(file, LITMUS_SUFFIXES));
+        files.addAll(filesBelow(project.resolve(LockstepContract.DEFAULT_COUNTEREXAMPLES)));
+        files.addAll(filesBelow(project.resolve(RunsLitmusTests.DEFAULT_DIRECTORY)));
+        directories.forEach(directory -> files.addAll(filesBelow(directory.path())));
+
+        Map<String, List<String>> unrunByAdvice = new TreeMap<>();
+        for (Path file : files) {
+            if (!isNote(file) && directories.stream().noneMatch(directory -> directory.runs(file))) {
+                unrunByAdvice
+                        .computeIfAbsent(advice(file), key -> new ArrayList<>())
+                        .add(file.toString());
+            }
+        }
+        List<String> problems = new ArrayList<>();
+        unrunByAdvice.forEach(
+                (advice, unrun) -> problems.add("no test runs " + Phrases.first(2, unrun) + "; " + advice));
+        return problems;
+    }
+
+    private static String advice(Path file) {
+        if (JunitCheck.hasSuffix(file.toString(), LockstepContract.SUFFIXES)) {
+            return "such a file needs a class whose name ends in Test and that extends LockstepContract, "
+                    + "and belongs in its counterexamples(), by default " + LockstepContract.DEFAULT_COUNTEREXAMPLES;
+        }
+        if (JunitCheck.hasSuffix(file.toString(), LITMUS_SUFFIXES)) {
+            return "such a file needs a class whose name ends in Test and "
+                    + "that extends dev.pagetwin.checker.linux.jqwik.LitmusContract, "
+                    + "from the artifact dev.pagetwin:pagetwin-linux-jqwik, and belongs in its litmusTests(), by default "
+                    + RunsLitmusTests.DEFAULT_DIRECTORY;
+        }
+        return "end a test's name in .cex, .steps or .litmus, and a note's in .md";
+    }
+
+    private static boolean hasAnyCase(Path file, List<String> suffixes) {
+        return JunitCheck.hasSuffix(file.toString().toLowerCase(Locale.ROOT), suffixes);
+    }
+
+    /** A README, the HTML report of a counterexample, or a hidden file such as .gitkeep. */
+    private static boolean isNote(Path file) {
+        String name = String.valueOf(file.getFileName());
+        return name.startsWith(".") || JunitCheck.hasSuffix(name, List.of(".md", ".html"));
+    }
+
+    private static List<Path> filesBelow(Path directory) {
+        try {
+            return Files.isDirectory(directory) ? JunitCheck.filesBelow(directory) : List.of();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    private static Path absolute(Path path) {
+        return path.toAbsolutePath().normalize();
+    }
+
+    private static boolean isContract(Class<?> type) {
+        return (LockstepContract.class.isAssignableFrom(type) || RunsLitmusTests.class.isAssignableFrom(type))
+                && !Modifier.isAbstract(type.getModifiers())
+                && (type.getEnclosingClass() == null || Modifier.isStatic(type.getModifiers()));
+    }
+
+    /** A build runs only top-level classes by default, and jqwik leaves out a disabled one. */
+    static boolean isRunByDefault(Class<?> type) {
+        return type.getEnclosingClass() == null
+                && (FailureReport.IN_GRADLE
+                        || RUN_BY_MAVEN.matcher(type.getSimpleName()).matches())
+                && !type.isAnnotationPresent(Disabled.class);
+    }
+
+    private static URI rootOf(Class<?> type) {
+        CodeSource source = type.getProtectionDomain().getCodeSource();
+        URL location = source == null ? null : source.getLocation();
+        if (location == null) {
+            throw new IllegalStateException("cannot tell where the test class " + type.getName() + " lies");
+        }
+        try {
+            return location.toURI();
+        } catch (URISyntaxException e) {
+            throw new IllegalStateException("cannot read the test classes in " + location, e);
+        }
+    }
+}

@@ -1,0 +1,81 @@
+package dev.pagetwin.checker.jqwik;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.pagetwin.impl.arch.DesignHooks;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import outside.Watched;
+
+class UnrunFilesTest {
+    @TempDir
+    private Path project;
+
+    /** Both contracts in one class. No build runs it, since it is nested, so it counts only while it is running. */
+    static class BothTest extends LockstepContract implements RunsLitmusTests {
+        @Override
+        protected Class<? extends DesignHooks> design() {
+            return Watched.class;
+        }
+
+        @Override
+        public Path directory() {
+            return Path.of("own-litmus");
+        }
+    }
+
+    private Path add(String name) throws IOException {
+        Path file = project.resolve(name);
+        Files.createDirectories(file.getParent());
+        return Files.writeString(file, "");
+    }
+
+    @Test
+    void filesThatAContractRunsAndNotesAreFine() throws IOException {
+        assertThat(UnrunFiles.of(project, BothTest.class)).isEmpty();
+        add("src/test/counterexamples/a.cex");
+        add("src/test/counterexamples/a.html");
+        add("src/test/counterexamples/swap/b.steps");
+        add("src/test/counterexamples/README.md");
+        add("src/test/litmus/.gitkeep");
+        add("src/test/resources/data.txt");
+        add("own-litmus/swap/c.litmus");
+        add("for-the-command-line.steps");
+        assertThat(UnrunFiles.of(project, BothTest.class)).isEmpty();
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "src/test/counterexample/a.cex, extends LockstepContract",
+        "src/test/counterexamples-old/a.cex, extends LockstepContract",
+        "src/main/resources/a.steps, extends LockstepContract",
+        "own-litmus/a.cex, extends LockstepContract",
+        "src/test/counterexamples/a.litmus, pagetwin-linux-jqwik",
+        "src/test/litmus/a.litmus, pagetwin-linux-jqwik",
+        "src/test/counterexamples/a.cex.txt, end a test's name in",
+        "src/test/litmus/a.lit, end a test's name in",
+        "own-litmus/a, end a test's name in",
+        "src/test/a.CEX, end a test's name in"
+    })
+    void aFileThatNothingRunsGetsOneLine(String name, String advice) throws IOException {
+        Path file = add(name);
+        assertThat(UnrunFiles.of(project, BothTest.class))
+                .singleElement()
+                .asString()
+                .startsWith("no test runs " + file + ";")
+                .contains(advice);
+    }
+
+    @Test
+    void aContractThatTheBuildLeavesOutRunsNoFile() throws IOException {
+        add("src/test/counterexamples/a.cex");
+        assertThat(UnrunFiles.of(project, getClass())).hasSize(1);
+        assertThat(UnrunFiles.isRunByDefault(Watched.class)).isFalse();
+        assertThat(UnrunFiles.isRunByDefault(getClass())).isTrue();
+    }
+}
