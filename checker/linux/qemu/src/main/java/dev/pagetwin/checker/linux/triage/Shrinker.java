@@ -21,6 +21,7 @@ import java.util.Comparator;
 import java.util.Deque;
 import java.util.HashSet;
 import java.util.List;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.function.Predicate;
@@ -210,7 +211,7 @@ public final class Shrinker {
 
     private boolean fails(Finding candidate) {
         Finding found = test.apply(candidate);
-        if (found == null) {
+        if (found == null || !refusal(found.failure()).equals(refusal(failure))) {
             return false;
         }
         failing.push(found);
@@ -219,6 +220,20 @@ public final class Shrinker {
         failure = found.failure();
         cutAfterFailure();
         return true;
+    }
+
+    /**
+     * The errno or the fault with which a call has wrongly failed, or else nothing. Two such failures have one title,
+     * but an EINVAL is not the bug that an ENOMEM is.
+     */
+    private static OptionalLong refusal(Failure failure) {
+        Violation.Mismatch value = failure.mismatch();
+        if (value == null) {
+            return OptionalLong.empty();
+        }
+        boolean isErrno = value.kind() == Violation.Kind.WRONG_RESULT && value.found() < 0;
+        boolean isFault = value.kind() == Violation.Kind.WRONG_FAULT;
+        return isErrno || isFault ? OptionalLong.of(value.found()) : OptionalLong.empty();
     }
 
     private boolean attemptSteps(List<Step> steps) {

@@ -63,6 +63,29 @@ class ShrinkerTest {
         assertThat(shrunk(kernel, finding(kernel, PROGRAM)).program()).isEqualTo(Program.parse(expected));
     }
 
+    /** The second bug of each kernel needs fewer calls. */
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            lost-tags on madvise.pageout, read | leak pages on mmap                                   | lost tags
+            lost-tags on madvise.pageout, read | leaked-tags on madvise.pageout unless mlock          | lost tags
+            lost-tags on madvise.pageout, read | warning f on stg unless mlock                        | lost tags
+            lost-data on madvise.pageout, read | wrong-data on read unless mlock                      | lost data
+            warning f on fork, munmap          | warning g on mmap unless mlock                       | WARNING in f
+            """)
+    void keepsTheFailure(String bug, String smallerBug, String title) {
+        String kernel = bug + "; " + smallerBug;
+        Finding shrunk = shrunk(kernel, finding(kernel, PROGRAM));
+        assertThat(shrunk.program().calls()).hasSizeLessThan(PROGRAM.calls().size());
+        assertThat(shrunk.failure().title()).isEqualTo(title);
+        assertThat(finding(kernel, shrunk.program()).failure().title()).isEqualTo(title);
+    }
+
+    @Test
+    void keepsTheErrnoOfAWrongResult() {
+        String kernel = "returns-error 12 on mlock, munlock; returns-error 22 on munlock unless mlock";
+        assertThat(shrunk(kernel, finding(kernel, LOCKS)).failure().message()).contains("ENOMEM");
+    }
+
     @Test
     void reclaimBecomesPageoutWhereThatFailsToo() {
         String kernel = "warning f on setup mglru=yes, reclaim; warning f on madvise.pageout";

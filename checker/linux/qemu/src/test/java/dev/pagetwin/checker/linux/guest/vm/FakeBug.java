@@ -35,6 +35,8 @@ public record FakeBug(
     public enum Effect {
         /** The call reads zeros. */
         LOST_DATA,
+        /** The call reads zeros as tags. */
+        LOST_TAGS,
         /** The call reads stale data. */
         WRONG_DATA,
         /** The call returns EINVAL, as one that the kernel does not have. */

@@ -258,19 +258,19 @@ public final class FakeVm implements Vm {
                         0,
                         Collections.nCopies(
                                 seen.pages().size(), new Observation.Access(Observation.Fault.SIGBUS, Content.ZERO)));
-            case LOST_DATA -> reading(seen, 0);
-            case WRONG_DATA -> reading(seen, Protocol.STALE_DATA);
+            case LOST_DATA -> reading(seen, Content.Field.DATA, 0);
+            case LOST_TAGS -> reading(seen, Content.Field.TAG, 0);
+            case WRONG_DATA -> reading(seen, Content.Field.DATA, Protocol.STALE_DATA);
             default -> seen;
         };
     }
 
-    private static Observation reading(Observation seen, int data) {
+    private static Observation reading(Observation seen, Content.Field field, int value) {
         return new Observation(
                 seen.result(),
                 seen.pages().stream()
                         .map(page -> new Observation.Access(
-                                page.fault(),
-                                page.content().with(Content.Field.DATA, 0, Content.GRANULES, unused -> data)))
+                                page.fault(), page.content().with(field, 0, Content.GRANULES, unused -> value)))
                         .toList());
     }
 
