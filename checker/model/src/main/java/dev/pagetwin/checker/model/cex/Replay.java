@@ -34,14 +34,14 @@ public final class Replay {
 
     /**
      * Returns one line per problem, prefixed with the file name. A step is redundant if the run without it has the same
-     * failure class and violates the same properties.
+     * failure and violates the same properties.
      *
      * @param buggy the design that should fail
      * @param reference the design that should pass
      */
     public List<String> findings(CexFile file, Design buggy, Design reference) {
         Divergence recorded = file.counterexample().divergence();
-        return findings(file, buggy, reference, new FailureIdentity(recorded.failure(), recorded.broken()));
+        return findings(file, buggy, reference, FailureIdentity.of(recorded).breaking(recorded.broken()));
     }
 
     /**

@@ -59,7 +59,10 @@ public record DesignTarget(
         Shrinking shrinking = new Shrinking(file, read, context);
         Divergence found =
                 Run.of(cex.bounds(), subject, cex.compare(), cex.ops()).divergence();
-        if (!FailureIdentity.of(cex.divergence()).keeps(found)) {
+        Divergence recorded = cex.divergence();
+        // Since the file was written, its steps may have come to break further properties.
+        List<String> firstBroken = recorded.broken().stream().limit(1).toList();
+        if (!new FailureIdentity(recorded.failure(), firstBroken).keeps(found)) {
             return shrinking.doesNotReproduce(found);
         }
         Explorer explorer = exhaustive;

@@ -132,7 +132,7 @@ public final class Hunt {
             // The search reports the state that is stuck. An earlier one may already have no way out.
             Run stalled = Run.of(preset.bounds(), design, compare, ops);
             FailureIdentity keep = FailureIdentity.of(reproduced(stalled.divergence(), design));
-            MinimisedRun shrunk = minimisedWithin(preset, design, compare, stalled.ops(), keep);
+            MinimisedRun shrunk = minimisedWithin(preset, design, compare, stalled.ops(), keep, Integer.MAX_VALUE);
             run = shrunk.run();
             minimal = claim(shrunk, ops.size());
         } else {
@@ -153,15 +153,15 @@ public final class Hunt {
     }
 
     /**
-     * The preset's simplest run of the same length that has the same failure class and violates the given properties.
+     * The preset's simplest run of the same length that has the same failure and violates the given properties.
      *
      * @throws Unsupported if the run does not fail at its last operation
      */
     public static Run plain(Preset preset, Design design, Compare compare, List<Op> ops, List<String> mustBreak) {
         Run found = Run.of(preset.bounds(), design, compare, ops);
         Divergence divergence = reproduced(found.ops().size() == ops.size() ? found.divergence() : null, design);
-        FailureIdentity keep = new FailureIdentity(divergence.failure(), mustBreak);
-        MinimisedRun plain = minimisedWithin(preset, design, compare, ops, keep);
+        FailureIdentity keep = FailureIdentity.of(divergence).breaking(mustBreak);
+        MinimisedRun plain = minimisedWithin(preset, design, compare, ops, keep, ops.size());
         // The search has ruled out every shorter run with the wanted failure.
         return plain.ops().size() == ops.size() ? plain.run() : found;
     }
@@ -246,7 +246,7 @@ public final class Hunt {
 
     /** Shrinks with the preset's operations alone: the kernel that it stands for may lack the others. */
     private static MinimisedRun minimisedWithin(
-            Preset preset, Design design, Compare compare, List<Op> ops, FailureIdentity keep) {
+            Preset preset, Design design, Compare compare, List<Op> ops, FailureIdentity keep, int maxSteps) {
         Set<Op> enabled = new HashSet<>();
         preset.alphabet().forEach(enabled::addAll);
         Bounds bounds = preset.bounds();
@@ -262,7 +262,8 @@ public final class Hunt {
                             list.stream()
                                     .filter(op -> enabled.contains(Preset.letterOf(op)))
                                     .toList()),
-                    ReplayCost.shrinking(bounds, ops.size()));
+                    ReplayCost.shrinking(bounds, ops.size()),
+                    maxSteps);
         } catch (NoFailureToShrink e) {
             throw design.notRepeated();
         }
@@ -283,7 +284,9 @@ public final class Hunt {
 
     /** Shrinks a counterexample until done or cancelled. Returns the same object if nothing changes. */
     public static Counterexample shrunk(Counterexample cex, Design design, Stop stop) {
-        FailureIdentity keep = FailureIdentity.of(cex.divergence());
+        // A file of an earlier version may not name all properties that its steps break now.
+        Run replay = Run.of(cex.bounds(), design, cex.compare(), cex.ops());
+        FailureIdentity keep = FailureIdentity.of(reproduced(replay.divergence(), design));
         MinimisedRun minimised = minimised(cex.bounds(), design, cex.compare(), cex.ops(), keep, stop);
         if (minimised.ops().equals(cex.ops())) {
             return cex;
@@ -309,7 +312,9 @@ public final class Hunt {
 
     private static Minimal claim(MinimisedRun minimised, int from) {
         Minimal.Claim claim = minimised.exhausted() ? Minimal.Claim.UNFINISHED : Minimal.Claim.ONE_MINIMAL;
-        return new Minimal(minimised.ops().size(), from, claim);
+        int steps = minimised.ops().size();
+        // A run that has taken munmap or exit for a rarer call may have grown.
+        return new Minimal(steps, from < steps ? null : from, claim);
     }
 
     private static Divergence reproduced(@Nullable Divergence replayed, Design design) {

@@ -9,6 +9,8 @@ import dev.pagetwin.checker.model.explore.ExplorationResult;
 import dev.pagetwin.checker.model.explore.Question;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
+import dev.pagetwin.checker.model.twin.Divergence;
+import dev.pagetwin.checker.model.twin.Run;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.compound.Raced;
 import dev.pagetwin.spec.preset.Preset;
@@ -37,9 +39,12 @@ public final class Proof {
         this.design = design;
         String id = cex.bug();
         SeededBug bug = id == null ? null : SeededBugs.named(id);
-        this.keep = bug == null
-                ? FailureIdentity.of(cex.divergence())
-                : new FailureIdentity(cex.divergence().failure(), bug.mustBreak());
+        // Not the recorded failure: were its headline out of date, no run would match, and any length would be proven.
+        Divergence replayed =
+                Run.of(cex.bounds(), design, cex.compare(), cex.ops()).divergence();
+        Divergence divergence = replayed == null ? cex.divergence() : replayed;
+        this.keep = FailureIdentity.of(divergence)
+                .breaking(bug != null && bug.shownBy(divergence) ? bug.mustBreak() : List.of());
     }
 
     /** The search for a shorter run with the same failure. Unnecessary for a one-step counterexample. */

@@ -93,6 +93,11 @@ public record StepGroups(List<Integer> firstSteps, int overlaps) {
         return new StepGroups(List.copyOf(firstSteps), overlaps);
     }
 
+    /** The number of calls. */
+    public int count() {
+        return Set.copyOf(firstSteps).size();
+    }
+
     /** A folio that reclaim has left locked suspends no system call, so it counts only once reclaim goes on. */
     private static int suspendedBesides(int firstStep, Map<Work, Integer> inProgress) {
         return (int) inProgress.entrySet().stream()

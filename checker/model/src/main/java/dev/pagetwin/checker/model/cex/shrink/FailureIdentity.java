@@ -3,6 +3,8 @@ package dev.pagetwin.checker.model.cex.shrink;
 import dev.pagetwin.checker.model.twin.Divergence;
 import dev.pagetwin.checker.model.twin.FailureClass;
 import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
@@ -10,22 +12,59 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * @param failure the failure class
  * @param broken the properties that must be violated; others may be too
+ * @param headline what a report must begin with, or null if that may change
  */
-public record FailureIdentity(FailureClass failure, List<String> broken) {
+public record FailureIdentity(
+        FailureClass failure, List<String> broken, @Nullable Headline headline) {
+    private static final Pattern EXCEPTION_TYPE = Pattern.compile("([\\w.$]+)(:|$)");
+
+    /**
+     * What a report says first about a failure.
+     *
+     * @param property the first violated property, or empty if there is none
+     * @param exception the type of the exception in a crash, or empty if there is none
+     */
+    public record Headline(String property, String exception) {
+        static Headline of(Divergence divergence) {
+            String property =
+                    divergence.broken().isEmpty() ? "" : divergence.broken().get(0);
+            if (divergence.failure() != FailureClass.CRASH
+                    || divergence.differences().isEmpty()) {
+                return new Headline(property, "");
+            }
+            Matcher type =
+                    EXCEPTION_TYPE.matcher(divergence.differences().get(0).impl());
+            return new Headline(property, type.lookingAt() ? String.valueOf(type.group(1)) : "");
+        }
+    }
+
     public FailureIdentity {
         broken = List.copyOf(broken);
     }
 
-    /** Matches the target's failure class and its first violated property, if any. */
+    /** Matches each failure of the class that violates these properties, as a seeded bug declares them. */
+    public FailureIdentity(FailureClass failure, List<String> broken) {
+        this(failure, broken, null);
+    }
+
+    /**
+     * Matches the failures that have the target's class and headline. Each of those has this same identity, so a
+     * failure cannot drift from one stage of shrinking to the next.
+     */
     public static FailureIdentity of(Divergence target) {
-        return new FailureIdentity(
-                target.failure(), target.broken().stream().limit(1).toList());
+        return new FailureIdentity(target.failure(), List.of(), Headline.of(target));
+    }
+
+    /** This identity, for the failures that violate all of these properties. */
+    public FailureIdentity breaking(List<String> properties) {
+        return new FailureIdentity(failure, properties, headline);
     }
 
     /** Whether the divergence matches; false for null. */
     public boolean keeps(@Nullable Divergence divergence) {
         return divergence != null
                 && divergence.failure() == failure
-                && divergence.broken().containsAll(broken);
+                && divergence.broken().containsAll(broken)
+                && (headline == null || Headline.of(divergence).equals(headline));
     }
 }

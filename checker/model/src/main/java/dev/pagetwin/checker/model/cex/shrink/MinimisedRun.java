@@ -10,7 +10,7 @@ import java.util.List;
  * @param ops the remaining operations; the last one fails
  * @param run their results
  * @param trials the number of runs used
- * @param from the original length
+ * @param from the original length, which a run that has taken munmap or exit for a rarer call may exceed
  * @param exhausted whether the budget ran out, so the result may not be minimal
  */
 public record MinimisedRun(List<Op> ops, Run run, long trials, int from, boolean exhausted) {}

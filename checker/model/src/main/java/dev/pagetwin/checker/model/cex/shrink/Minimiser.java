@@ -6,7 +6,8 @@ import java.util.List;
 
 /**
  * Shrinks a failing list of operations to fewer steps, fewer ids, simpler values, fewer races and a canonical order, preserving the
- * failure. Deterministic, and idempotent unless the budget runs out.
+ * failure. Of two runs with equally many calls, it prefers munmap or exit to a rarer call, even if that costs a step.
+ * Deterministic, and idempotent unless the budget runs out.
  */
 public final class Minimiser {
     private Minimiser() {}
@@ -18,6 +19,12 @@ public final class Minimiser {
      */
     public static MinimisedRun minimise(
             Bounds bounds, List<Op> ops, FailureIdentity keep, Trial trial, ShrinkBudget budget) {
+        return minimise(bounds, ops, keep, trial, budget, Integer.MAX_VALUE);
+    }
+
+    /** Shrinks likewise, but takes munmap or exit for a rarer call only if the run then has at most {@code maxSteps}. */
+    public static MinimisedRun minimise(
+            Bounds bounds, List<Op> ops, FailureIdentity keep, Trial trial, ShrinkBudget budget, int maxSteps) {
         Simplicity simplicity = new Simplicity(bounds);
         ShortestRun best = new ShortestRun(ops, trial, keep, simplicity, budget);
         Values values = new Values(simplicity);
@@ -39,9 +46,10 @@ public final class Minimiser {
                 Rename::inRanges,
                 inserted::run,
                 new CombinedEdits(values)::run);
+        CommonCalls common = new CommonCalls(bounds, simplicity);
         boolean again = true;
         while (again && !best.exhausted()) {
-            again = runEach(cheap, best) || first(expensive, best);
+            again = runEach(cheap, best) || first(expensive, best) || common.replaceOne(best, maxSteps);
         }
         // This comes last, because the way to a shorter run often leads through one of the same length that has a race.
         List<Pass> untangling = List.of(reorder::wholeCalls, Reorder::anywhere, Rename::byFirstUse);

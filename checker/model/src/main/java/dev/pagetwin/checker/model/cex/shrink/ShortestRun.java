@@ -26,6 +26,7 @@ final class ShortestRun {
     private long trials;
     private boolean exhausted;
     private boolean avoidsRaces;
+    private boolean avoidsRareCalls;
     private Run run;
     private Measure measure;
 
@@ -47,6 +48,13 @@ final class ShortestRun {
     void avoidRaces() {
         avoidsRaces = true;
         measure = Measure.of(run.ops(), simplicity, avoidsRaces);
+        refused.clear();
+    }
+
+    /** From now on, no run is accepted that has more rare calls: see {@link CommonCalls}. */
+    void avoidRareCalls() {
+        avoidsRareCalls = true;
+        // A candidate that was refused for its length may still have a commoner call.
         refused.clear();
     }
 
@@ -100,12 +108,32 @@ final class ShortestRun {
         }
         Run stripped = stripped(found);
         Measure smaller = Measure.of(stripped.ops(), simplicity, avoidsRaces);
-        if (smaller.compareTo(measure) >= 0) {
+        boolean isRarer = avoidsRareCalls && CommonCalls.countRare(stripped.ops()) > CommonCalls.countRare(ops());
+        if (smaller.compareTo(measure) >= 0 || isRarer) {
             refuse(candidate);
             return false;
         }
         run = stripped;
         measure = smaller;
+        return true;
+    }
+
+    /** Accepts a candidate that has the same failure, fewer rare calls and no more calls, even if it is longer. */
+    boolean offerCommoner(List<Op> candidate, int maxSteps) {
+        Run found = attempt(candidate);
+        if (found == null) {
+            return false;
+        }
+        Run stripped = stripped(found);
+        List<Op> steps = stripped.ops();
+        if (steps.size() > maxSteps
+                || CommonCalls.countRare(steps) >= CommonCalls.countRare(ops())
+                || simplicity.calls(steps).count() > simplicity.calls(ops()).count()) {
+            return false;
+        }
+        run = stripped;
+        measure = Measure.of(steps, simplicity, avoidsRaces);
+        refused.clear();
         return true;
     }
 
@@ -127,7 +155,7 @@ final class ShortestRun {
         return null;
     }
 
-    /** Caches a refusal. It stays valid while the measure is the same, because the best trace only gets smaller. */
+    /** Caches a refusal. It stays valid while the measure is the same and the best trace only gets smaller. */
     private void refuse(List<Op> candidate) {
         if (candidate.size() <= REMEMBERED) {
             refused.add(List.copyOf(candidate));

@@ -160,8 +160,6 @@ class MinimiserTest {
         Case testCase = Case.of("swap+fork", SHARED, ALONE);
         List<Op> ops = testCase.failingRun(new FailureIdentity(FailureClass.DIVERGENCE, SHARED.breaks()), 1);
         var target = Objects.requireNonNull(testCase.toy.run(ops).divergence());
-        assertThat(FailureIdentity.of(target))
-                .isEqualTo(new FailureIdentity(FailureClass.DIVERGENCE, List.of("NoLostTags")));
         assertThat(testCase.minimise(ops, FailureIdentity.of(target)).ops()).hasSize(12);
         assertThat(testCase.minimise(ops, new FailureIdentity(target.failure(), List.of()))
                         .ops())
