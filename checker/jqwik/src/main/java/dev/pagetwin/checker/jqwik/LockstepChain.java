@@ -19,6 +19,8 @@ final class LockstepChain implements ActionChain<Twin> {
     private final Consumer<Twin> cleanup;
     private final Consumer<Twin> afterRun;
     private @Nullable DivergenceError divergence;
+    private volatile @Nullable TryFailure failure;
+    private int invariants;
     private volatile RunningState state = RunningState.NOT_RUN;
 
     /** @param afterRun gets the twin of a run that has passed or diverged */
@@ -43,6 +45,17 @@ final class LockstepChain implements ActionChain<Twin> {
      */
     @Override
     public Twin run() {
+        try {
+            return runAndCleanUp();
+        } catch (AssertionError | RuntimeException e) {
+            if (failure == null) {
+                failure = TryFailure.of(e);
+            }
+            throw e;
+        }
+    }
+
+    private Twin runAndCleanUp() {
         state = RunningState.RUNNING;
         try {
             Twin twin = chain.run();
@@ -61,13 +74,13 @@ final class LockstepChain implements ActionChain<Twin> {
         }
     }
 
-    private AssertionError explain(AssertionError failure, Twin twin) {
+    private AssertionError explain(AssertionError thrown, Twin twin) {
         Divergence found = twin.divergence();
         if (found == null) {
             return new AssertionError(
-                    failure.getMessage() + System.lineSeparator()
+                    thrown.getMessage() + System.lineSeparator()
                             + "no counterexample was written, since pagetwin replay cannot run a test's own actions and invariants",
-                    failure.getCause());
+                    thrown.getCause());
         }
         List<String> actions = new ArrayList<>(transformations());
         if (chain.running() == RunningState.SUCCEEDED) {
@@ -83,6 +96,12 @@ final class LockstepChain implements ActionChain<Twin> {
     @Nullable
     DivergenceError divergence() {
         return divergence;
+    }
+
+    /** How this run has failed, whatever the property has made of that; or null. */
+    @Nullable
+    TryFailure failure() {
+        return failure;
     }
 
     @Override
@@ -102,7 +121,15 @@ final class LockstepChain implements ActionChain<Twin> {
 
     @Override
     public ActionChain<Twin> withInvariant(@Nullable String label, Consumer<Twin> invariant) {
-        chain.withInvariant(label, invariant);
+        int number = invariants++;
+        chain.withInvariant(label, twin -> {
+            try {
+                invariant.accept(twin);
+            } catch (AssertionError | RuntimeException e) {
+                failure = new TryFailure.BrokenInvariant(number, TryFailure.of(e));
+                throw e;
+            }
+        });
         return this;
     }
 
