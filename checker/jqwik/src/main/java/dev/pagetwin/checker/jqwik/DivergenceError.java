@@ -22,4 +22,9 @@ final class DivergenceError extends AssertionError {
         this.actions = actions;
         this.divergence = divergence;
     }
+
+    /** Whether the last action is the one that reads back and frees all pages. */
+    boolean isInCleanup() {
+        return !actions.isEmpty() && actions.get(actions.size() - 1).equals(MmActions.CLEANUP);
+    }
 }

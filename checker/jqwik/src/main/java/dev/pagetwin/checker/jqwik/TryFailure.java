@@ -9,8 +9,13 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** How a try has failed. Two tries have the same failure if these are equal. */
 sealed interface TryFailure {
-    /** The design and the specification disagree. */
-    record Diverged(FailureIdentity identity) implements TryFailure {}
+    /**
+     * The design and the specification disagree.
+     *
+     * @param inCleanup whether only the cleanup at the chain's end shows that. The cleanup frees every page, so without
+     *     this jqwik would remove the very munmap that leaks
+     */
+    record Diverged(FailureIdentity identity, boolean inCleanup) implements TryFailure {}
 
     /** One of the user's invariants is broken. They are numbered as they were added, since a label is optional. */
     record BrokenInvariant(int number, TryFailure error) implements TryFailure {}
@@ -38,7 +43,7 @@ sealed interface TryFailure {
         Set<Throwable> seen = new HashSet<>();
         for (Throwable cause = thrown; cause != null && seen.add(cause); cause = cause.getCause()) {
             if (cause instanceof DivergenceError error) {
-                return new Diverged(FailureIdentity.of(error.divergence));
+                return new Diverged(FailureIdentity.of(error.divergence), error.isInCleanup());
             }
             innermost = cause;
         }

@@ -12,7 +12,7 @@ import net.jqwik.api.ShrinkingMode;
 import net.jqwik.api.state.ActionChain;
 
 /**
- * Stateful property tests of the reference implementation. jqwik draws chains of {@link MmActions}, and a {@link Twin} runs each step on both
+ * Stateful property tests of the reference implementation. jqwik draws chains of {@link MmActions} and {@link RangeActions}, and a {@link Twin} runs each step on both
  * the specification and the implementation, compares them, and checks the invariants. The reference passes. For three seeded bugs, the same
  * chains fail, and jqwik shrinks them. Those seeds are fixed only so that the shrunk chains can be shown here.
  *
@@ -31,10 +31,10 @@ class ImplementationTest {
         Watchdog.watch(chain::run);
     }
 
-    @Property(seed = "7")
+    @Property(seed = "102")
     @ShrinksTo(breaks = "ProgramReadsItsTags", chain = """
-            step mmap mm=A va=v0 len=1 prot=rw mte=yes
-            fault and stg mm=A va=v0 granule=0 tag=3
+            mmap mm=A va=v0 len=1 prot=rw mte=yes
+            fault and stg mm=A va=v0 granule=0 tag=1
             swap out mm=A va=v0
             swapoff and unuse mm=A va=v0
             """)
@@ -45,20 +45,19 @@ class ImplementationTest {
     @Property(seed = "1")
     @ShrinksTo(breaks = "NoLeakedTagStorage", chain = """
             step mmap mm=A va=v0 len=1 prot=rw mte=yes
-            fault mm=A va=v0 write=yes page=p0
-            4 steps to swap out mm=A va=v0
-            step lazy-free.mark mm=A va=v0
+            step fault mm=A va=v0 write=yes page=p0
+            swap out mm=A va=v0
+            munmap mm=A va=v0 len=1
             """)
     void findsTagStorageLeakedAfterZap(@ForAll("zapBug") ActionChain<Twin> chain) {
         chain.run();
     }
 
-    @Property(seed = "1")
+    @Property(seed = "4")
     @ShrinksTo(breaks = "ContpteBlockIsWhole", chain = """
-            step mmap mm=A va=v0 len=4 prot=rw mte=yes
-            step large.fault mm=A va=v0 order=2 page=p0
-            step mremap mm=A va=v2 len=2 size=2 to=v4
-            mremap.move-pte mm=A
+            step mmap mm=A va=v0 len=2 prot=rw mte=yes
+            step large.fault mm=A va=v0 order=1 page=p0
+            mremap mm=A va=v1 len=1 size=2 to=v4
             """)
     void findsContpteBlockBrokenAfterMremap(@ForAll("mremapBug") ActionChain<Twin> chain) {
         chain.run();
@@ -81,7 +80,7 @@ class ImplementationTest {
 
     @Provide
     Arbitrary<ActionChain<Twin>> zapBug() {
-        return LockstepChains.of(SeededBugs.named("zap-forgets-saved-tags"));
+        return LockstepChains.of(SeededBugs.named("swap-range-free-forgets-invalidate"));
     }
 
     @Provide

@@ -4,6 +4,8 @@ import dev.pagetwin.checker.jqwik.LockstepChains;
 import dev.pagetwin.checker.model.bug.SeededBug;
 import dev.pagetwin.checker.model.bug.SeededBugs;
 import dev.pagetwin.checker.model.twin.Twin;
+import java.io.OutputStream;
+import java.io.PrintStream;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -97,6 +99,9 @@ public final class ChainScore {
         tries = 0;
         hasFailed = false;
         SummaryGeneratingListener listener = new SummaryGeneratingListener();
+        // The line that each property prints would spoil the table.
+        PrintStream table = System.out;
+        System.setOut(new PrintStream(OutputStream.nullOutputStream()));
         LauncherFactory.create()
                 .execute(
                         LauncherDiscoveryRequestBuilder.request()
@@ -105,6 +110,7 @@ public final class ChainScore {
                                 .configurationParameter("jqwik.reporting.usejunitplatform", "true")
                                 .build(),
                         listener);
+        System.setOut(table);
         listener.getSummary().getFailures().forEach(failure -> {
             throw new IllegalStateException(tested.id() + " has failed without a divergence", failure.getException());
         });
