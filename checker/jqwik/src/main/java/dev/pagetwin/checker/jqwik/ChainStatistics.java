@@ -18,9 +18,11 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.stream.Collectors;
 import net.jqwik.api.lifecycle.Lifespan;
 import net.jqwik.api.lifecycle.Store;
+import net.jqwik.api.state.ActionChain.RunningState;
 import net.jqwik.api.statistics.Statistics;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
@@ -46,6 +48,9 @@ final class ChainStatistics {
 
     /** The user's actions, each with the number of its runs in earlier properties. */
     private final Map<OwnAction, Long> ownActions = new LinkedHashMap<>();
+
+    /** For each parameter of the property that is a chain, from 1, whether any try has run it. */
+    private final Map<Integer, Boolean> chainParameterHasRun = new TreeMap<>();
 
     private boolean hasFailed;
     private String unit = "chain";
@@ -92,6 +97,15 @@ final class ChainStatistics {
     /** Requires a run of an action of the user. */
     void require(OwnAction action) {
         ownActions.putIfAbsent(action, action.runs());
+    }
+
+    /** Notes which of its chains a try has run. */
+    void tried(List<Object> parameters) {
+        for (int index = 0; index < parameters.size(); index++) {
+            if (parameters.get(index) instanceof LockstepChain chain) {
+                chainParameterHasRun.merge(index + 1, chain.running() != RunningState.NOT_RUN, Boolean::logicalOr);
+            }
+        }
     }
 
     /** Notes that the property itself has failed. A hook that expects the failure can still pass the test. */
@@ -170,6 +184,11 @@ final class ChainStatistics {
         addGap(gaps, "operations that never took effect: ", requiredOperations, effective);
         addGap(gaps, "designs on which no " + unit + " ran: ", designs.keySet(), steps.keySet());
         gaps.addAll(unrunActions());
+        chainParameterHasRun.forEach((number, hasRun) -> {
+            if (!hasRun) {
+                gaps.add("the chain in parameter " + number + " never ran; call run() on it");
+            }
+        });
         designs.forEach((name, loads) -> {
             List<String> neverMet = steps.getOrDefault(name, new Coverage()).conditionsNeverMet();
             addGap(gaps, "no " + unit + " met @Sometimes ", neverMet, List.of());

@@ -25,11 +25,15 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
 import net.jqwik.api.lifecycle.AroundPropertyHook;
+import net.jqwik.api.lifecycle.AroundTryHook;
 import net.jqwik.api.lifecycle.FalsifiedSample;
 import net.jqwik.api.lifecycle.PropagationMode;
 import net.jqwik.api.lifecycle.PropertyExecutionResult;
 import net.jqwik.api.lifecycle.PropertyExecutor;
 import net.jqwik.api.lifecycle.PropertyLifecycleContext;
+import net.jqwik.api.lifecycle.TryExecutionResult;
+import net.jqwik.api.lifecycle.TryExecutor;
+import net.jqwik.api.lifecycle.TryLifecycleContext;
 import org.apiguardian.api.API;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
@@ -39,7 +43,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * jqwik loads this class as a service, so a test need not name it.
  */
 @API(status = API.Status.INTERNAL, since = "1.0")
-public final class CounterexampleHook implements AroundPropertyHook {
+public final class CounterexampleHook implements AroundPropertyHook, AroundTryHook {
     @Override
     public PropertyExecutionResult aroundProperty(PropertyLifecycleContext context, PropertyExecutor property) {
         ChainStatistics statistics = ChainStatistics.ofProperty();
@@ -66,6 +70,15 @@ public final class CounterexampleHook implements AroundPropertyHook {
             finished.addSuppressed(thrown);
         }
         return result.mapToFailed(finished);
+    }
+
+    @Override
+    public TryExecutionResult aroundTry(TryLifecycleContext context, TryExecutor aTry, List<Object> parameters) {
+        TryExecutionResult result = aTry.execute(parameters);
+        if (parameters.stream().anyMatch(LockstepChain.class::isInstance)) {
+            ChainStatistics.current().tried(parameters);
+        }
+        return result;
     }
 
     private static @Nullable DivergenceError divergenceIn(PropertyExecutionResult result) {

@@ -13,6 +13,11 @@ final class TestMethods {
 
     private TestMethods() {}
 
+    /** Whether a test class extends one of the contracts. */
+    static boolean isContract(Class<?> test) {
+        return LockstepContract.class.isAssignableFrom(test) || RunsLitmusTests.class.isAssignableFrom(test);
+    }
+
     /** Whether a parameter is an {@code ActionChain<Twin>}, or a list or tuple of those. */
     static boolean takesChain(Method test) {
         return Stream.of(test.getParameters())

@@ -33,11 +33,11 @@ final class UnrunCode {
         this.test = test;
     }
 
-    /** Whether the class is a contract, or has a method that takes a chain. */
+    /** Whether the class or one of its inner classes is a contract, or has a method that takes a chain. */
     static boolean usesPagetwin(Class<?> test) {
-        return LockstepContract.class.isAssignableFrom(test)
-                || RunsLitmusTests.class.isAssignableFrom(test)
-                || methodsOf(test).stream().anyMatch(TestMethods::takesChain);
+        return TestMethods.isContract(test)
+                || methodsOf(test).stream().anyMatch(TestMethods::takesChain)
+                || innerClassesOf(test).stream().anyMatch(UnrunCode::usesPagetwin);
     }
 
     /** One line for each problem. */
@@ -69,13 +69,13 @@ final class UnrunCode {
     }
 
     private void checkOtherMethod(Method method) {
-        if (overridesProperty(method)) {
+        if (overridesProperty(test, method)) {
             report(method, "jqwik does not run this override of a test; repeat the test's @Property or @Example");
         } else if (hasForAll(method) && !isAnnotated(method, Provide.class)) {
             report(method, "jqwik does not run a method without @Property; add that");
         } else if (isJupiterTest(method) && !hasJupiterEngine()) {
             report(method, "no engine runs Jupiter's tests; use jqwik's @Example, or add junit-jupiter-engine");
-        } else if (!hasJupiterTests()) {
+        } else if (!hasJupiterTests(test)) {
             annotationFrom("org.junit.jupiter", method)
                     .ifPresent(annotation -> report(
                             method,
@@ -89,12 +89,12 @@ final class UnrunCode {
     }
 
     private void checkClass() {
-        if (!hasJupiterTests()) {
+        if (!hasJupiterTests(test)) {
             annotationFrom("org.junit.jupiter", test)
                     .ifPresent(annotation -> problems.add(test.getName() + ": jqwik ignores Jupiter's " + annotation
                             + "; remove it, or use an annotation of net.jqwik.api"));
         }
-        for (Class<?> nested : test.getDeclaredClasses()) {
+        for (Class<?> nested : nestedClassesOf(test)) {
             boolean isStatic = Modifier.isStatic(nested.getModifiers());
             boolean hasTests = methodsOf(nested).stream().anyMatch(method -> isAnnotated(method, Property.class));
             if (hasTests && !isStatic && !nested.isAnnotationPresent(Group.class)) {
@@ -110,17 +110,26 @@ final class UnrunCode {
         problems.add(test.getName() + "." + method.getName() + ": " + problem);
     }
 
-    private boolean overridesProperty(Method method) {
-        for (Class<?> type = test.getSuperclass(); type != null; type = type.getSuperclass()) {
-            for (Method inherited : type.getDeclaredMethods()) {
-                if (inherited.getName().equals(method.getName())
-                        && Arrays.equals(inherited.getParameterTypes(), method.getParameterTypes())
-                        && isAnnotated(inherited, Property.class)) {
-                    return true;
-                }
+    /** Whether a supertype of {@code type} has this method as a test. */
+    private static boolean overridesProperty(Class<?> type, Method method) {
+        List<Class<?>> supertypes = new ArrayList<>(List.of(type.getInterfaces()));
+        Class<?> superclass = type.getSuperclass();
+        if (superclass != null) {
+            supertypes.add(superclass);
+        }
+        for (Class<?> supertype : supertypes) {
+            if (declaresProperty(supertype, method) || overridesProperty(supertype, method)) {
+                return true;
             }
         }
         return false;
+    }
+
+    private static boolean declaresProperty(Class<?> type, Method method) {
+        return Stream.of(type.getDeclaredMethods())
+                .anyMatch(declared -> declared.getName().equals(method.getName())
+                        && Arrays.equals(declared.getParameterTypes(), method.getParameterTypes())
+                        && isAnnotated(declared, Property.class));
     }
 
     private static boolean hasForAll(Method method) {
@@ -128,8 +137,9 @@ final class UnrunCode {
     }
 
     /** In a class that also has Jupiter's tests, Jupiter's annotations may be meant for those. */
-    private boolean hasJupiterTests() {
-        return methodsOf(test).stream().anyMatch(UnrunCode::isJupiterTest);
+    private static boolean hasJupiterTests(Class<?> type) {
+        return methodsOf(type).stream().anyMatch(UnrunCode::isJupiterTest)
+                || innerClassesOf(type).stream().anyMatch(UnrunCode::hasJupiterTests);
     }
 
     private static boolean isJupiterTest(Method method) {
@@ -149,6 +159,26 @@ final class UnrunCode {
             }
         }
         return Optional.empty();
+    }
+
+    /** The class's own and inherited member classes. An abstract one is run only through its subclasses. */
+    private static List<Class<?>> nestedClassesOf(Class<?> type) {
+        List<Class<?>> nested = new ArrayList<>();
+        for (Class<?> owner = type; owner != null; owner = owner.getSuperclass()) {
+            for (Class<?> member : owner.getDeclaredClasses()) {
+                // A member that extends its owner would have itself as a member again.
+                if (!Modifier.isAbstract(member.getModifiers()) && !owner.isAssignableFrom(member)) {
+                    nested.add(member);
+                }
+            }
+        }
+        return nested;
+    }
+
+    private static List<Class<?>> innerClassesOf(Class<?> type) {
+        return nestedClassesOf(type).stream()
+                .filter(nested -> !Modifier.isStatic(nested.getModifiers()))
+                .toList();
     }
 
     /** The class's own and inherited methods, without those that it overrides. */

@@ -11,6 +11,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.CodeSource;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -26,6 +27,9 @@ final class UnrunFiles {
     /** The names of the classes that Surefire runs by default. Gradle runs a class of any name. */
     private static final Pattern RUN_BY_MAVEN = Pattern.compile("Test.*|.*(Test|Tests|TestCase)");
 
+    /** The property of {@code mvn -Dtest=...}. */
+    private static final String MAVEN_FILTER = "test";
+
     private static final List<String> LITMUS_SUFFIXES = List.of(".litmus");
 
     /** A directory whose files a contract runs, if they have one of the suffixes. */
@@ -40,13 +44,17 @@ final class UnrunFiles {
     /**
      * One line for each kind of file that nothing runs.
      *
-     * @param running a test class of the project. The others are in the same directory or jar
+     * @param test a test class of the project. The others are in the same directory or jar
+     * @param ranHere the test instances that have run in this JVM
      */
-    static List<String> of(Path project, Class<?> running) {
-        List<ContractDirectory> directories = new ArrayList<>();
+    static List<String> of(Path project, Class<?> test, Collection<Object> ranHere) {
+        List<Object> contracts = new ArrayList<>(ranHere);
         for (Class<?> type : ReflectionSupport.findAllClassesInClasspathRoot(
-                rootOf(running), type -> isContract(type) && (type == running || isRunByDefault(type)), name -> true)) {
-            Object contract = ReflectionSupport.newInstance(type);
+                rootOf(test), type -> TestMethods.isContract(type) && mayRunElsewhere(type), name -> true)) {
+            contracts.add(ReflectionSupport.newInstance(type));
+        }
+        List<ContractDirectory> directories = new ArrayList<>();
+        for (Object contract : contracts) {
             if (contract instanceof LockstepContract lockstep) {
                 directories.add(
                         new ContractDirectory(project.resolve(lockstep.counterexamples()), LockstepContract.SUFFIXES));
@@ -116,17 +124,17 @@ final class UnrunFiles {
         return path.toAbsolutePath().normalize();
     }
 
-    private static boolean isContract(Class<?> type) {
-        return (LockstepContract.class.isAssignableFrom(type) || RunsLitmusTests.class.isAssignableFrom(type))
-                && !Modifier.isAbstract(type.getModifiers())
-                && (type.getEnclosingClass() == null || Modifier.isStatic(type.getModifiers()));
-    }
-
-    /** A build runs only top-level classes by default, and jqwik leaves out a disabled one. */
-    static boolean isRunByDefault(Class<?> type) {
+    /**
+     * Whether a contract that has not run here may run in another JVM, or in a build without a filter. By default a
+     * build runs only top-level classes, and jqwik leaves out a disabled one.
+     */
+    static boolean mayRunElsewhere(Class<?> type) {
+        boolean hasUsualName = FailureReport.IN_GRADLE
+                || RUN_BY_MAVEN.matcher(type.getSimpleName()).matches();
+        boolean userChoseTests = System.getProperty(MAVEN_FILTER) != null;
         return type.getEnclosingClass() == null
-                && (FailureReport.IN_GRADLE
-                        || RUN_BY_MAVEN.matcher(type.getSimpleName()).matches())
+                && !Modifier.isAbstract(type.getModifiers())
+                && (hasUsualName || userChoseTests)
                 && !type.isAnnotationPresent(Disabled.class);
     }
 

@@ -6,6 +6,7 @@ import dev.pagetwin.impl.arch.DesignHooks;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -29,6 +30,10 @@ class UnrunFilesTest {
         }
     }
 
+    private List<String> unrun() {
+        return UnrunFiles.of(project, getClass(), List.of(new BothTest()));
+    }
+
     private Path add(String name) throws IOException {
         Path file = project.resolve(name);
         Files.createDirectories(file.getParent());
@@ -37,7 +42,7 @@ class UnrunFilesTest {
 
     @Test
     void filesThatAContractRunsAndNotesAreFine() throws IOException {
-        assertThat(UnrunFiles.of(project, BothTest.class)).isEmpty();
+        assertThat(unrun()).isEmpty();
         add("src/test/counterexamples/a.cex");
         add("src/test/counterexamples/a.html");
         add("src/test/counterexamples/swap/b.steps");
@@ -46,7 +51,7 @@ class UnrunFilesTest {
         add("src/test/resources/data.txt");
         add("own-litmus/swap/c.litmus");
         add("for-the-command-line.steps");
-        assertThat(UnrunFiles.of(project, BothTest.class)).isEmpty();
+        assertThat(unrun()).isEmpty();
     }
 
     @ParameterizedTest
@@ -64,7 +69,7 @@ class UnrunFilesTest {
     })
     void aFileThatNothingRunsGetsOneLine(String name, String advice) throws IOException {
         Path file = add(name);
-        assertThat(UnrunFiles.of(project, BothTest.class))
+        assertThat(unrun())
                 .singleElement()
                 .asString()
                 .startsWith("no test runs " + file + ";")
@@ -74,8 +79,11 @@ class UnrunFilesTest {
     @Test
     void aContractThatTheBuildLeavesOutRunsNoFile() throws IOException {
         add("src/test/counterexamples/a.cex");
-        assertThat(UnrunFiles.of(project, getClass())).hasSize(1);
-        assertThat(UnrunFiles.isRunByDefault(Watched.class)).isFalse();
-        assertThat(UnrunFiles.isRunByDefault(getClass())).isTrue();
+        assertThat(UnrunFiles.of(project, getClass(), List.of())).hasSize(1);
+        assertThat(UnrunFiles.mayRunElsewhere(BothTest.class)).isFalse();
+        assertThat(UnrunFiles.mayRunElsewhere(Watched.class))
+                .as("a class with an unusual name counts only if the user has chosen tests")
+                .isEqualTo(System.getProperty("test") != null);
+        assertThat(UnrunFiles.mayRunElsewhere(getClass())).isTrue();
     }
 }

@@ -21,6 +21,7 @@ import net.jqwik.api.state.ActionChain;
 import net.jqwik.api.state.Transformer;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Disabled;
+import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -103,6 +104,63 @@ class UnrunHookTest {
         void ofJupiter() {}
     }
 
+    interface WithProperty {
+        @Example
+        default void inherited() {}
+    }
+
+    abstract static class WithInnerClass {
+        class Forgotten extends Sound {}
+    }
+
+    /** Only its inner classes show that this class uses pagetwin. */
+    static class MistakenOutside extends WithInnerClass implements WithProperty {
+        @Override
+        public void inherited() {}
+
+        @BeforeEach
+        void prepare() {}
+
+        @Group
+        class Chains extends Sound {}
+    }
+
+    static class UnusualButSound {
+        static Path directory;
+
+        @BeforeEach
+        void prepare() {}
+
+        @Nested
+        class OfJupiter {
+            @Test
+            void test() {}
+        }
+
+        abstract class Shared extends Sound {}
+
+        @Group
+        class Chains extends Shared {}
+
+        @Group
+        class Contract implements RunsLitmusTests {
+            @Example
+            void example() {}
+
+            @Override
+            public Path directory() {
+                return directory;
+            }
+        }
+    }
+
+    static class TwoChains extends Sound {
+        @Property(tries = 5)
+        void runsOne(@ForAll("chains") ActionChain<Twin> first, @ForAll("chains") ActionChain<Twin> second) {
+            first.run();
+        }
+    }
+
     static class Unrelated {
         @Example
         @Timeout(1)
@@ -146,6 +204,30 @@ class UnrunHookTest {
                         ".holds: @Always and @Sometimes count only in a design",
                         "$Inner: jqwik does not run an inner class without @Group",
                         "$StaticGroup: jqwik does not run a static @Group");
+    }
+
+    @Test
+    void innerClassesAndInterfacesAreLookedAtToo() {
+        assertThat(String.join("\n", Jqwik.failuresOf(MistakenOutside.class, temp)))
+                .contains(
+                        "$Forgotten: jqwik does not run an inner class without @Group",
+                        ".inherited: jqwik does not run this override",
+                        ".prepare: jqwik ignores Jupiter's @BeforeEach");
+    }
+
+    @Test
+    void groupsWithABaseClassOrAContractAndNestedTestsOfJupiterAreFine() throws IOException {
+        UnusualButSound.directory = Files.createDirectory(temp.resolve("litmus"));
+        Files.createFile(UnusualButSound.directory.resolve("a.litmus"));
+        assertThat(Jqwik.failuresOf(UnusualButSound.class, temp)).isEmpty();
+    }
+
+    @Test
+    void aSecondChainThatNeverRunsFailsTheProperty() {
+        assertThat(Jqwik.failuresOf(TwoChains.class, temp))
+                .singleElement()
+                .asString()
+                .contains("the chain in parameter 2 never ran");
     }
 
     @Test
