@@ -297,7 +297,7 @@ class ExportsTest {
                 .hasSize(1)
                 .first()
                 .asString()
-                .startsWith(BUG + ": process A reads wrong tags");
+                .startsWith(BUG + ": the tags that process A stored at v0 are lost");
         assertThat(CliRun.of("show", file).out()).doesNotContain("\u001b");
     }
 
