@@ -2,7 +2,7 @@ package dev.pagetwin.spec.core;
 
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** Thrown by a step of {@link TaggedSwap} that may not run in this state. */
+/** Thrown by a step of a core that may not run in this state. */
 public final class StepDisabled extends RuntimeException {
     private static final long serialVersionUID = 1L;
 

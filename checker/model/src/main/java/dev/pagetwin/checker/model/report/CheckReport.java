@@ -36,7 +36,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 /**
  * The results and coverage of a random check. {@code limit} describes the budget,
  * {@code realSizes} the stress runs, {@code exhausted} the races that were all tried, and {@code suite} the other parts of the implementation's suite, if the reference was checked.
- * {@code core} has the searches of the core specification.
+ * {@code core} has the searches of the cores.
  * {@code divergence} is the failure that ended the search, and {@code untested} lists gaps in patch coverage.
  */
 public record CheckReport(
@@ -125,7 +125,7 @@ public record CheckReport(
             parts.put("also tested", suite);
         }
         if (!core.summary().isEmpty()) {
-            parts.put("the core", core.summary());
+            parts.put("the cores", core.summary());
         }
         if (!neverPossible().isEmpty()) {
             parts.put(

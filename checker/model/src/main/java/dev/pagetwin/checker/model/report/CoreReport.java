@@ -5,7 +5,7 @@ import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The searches of the core specification within a check.
+ * The searches of the cores within a check.
  *
  * @param summary says what has passed, or why nothing was searched
  * @param searches only the last one can have failed or be incomplete

@@ -1,79 +1,78 @@
 package dev.pagetwin.checker.model.explore.core;
 
-import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.core.StepDisabled;
-import dev.pagetwin.spec.core.TaggedSwap;
-import dev.pagetwin.spec.core.TaggedSwap.Address;
 import java.lang.invoke.MethodHandle;
 import java.lang.invoke.MethodHandles;
+import java.lang.invoke.MethodType;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.StringJoiner;
-import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** A step of the core with its arguments. The steps are the core's public methods that return nothing, so none can be forgotten. */
-record CoreStep(String name, List<Object> arguments, MethodHandle method) {
+/**
+ * A step of a core with its arguments. The steps are the core's public methods that return nothing, so none can be
+ * forgotten.
+ *
+ * @param call takes only the state
+ */
+public record CoreStep(Method method, List<Object> arguments, MethodHandle call) {
+    /** The methods that are the steps of a core, in a fixed order. */
+    public static List<Method> methodsOf(Class<? extends Record> core) {
+        return Stream.of(core.getDeclaredMethods())
+                .filter(method -> Modifier.isPublic(method.getModifiers()) && method.getReturnType() == void.class)
+                .sorted(Comparator.comparing(Method::getName))
+                .toList();
+    }
 
-    /** Each step with all its arguments within the bounds, in a fixed order. */
-    static List<CoreStep> all(Bounds bounds) {
+    /** Each step with each combination of these values, which are listed by the type of a parameter. */
+    static List<CoreStep> all(Class<? extends Record> core, Map<Class<?>, List<? extends Object>> values) {
         List<CoreStep> steps = new ArrayList<>();
-        Method[] methods = TaggedSwap.class.getDeclaredMethods();
-        Arrays.sort(methods, Comparator.comparing(Method::getName));
-        for (Method method : methods) {
-            if (Modifier.isPublic(method.getModifiers()) && method.getReturnType() == void.class) {
-                addBindings(new CoreStep(method.getName(), List.of(), handleOf(method)), bounds, steps);
-            }
-        }
+        methodsOf(core).forEach(method -> addBindings(method, List.of(), values, steps));
         return steps;
     }
 
-    private static MethodHandle handleOf(Method method) {
+    /** Gives the first parameter without an argument each of its values. */
+    private static void addBindings(
+            Method method, List<Object> bound, Map<Class<?>, List<? extends Object>> values, List<CoreStep> steps) {
+        if (bound.size() == method.getParameterCount()) {
+            steps.add(new CoreStep(method, bound, bind(method, bound)));
+            return;
+        }
+        Class<?> type = method.getParameterTypes()[bound.size()];
+        List<? extends Object> choices = values.get(type);
+        if (choices == null) {
+            throw new IllegalStateException("CoreSizes has no values of " + type + ", which " + method + " takes");
+        }
+        for (Object value : choices) {
+            List<Object> longer = new ArrayList<>(bound);
+            longer.add(value);
+            addBindings(method, longer, values, steps);
+        }
+    }
+
+    private static MethodHandle bind(Method method, List<Object> arguments) {
         try {
-            return MethodHandles.lookup().unreflect(method);
+            return MethodHandles.insertArguments(MethodHandles.lookup().unreflect(method), 1, arguments.toArray())
+                    .asType(MethodType.methodType(void.class, Record.class));
         } catch (IllegalAccessException e) {
             throw new IllegalStateException(method + " is public", e);
         }
     }
 
-    /** Gives the first open parameter each of its values. Parameter 0 is the state. */
-    private static void addBindings(CoreStep partial, Bounds bounds, List<CoreStep> steps) {
-        if (partial.method.type().parameterCount() == 1) {
-            steps.add(partial);
-            return;
-        }
-        for (Object value : values(partial.method.type().parameterType(1), bounds)) {
-            List<Object> arguments = new ArrayList<>(partial.arguments);
-            arguments.add(value);
-            addBindings(
-                    new CoreStep(partial.name, arguments, MethodHandles.insertArguments(partial.method, 1, value)),
-                    bounds,
-                    steps);
-        }
-    }
-
-    private static List<? extends Object> values(Class<?> type, Bounds bounds) {
-        return switch (type.getSimpleName()) {
-            case "Address" -> CoreStates.addresses(bounds);
-            case "MmId" -> bounds.mmIds();
-            case "Va" -> bounds.vaIds();
-            case "Pfn" -> bounds.pfns();
-            case "SlotId" -> bounds.slotIds();
-            case "int" -> IntStream.range(0, bounds.tags()).boxed().toList();
-            default -> throw new IllegalStateException("a step of the core has a parameter of " + type);
-        };
+    public String name() {
+        return method.getName();
     }
 
     /** The state after this step, or null if the step may not run. The given state does not change. */
-    @Nullable
-    TaggedSwap after(TaggedSwap before) {
-        TaggedSwap state = CoreStates.copy(before);
+    <S extends Record> @Nullable S after(S before) {
+        S state = CoreRecords.copy(before);
         try {
-            method.invoke(state);
+            call.invoke(state);
             return state;
         } catch (StepDisabled disabled) {
             return null;
@@ -84,13 +83,15 @@ record CoreStep(String name, List<Object> arguments, MethodHandle method) {
         }
     }
 
-    /** The step as a call, such as {@code swapIn(A v0, p1)}. */
+    /** The step as a call, such as {@code swapIn(address=[mm=A, va=v0], page=p1)}. */
     @Override
     public String toString() {
-        StringJoiner call = new StringJoiner(", ", name + "(", ")");
-        for (Object argument : arguments) {
-            call.add(argument instanceof Address address ? address.mm() + " " + address.va() : argument.toString());
+        StringJoiner text = new StringJoiner(", ", name() + "(", ")");
+        for (int index = 0; index < arguments.size(); index++) {
+            Object argument = arguments.get(index);
+            String value = argument.toString().replace(argument.getClass().getSimpleName() + "[", "[");
+            text.add(method.getParameters()[index].getName() + "=" + value);
         }
-        return call.toString();
+        return text.toString();
     }
 }

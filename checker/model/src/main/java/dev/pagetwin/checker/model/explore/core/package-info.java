@@ -1,2 +1,2 @@
-/** The search of the core specification, and the table that ties the operations to its steps. */
+/** The search of the cores of the specification, and what ties each core to the running code. */
 package dev.pagetwin.checker.model.explore.core;

@@ -30,7 +30,7 @@ class CallRangesTest {
     private static final Call SHRINKING_MOVE = new Call.Moving(Va.of(1), 2, Va.of(4), 1);
 
     private static Stream<List<Object>> allowedArguments(Call call, String step) {
-        return CoreStep.all(BOUNDS).stream()
+        return CoreSizes.swapSteps(BOUNDS).stream()
                 .filter(candidate -> candidate.name().equals(step) && CallRanges.allows(call, candidate))
                 .map(CoreStep::arguments)
                 .filter(arguments -> ((Address) arguments.get(0)).mm().equals(MM_A));
@@ -70,7 +70,7 @@ class CallRangesTest {
 
     @Test
     void aCallThatLeavesAPteOutIsIncomplete() {
-        TaggedSwap core = CoreStates.empty();
+        TaggedSwap core = SwapStates.empty();
         core.fault(new Address(MM_A, Va.of(1)), PAGE);
         Machine withoutVma = Machine.boot(BOUNDS);
         Machine withVma = new Mmap(MM_A, Va.of(1), 1, Prot.RW, /* mte= */ true)

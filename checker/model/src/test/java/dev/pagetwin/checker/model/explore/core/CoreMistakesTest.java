@@ -2,9 +2,10 @@ package dev.pagetwin.checker.model.explore.core;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.pagetwin.checker.common.stop.Stop;
 import dev.pagetwin.checker.model.check.CoreCheck;
 import dev.pagetwin.checker.model.design.CompiledDesigns;
-import dev.pagetwin.checker.model.explore.CoreRefinementModel;
+import dev.pagetwin.checker.model.explore.SwapTieModel;
 import dev.pagetwin.checker.model.explore.engine.Model;
 import dev.pagetwin.checker.model.explore.engine.Options;
 import dev.pagetwin.checker.model.explore.engine.Search;
@@ -26,11 +27,9 @@ import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** The searches of the core can fail. Each test compiles one file of the specification with a mistake. */
+/** The searches of the cores can fail. Each test compiles one file of the specification with a mistake. */
 @Tag("slow")
 public class CoreMistakesTest {
-    private static final String CORE = "core";
-
     @TempDir
     private Path temp;
 
@@ -38,15 +37,21 @@ public class CoreMistakesTest {
         return Path.of(System.getProperty("pagetwin.root"), "spec/src/main/java/dev/pagetwin/spec", name + ".java");
     }
 
+    /** Each case deletes the line with this comment. Those of the last two cores are the bugs of the five reviews. */
     @ParameterizedTest
     @CsvSource({
-        "save, breaks noLostTags at step 7",
-        "restore, breaks noLostTags at step 9",
-        "invalidate, breaks noLeakedTags at step 6"
+        "TaggedSwap, save:, noLostTags at step 7",
+        "TaggedSwap, restore:, noLostTags at step 9",
+        "TaggedSwap, invalidate:, noLeakedTags at step 6",
+        "ContpteBlocks, unfold:, blocksAreConsistent at step 4",
+        "ContpteBlocks, strip:, blocksAreConsistent at step 6",
+        "ContpteBlocks, flush:, noTlbConflict at step 7",
+        "DynamicTagStorage, no fewer:, tagsHaveStorage at step 4",
+        "DynamicTagStorage, no more:, noLeakedStorage at step 1"
     })
-    void theCoreFailsWithoutALine(String line, String failure) throws Exception {
-        assertThat(searchWith("core/TaggedSwap", ".*// " + line + ": arch_.*", "", CORE))
-                .endsWith(failure);
+    void aCoreFailsWithoutALine(String core, String comment, String failure) throws Exception {
+        assertThat(searchWith("core/" + core, ".*; // " + comment + ".*", "", core))
+                .endsWith("breaks " + failure);
     }
 
     /** Each case has a file, a piece of its text, the replacement, and a preset. */
@@ -114,11 +119,15 @@ public class CoreMistakesTest {
         }
     }
 
-    /** Runs among the classes that have the mistake. */
-    public static String search(String preset) {
-        Model model = preset.equals(CORE)
-                ? new CoreModel(CoreCheck.SIZES.get(0))
-                : new CoreRefinementModel(Presets.get(preset));
+    /** Runs among the classes that have the mistake. The name is that of a core, or of a preset that is tied to one. */
+    public static String search(String name) {
+        for (SizedCore core : CoreSizes.all()) {
+            if (core.core().equals(name)) {
+                return CoreCheck.evidence(core, CoreExplorer.explore(core, Stop.NEVER))
+                        .message();
+            }
+        }
+        Model model = new SwapTieModel(Presets.get(name));
         return CoreCheck.evidence(model, new Search(model, Options.defaults()).run())
                 .message();
     }

@@ -2,14 +2,11 @@ package dev.pagetwin.checker.model.explore.core;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.pagetwin.checker.model.check.CoreCheck;
-import dev.pagetwin.checker.model.explore.engine.Options;
-import dev.pagetwin.checker.model.explore.engine.Search;
-import dev.pagetwin.checker.model.explore.engine.SearchResult;
-import dev.pagetwin.spec.Bounds;
-import dev.pagetwin.spec.Profile;
+import dev.pagetwin.checker.common.stop.Stop;
+import dev.pagetwin.spec.core.TaggedSwap;
 import dev.pagetwin.spec.op.catalog.Ops;
 import java.io.IOException;
+import java.lang.reflect.Method;
 import java.nio.file.Files;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -17,54 +14,64 @@ import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
-/** The core specification keeps its invariants in every state. */
+/** Each core keeps its invariants in every state. */
 class CoreSearchTest {
-    private static SearchResult exhaust(Bounds size) {
-        SearchResult result = new Search(new CoreModel(size), Options.defaults()).run();
-        assertThat(result.status()).isEqualTo(SearchResult.Status.EXHAUSTED);
-        return result;
+    private static CoreExplorer.Outcome exhaust(SizedCore core) {
+        CoreExplorer.Outcome outcome = CoreExplorer.explore(core, Stop.NEVER);
+        assertThat(outcome.exhausted()).as("%s", outcome).isTrue();
+        return outcome;
     }
 
-    @Test
-    void theSizesOfCheckTakeEveryStep() {
+    private static List<String> stepsOf(Class<? extends Record> core) {
+        return CoreStep.methodsOf(core).stream().map(Method::getName).toList();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"TaggedSwap, '[13167, 9723]'", "ContpteBlocks, [14475]", "DynamicTagStorage, [30475]"})
+    void theSizesOfCheckTakeEveryStep(String name, String expectedStates) {
+        List<SizedCore> sizes = CoreSizes.all().stream()
+                .filter(core -> core.core().equals(name))
+                .toList();
         Set<String> taken = new HashSet<>();
         List<Long> states = new ArrayList<>();
-        for (Bounds size : CoreCheck.SIZES) {
-            SearchResult result = exhaust(size);
-            states.add(result.distinct());
-            result.actions().stream()
-                    .filter(action -> action.taken() > 0)
-                    .forEach(action -> taken.add(action.action().replaceFirst("\\(.*", "")));
+        for (SizedCore size : sizes) {
+            CoreExplorer.Outcome outcome = exhaust(size);
+            states.add(outcome.states());
+            taken.addAll(outcome.stepsTaken());
         }
-        assertThat(states).containsExactly(13_167L, 9_723L);
-        assertThat(taken)
-                .hasSameElementsAs(CoreStep.all(CoreCheck.SIZES.get(0)).stream()
-                        .map(CoreStep::name)
-                        .toList());
+        assertThat(states).hasToString(expectedStates);
+        assertThat(taken).hasSameElementsAs(stepsOf(sizes.get(0).start().getClass()));
     }
 
     @Test
     @Tag("nightly")
-    void holdsWithTwoProcessesOfTwoPages() {
-        assertThat(exhaust(new Bounds(2, 2, 2, 2, 1, 2, 1, Profile.DEFAULT)).distinct())
-                .isEqualTo(333_711);
+    void swapHoldsWithTwoProcessesOfTwoPages() {
+        assertThat(exhaust(CoreSizes.swap(2, 2)).states()).isEqualTo(333_711);
+    }
+
+    @Test
+    void anInterruptedSearchIsNotExhausted() {
+        CoreExplorer.Outcome outcome = CoreExplorer.explore(CoreSizes.swap(1, 1), () -> true);
+        assertThat(outcome.exhausted()).isFalse();
+        assertThat(outcome.broken()).isNull();
     }
 
     /** A step must have a row, and a row must not name a step that the core lacks. */
     @Test
-    void theTableNamesExactlyTheStepsOfTheCore() {
+    void theTableNamesExactlyTheStepsOfSwap() {
         assertThat(Ops.KINDS.stream()
-                        .flatMap(kind -> CoreTable.sequencesOf(kind.name()).stream())
+                        .flatMap(kind -> SwapTable.sequencesOf(kind.name()).stream())
                         .flatMap(List::stream))
-                .hasSameElementsAs(CoreStep.all(CoreCheck.SIZES.get(0)).stream()
-                        .map(CoreStep::name)
-                        .toList());
+                .hasSameElementsAs(stepsOf(TaggedSwap.class));
     }
 
-    @Test
-    void theCoreIsOneShortFile() throws IOException {
-        assertThat(Files.readAllLines(CoreMistakesTest.source("core/TaggedSwap")))
-                .hasSizeLessThanOrEqualTo(250);
+    @ParameterizedTest
+    @ValueSource(strings = {"TaggedSwap", "ContpteBlocks", "DynamicTagStorage"})
+    void aCoreIsOneShortFile(String name) throws IOException {
+        assertThat(Files.readAllLines(CoreMistakesTest.source("core/" + name))).hasSizeLessThanOrEqualTo(250);
     }
 }

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.pagetwin.checker.model.check.CoreCheck;
-import dev.pagetwin.checker.model.explore.core.CoreTable;
+import dev.pagetwin.checker.model.explore.core.SwapTable;
 import dev.pagetwin.checker.model.explore.engine.Options;
 import dev.pagetwin.checker.model.explore.engine.Search;
 import dev.pagetwin.checker.model.explore.engine.SearchResult;
@@ -25,13 +25,13 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Every transition of the full specification is a row of the {@link CoreTable}, in each preset that the core describes. */
-class CoreRefinementTest {
+/** Every transition of the full specification is a row of the {@link SwapTable}, in each preset that the core describes. */
+class SwapTieTest {
     private static List<Preset> covered(Predicate<TableRow> selected) throws IOException {
         return TableRow.read().stream()
                 .filter(selected)
                 .map(row -> Presets.get(row.preset()))
-                .filter(CoreTable::covers)
+                .filter(SwapTable::covers)
                 .toList();
     }
 
@@ -39,7 +39,7 @@ class CoreRefinementTest {
     private static Map<String, Long> assertRefines(List<Preset> presets) {
         Map<String, Long> taken = new TreeMap<>();
         for (Preset preset : presets) {
-            CoreRefinementModel model = new CoreRefinementModel(preset);
+            SwapTieModel model = new SwapTieModel(preset);
             SearchResult result = new Search(model, Options.defaults()).run();
             CoreSearch search = CoreCheck.evidence(model, result);
             assertThat(search.exhausted())
@@ -59,14 +59,14 @@ class CoreRefinementTest {
                 .filteredOn(preset ->
                         preset.swapsOut() && !preset.features().isEmpty() && features.containsAll(preset.features()))
                 .hasSize(19)
-                .allMatch(CoreTable::covers);
-        assertThat(Presets.get("tiny-two-swapped")).matches(CoreTable::covers);
+                .allMatch(SwapTable::covers);
+        assertThat(Presets.get("tiny-two-swapped")).matches(SwapTable::covers);
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"fork+adi", "swap+migration", "swap+ksm", "tiny-heap", "fork+zap"})
     void anotherPresetIsRefused(String name) {
-        assertThatThrownBy(() -> new CoreRefinementModel(Presets.get(name))).hasMessageContaining("does not describe");
+        assertThatThrownBy(() -> new SwapTieModel(Presets.get(name))).hasMessageContaining("does not describe");
     }
 
     @Test

@@ -18,25 +18,14 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
-import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** Makes states of the core specification. */
-public final class CoreStates {
-    private CoreStates() {}
+/** Makes states of the core for swap. */
+public final class SwapStates {
+    private SwapStates() {}
 
     static TaggedSwap empty() {
         return new TaggedSwap(
                 new HashMap<>(), new HashMap<>(), new HashMap<>(), new HashSet<>(), new HashMap<>(), new HashMap<>());
-    }
-
-    static TaggedSwap copy(TaggedSwap state) {
-        return new TaggedSwap(
-                new HashMap<>(state.pages()),
-                new HashMap<>(state.ptes()),
-                new HashMap<>(state.swapCache()),
-                new HashSet<>(state.dirty()),
-                new HashMap<>(state.tagStore()),
-                new HashMap<>(state.expected()));
     }
 
     static List<Address> addresses(Bounds bounds) {
@@ -93,14 +82,6 @@ public final class CoreStates {
     /** A swap cache bypass keeps its slot until it ends, even if the last swap entry is zapped meanwhile. */
     private static boolean isHeldOnlyByFault(Machine m, SlotId slot) {
         return m.claimed(slot) && m.users(slot) == 0;
-    }
-
-    /** The invariant of the core that a state breaks, in words; or null. */
-    public static @Nullable String violation(TaggedSwap state) {
-        if (!state.noLostTags()) {
-            return "breaks noLostTags";
-        }
-        return state.noLeakedTags() ? null : "breaks noLeakedTags";
     }
 
     /** Whether the machine has allocated exactly the slots that are in use in the core, and all on devices that are not off. */

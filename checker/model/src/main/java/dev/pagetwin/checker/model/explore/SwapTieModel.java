@@ -1,9 +1,10 @@
 package dev.pagetwin.checker.model.explore;
 
 import dev.pagetwin.checker.model.cex.OpText;
-import dev.pagetwin.checker.model.explore.core.CoreExplainer;
-import dev.pagetwin.checker.model.explore.core.CoreStates;
-import dev.pagetwin.checker.model.explore.core.CoreTable;
+import dev.pagetwin.checker.model.explore.core.CoreRecords;
+import dev.pagetwin.checker.model.explore.core.SwapExplainer;
+import dev.pagetwin.checker.model.explore.core.SwapStates;
+import dev.pagetwin.checker.model.explore.core.SwapTable;
 import dev.pagetwin.checker.model.explore.engine.Expander;
 import dev.pagetwin.checker.model.explore.engine.Model;
 import dev.pagetwin.checker.model.explore.engine.Sink;
@@ -24,32 +25,32 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * The full specification in one preset, as a model whose only property is that the core explains each transition. The invariants of
  * the full specification are not checked, and no implementation runs.
  */
-public final class CoreRefinementModel implements Model {
+public final class SwapTieModel implements Model {
     private static final int CACHED_STATES = 1 << 18;
     private static final String LEAVES_THE_CORE = "does not follow the core";
 
     private final Question question;
     private final ActionTable moves;
     private final List<Op> ops;
-    private final List<CoreExplainer> explainers;
+    private final List<SwapExplainer> explainers;
     private final List<String> counters = new ArrayList<>();
     private final CheckedStateCache cache = new CheckedStateCache(CACHED_STATES);
 
     /** For each action, the counter of its first sequence of core steps. Those of its other sequences follow. */
     private final List<Integer> firstCounters = new ArrayList<>();
 
-    /** @throws IllegalArgumentException unless the {@link CoreTable} covers the preset */
-    public CoreRefinementModel(Preset preset) {
-        if (!CoreTable.covers(preset)) {
+    /** @throws IllegalArgumentException unless the {@link SwapTable} covers the preset */
+    public SwapTieModel(Preset preset) {
+        if (!SwapTable.covers(preset)) {
             throw new IllegalArgumentException("the core does not describe " + preset.name());
         }
         this.question = Question.all(preset, null, /* symmetry= */ true);
         this.moves = new ActionTable(preset);
         this.ops = IntStream.range(0, moves.size()).mapToObj(moves::op).toList();
-        this.explainers = CoreExplainer.of(ops, preset.bounds());
+        this.explainers = SwapExplainer.of(ops, preset.bounds());
         for (Op op : ops) {
             String operation = Ops.kindOf(op).name();
-            List<String> names = CoreTable.sequencesOf(operation).stream()
+            List<String> names = SwapTable.sequencesOf(operation).stream()
                     .map(sequence -> operation + " " + sequence)
                     .toList();
             if (!counters.containsAll(names)) {
@@ -93,7 +94,7 @@ public final class CoreRefinementModel implements Model {
 
     private final class ExplainingExpander extends MachineExpander {
         ExplainingExpander() {
-            super(CoreRefinementModel.this.question, CoreRefinementModel.this.moves, cache.forAnotherWorker());
+            super(SwapTieModel.this.question, SwapTieModel.this.moves, cache.forAnotherWorker());
         }
 
         @Override
@@ -103,8 +104,12 @@ public final class CoreRefinementModel implements Model {
 
         @Override
         public @Nullable String violation() {
-            TaggedSwap core = CoreStates.of(machine);
-            return CoreStates.agreeOnSlots(machine, core) ? CoreStates.violation(core) : LEAVES_THE_CORE;
+            TaggedSwap core = SwapStates.of(machine);
+            if (!SwapStates.agreeOnSlots(machine, core)) {
+                return LEAVES_THE_CORE;
+            }
+            String broken = CoreRecords.brokenInvariant(core);
+            return broken == null ? null : "breaks " + broken;
         }
 
         @Override
@@ -115,7 +120,7 @@ public final class CoreRefinementModel implements Model {
 
         @Override
         public void expand(Sink sink) {
-            TaggedSwap before = CoreStates.of(machine);
+            TaggedSwap before = SwapStates.of(machine);
             for (int action = 0; action < moves.size(); action++) {
                 TakenStep step;
                 try {
@@ -140,7 +145,7 @@ public final class CoreRefinementModel implements Model {
         }
 
         private boolean isExplained(int action, TakenStep step, TaggedSwap before, Sink sink) {
-            TaggedSwap after = step.after() == machine ? before : CoreStates.of(step.after());
+            TaggedSwap after = step.after() == machine ? before : SwapStates.of(step.after());
             if (step.result() instanceof Result.Failed) {
                 return before.equals(after);
             }

@@ -7,10 +7,10 @@ import java.util.List;
 
 /**
  * The core steps that each operation may take. The full specification refines the core if each of its transitions, seen through
- * {@link CoreStates#of}, is one row of its operation. An operation that fails takes no core step. {@link CallRanges} adds which PTEs the
+ * {@link SwapStates#of}, is one row of its operation. An operation that fails takes no core step. {@link CallRanges} adds which PTEs the
  * steps of a call must reach.
  */
-public final class CoreTable {
+public final class SwapTable {
     /** A row has operations and a sequence of core steps. A step with a question mark may be left out. */
     private static final List<Row> ROWS = List.of(
             row("mmap munmap mprotect madvise madvise-fork mremap fork exit load ldg gup-write", ""),
@@ -45,7 +45,7 @@ public final class CoreTable {
 
     private record Row(List<String> operations, List<String> steps) {}
 
-    private CoreTable() {}
+    private SwapTable() {}
 
     private static Row row(String operations, String steps) {
         return new Row(List.of(operations.split(" ")), steps.isEmpty() ? List.of() : List.of(steps.split(" ")));

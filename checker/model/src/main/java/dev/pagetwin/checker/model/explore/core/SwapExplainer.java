@@ -17,8 +17,8 @@ import java.util.Map;
 import java.util.stream.Collectors;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** Looks for the core steps that explain a transition, among those that the {@link CoreTable} allows its operation. Thread-safe. */
-public final class CoreExplainer {
+/** Looks for the core steps that explain a transition, among those that the {@link SwapTable} allows its operation. Thread-safe. */
+public final class SwapExplainer {
     private final List<List<String>> sequences;
 
     /** The process that the operation names, or null. */
@@ -30,8 +30,8 @@ public final class CoreExplainer {
     /** The core steps that fit the operation's arguments, by name. */
     private final Map<String, List<CoreStep>> steps;
 
-    private CoreExplainer(Op op, List<CoreStep> candidates) {
-        this.sequences = CoreTable.sequencesOf(Ops.kindOf(op).name());
+    private SwapExplainer(Op op, List<CoreStep> candidates) {
+        this.sequences = SwapTable.sequencesOf(Ops.kindOf(op).name());
         Map<String, Object> arguments = new HashMap<>();
         for (OpKind.Arg arg : Ops.kindOf(op).args()) {
             Object value = arg.of(op);
@@ -47,9 +47,9 @@ public final class CoreExplainer {
     }
 
     /** An explainer for each of these operations, in their order. */
-    public static List<CoreExplainer> of(List<Op> ops, Bounds bounds) {
-        List<CoreStep> candidates = CoreStep.all(bounds);
-        return ops.stream().map(op -> new CoreExplainer(op, candidates)).toList();
+    public static List<SwapExplainer> of(List<Op> ops, Bounds bounds) {
+        List<CoreStep> candidates = CoreSizes.swapSteps(bounds);
+        return ops.stream().map(op -> new SwapExplainer(op, candidates)).toList();
     }
 
     /** Where the operation names a process, an address, a page, a slot or a tag, its core steps must name the same. */
@@ -72,7 +72,7 @@ public final class CoreExplainer {
     }
 
     /**
-     * The index of the first of the {@link CoreTable#sequencesOf} the operation that explains a successful step, or -1.
+     * The index of the first of the {@link SwapTable#sequencesOf} the operation that explains a successful step, or -1.
      *
      * @param before the core's view of the state before the step
      * @param after its view of the state after the step

@@ -1,0 +1,82 @@
+package dev.pagetwin.checker.model.explore.core;
+
+import dev.pagetwin.checker.common.stop.Stop;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Queue;
+import java.util.Set;
+import java.util.TreeSet;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/** Visits every reachable state of a core, nearest first, so that a failure is a shortest one. */
+public final class CoreExplorer {
+    /**
+     * @param stepsTaken the names of the steps that could run in some state
+     * @param broken the invariant that is false after the trace, or null
+     * @param trace the steps that break it; empty if none is broken
+     * @param exhausted whether all states were visited, and none breaks an invariant
+     */
+    public record Outcome(
+            long states, Set<String> stepsTaken, @Nullable String broken, List<CoreStep> trace, boolean exhausted) {}
+
+    /** A state that is still to be visited, and the steps that lead to it. */
+    private record Pending(Record state, List<CoreStep> trace) {}
+
+    /** An element of a set, or an entry of a map, in the table with this index. */
+    private record Fact(int table, Object element) {}
+
+    private final Map<Fact, Integer> bitOfFact = new HashMap<>();
+
+    private CoreExplorer() {}
+
+    /** Searches until an invariant is broken, no state is left, or the stop is requested. */
+    public static Outcome explore(SizedCore core, Stop stop) {
+        return new CoreExplorer().search(core, stop);
+    }
+
+    private Outcome search(SizedCore core, Stop stop) {
+        Queue<Pending> queue = new ArrayDeque<>(List.of(new Pending(core.start(), List.of())));
+        Set<BitSet> seen = new HashSet<>(Set.of(factsOf(core.start())));
+        Set<String> stepsTaken = new TreeSet<>();
+        while (!queue.isEmpty() && !stop.requested()) {
+            Pending current = queue.remove();
+            String broken = CoreRecords.brokenInvariant(current.state());
+            if (broken != null) {
+                return new Outcome(seen.size(), stepsTaken, broken, current.trace(), /* exhausted= */ false);
+            }
+            for (CoreStep step : core.steps()) {
+                Record next = step.after(current.state());
+                if (next == null) {
+                    continue;
+                }
+                stepsTaken.add(step.name());
+                if (seen.add(factsOf(next))) {
+                    List<CoreStep> trace = new ArrayList<>(current.trace());
+                    trace.add(step);
+                    queue.add(new Pending(next, trace));
+                }
+            }
+        }
+        return new Outcome(seen.size(), stepsTaken, null, List.of(), queue.isEmpty());
+    }
+
+    /** A state as one bit for each of its facts, which takes far less memory than its tables. */
+    private BitSet factsOf(Record state) {
+        BitSet bits = new BitSet();
+        List<Object> tables = CoreRecords.tablesOf(state);
+        for (int index = 0; index < tables.size(); index++) {
+            Object table = tables.get(index);
+            for (Object element : table instanceof Map<?, ?> map ? map.entrySet() : (Set<?>) table) {
+                Fact fact = new Fact(index, Objects.requireNonNull(element));
+                bits.set(bitOfFact.computeIfAbsent(fact, unknown -> bitOfFact.size()));
+            }
+        }
+        return bits;
+    }
+}

@@ -1,0 +1,80 @@
+package dev.pagetwin.checker.model.explore.core;
+
+import dev.pagetwin.spec.Bounds;
+import dev.pagetwin.spec.Profile;
+import dev.pagetwin.spec.core.ContpteBlocks;
+import dev.pagetwin.spec.core.ContpteBlocks.Page;
+import dev.pagetwin.spec.core.DynamicTagStorage;
+import dev.pagetwin.spec.core.DynamicTagStorage.Block;
+import dev.pagetwin.spec.core.TaggedSwap;
+import dev.pagetwin.spec.state.MmId;
+import dev.pagetwin.spec.state.Pfn;
+import dev.pagetwin.spec.state.SlotId;
+import dev.pagetwin.spec.state.Va;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.IntStream;
+
+/** The sizes at which the cores are searched. Only the proof covers larger ones. */
+public final class CoreSizes {
+    private CoreSizes() {}
+
+    /** The searches of a default {@code check}. Swap needs two processes for fork, and two addresses for mremap. */
+    public static List<SizedCore> all() {
+        return List.of(swap(2, 1), swap(1, 2), contpte(), tagStorage());
+    }
+
+    /** {@link TaggedSwap} with two frames, two slots and two tags. */
+    public static SizedCore swap(int processes, int addresses) {
+        Bounds bounds = new Bounds(processes, addresses, 2, 2, 1, 2, 1, Profile.DEFAULT);
+        return new SizedCore("mms=" + processes + " vas=" + addresses, SwapStates.empty(), swapSteps(bounds));
+    }
+
+    static List<CoreStep> swapSteps(Bounds bounds) {
+        return CoreStep.all(
+                TaggedSwap.class,
+                Map.of(
+                        TaggedSwap.Address.class, SwapStates.addresses(bounds),
+                        MmId.class, bounds.mmIds(),
+                        Va.class, bounds.vaIds(),
+                        Pfn.class, bounds.pfns(),
+                        SlotId.class, bounds.slotIds(),
+                        int.class, IntStream.range(0, bounds.tags()).boxed().toList()));
+    }
+
+    /** A folio of two pages, two neighbouring folios of one page each, and two protections. */
+    private static SizedCore contpte() {
+        List<ContpteBlocks.Address> addresses =
+                List.of(new ContpteBlocks.Address(0, 0), new ContpteBlocks.Address(0, 1));
+        List<Page> pages = List.of(new Page(0, 0, 0), new Page(0, 0, 1), new Page(1, 1, 0), new Page(2, 1, 1));
+        return new SizedCore(
+                "one block of two PTEs",
+                new ContpteBlocks(Set.copyOf(addresses), Map.of(), Map.of(), Set.of(), Set.of()),
+                CoreStep.all(
+                        ContpteBlocks.class,
+                        Map.of(ContpteBlocks.Address.class, addresses, Page.class, pages, int.class, List.of(0, 1))));
+    }
+
+    /** Four pages have their tags in two blocks, one of two pages and one of one. A folio has one page or two. */
+    private static SizedCore tagStorage() {
+        List<Pfn> p = Pfn.first(7);
+        Block large = new Block(p.get(4));
+        Block small = new Block(p.get(6));
+        Map<Pfn, Block> tagsIn = Map.of(p.get(0), large, p.get(1), large, p.get(2), small, p.get(3), small);
+        Map<Pfn, Block> partOf = Map.of(p.get(4), large, p.get(5), large, p.get(6), small);
+        List<Set<Pfn>> folios = new ArrayList<>();
+        for (int first = 0; first < tagsIn.size(); first++) {
+            folios.add(Set.of(p.get(first)));
+            folios.add(new LinkedHashSet<>(p.subList(first, first + 2)));
+        }
+        return new SizedCore(
+                "four pages and two blocks",
+                new DynamicTagStorage(tagsIn, partOf, Set.of(), Set.of(), Set.of(), Set.of(), Set.of(), Set.of()),
+                CoreStep.all(
+                        DynamicTagStorage.class,
+                        Map.of(Pfn.class, p, Block.class, List.of(large, small), Set.class, folios)));
+    }
+}
