@@ -8,18 +8,23 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * The core specification of contpte on arm64, as in Linux 6.12. If the PTEs of an aligned block have {@code PTE_CONT}, a
- * TLB may hold the block as one entry, and hardware may use any of its PTEs for any of its pages. So the kernel changes
- * such a block only as a whole, and replaces a valid PTE in three steps: <b>break</b>, <b>flush</b>, <b>make</b>.
+ * The core specification of contpte on arm64, as in Linux 6.12. An aligned block of PTEs is <b>folded</b> if they have
+ * {@code PTE_CONT}. A TLB may then hold the block as one entry, and hardware may use any of its PTEs for any of its
+ * pages. So the kernel remaps a folded block only as a whole, in three steps: <b>break</b>, <b>flush</b>, <b>make</b>.
  *
- * <p>A fold is {@code clear} of each PTE, {@code flush}, {@code setBlock}. An unfold is {@code clearBlock},
- * {@code flush}, {@code set} of each PTE. Hardware may act between any two steps. A step cannot happen now if a
- * {@code require} is false, or a {@code required} value is missing. The young bit is kept like the dirty bit, so one
- * bit stands for either. Left out: lockless readers, permissions in the TLB, and CPUs that need no flush (BBML3).
+ * <ul>
+ *   <li>To fold: {@code clear} each PTE, {@code flush} each, {@code setBlock}.
+ *   <li>To unfold: {@code clearBlock}, {@code flush} each PTE, {@code set} each.
+ *   <li>To move part of a folded block: unfold it, then {@code clear}, {@code mremap}, {@code set} and {@code flush}.
+ * </ul>
  *
- * @param addresses the pages of all address spaces. This never changes
+ * <p>Each public method is an atomic step, and they follow in any order. {@code require} and {@code required} are
+ * guards: unless the condition holds, or the value exists, the step does not happen at all. Left out: the young bit,
+ * which is kept just like the dirty bit; lockless readers; accesses through a stale TLB entry; and CPUs with BBML3.
+ *
+ * @param addresses the virtual pages of all address spaces. This never changes
  * @param ptes the valid PTEs
- * @param held the PTEs that the kernel has cleared or built, and has neither set nor released yet
+ * @param held the PTE values in the kernel's local variables: cleared or newly built, and not yet set or released
  * @param unflushed the addresses whose PTE the kernel has cleared since it last flushed them
  * @param tlb what the TLBs of all CPUs and devices hold
  */
@@ -33,12 +38,12 @@ public record ContpteBlocks(
     /** A virtual page: its page number divided by {@code CONT_PTES}, and the remainder. */
     public record Address(int block, int index) {}
 
-    /** A physical page, numbered in the same way, and the folio that it belongs to. */
+    /** A physical page: its folio, its PFN divided by {@code CONT_PTES}, and the remainder. */
     public record Page(int folio, int block, int index) {}
 
     /**
      * @param prot one number for the permissions and the memory type
-     * @param written whether a store has reached this page. This is ghost state for the invariants, not a bit of a PTE
+     * @param written whether a store has reached this page. This is ghost state for the invariants, not a PTE bit
      */
     public record Pte(Page page, int prot, boolean cont, boolean dirty, boolean written) {
         Pte withProt(int value) {
@@ -49,8 +54,12 @@ public record ContpteBlocks(
             return new Pte(page, prot, value, dirty, written);
         }
 
-        Pte withState(boolean isDirty, boolean isWritten) {
-            return new Pte(page, prot, cont, isDirty, isWritten);
+        Pte withDirty(boolean value) {
+            return new Pte(page, prot, cont, value, written);
+        }
+
+        Pte withWritten(boolean value) {
+            return new Pte(page, prot, cont, dirty, value);
         }
     }
 
@@ -60,6 +69,7 @@ public record ContpteBlocks(
             return address.equals(other) || cont && address.block() == other.block();
         }
 
+        /** Two entries of a folded block may be copies of different PTEs, so only their physical block must agree. */
         boolean conflictsWith(TlbEntry other) {
             boolean mapsAlike = cont ? page.block() == other.page().block() : page.equals(other.page());
             return covers(other.address()) && (cont != other.cont() || !mapsAlike);
@@ -93,28 +103,28 @@ public record ContpteBlocks(
         tlb.add(new TlbEntry(address, pteAt(address).page(), pteAt(address).cont()));
     }
 
-    /** A store dirties its own PTE, or any other of its folded block. {@code ptep_set_access_flags} acts alike. */
-    public void store(Address address, Address marked) {
-        require(foldedWith(address).contains(marked));
-        ptes.put(address, pteAt(address).withState(pteAt(address).dirty(), true));
-        ptes.put(marked, pteAt(marked).withState(true, pteAt(marked).written()));
+    /** A store writes to one page. The dirty bit lands in that page's PTE, or in any other of its folded block. */
+    public void store(Address address, Address dirtied) {
+        require(foldedWith(address).contains(dirtied));
+        ptes.put(address, pteAt(address).withWritten(true));
+        ptes.put(dirtied, pteAt(dirtied).withDirty(true));
     }
 
     // ---- Break and flush
 
-    /** {@code __ptep_get_and_clear}: zap, exit, reclaim, mremap or a fold takes one PTE. An unfold must come first. */
+    /** {@code __ptep_get_and_clear}: zap, exit, reclaim, mremap or a fold takes one PTE that is not folded. */
     public void clear(Address address) {
-        require(!pteAt(address).cont()); // unfold: contpte_try_unfold
+        require(!pteAt(address).cont()); // unfold first (contpte_try_unfold), or the block would have a hole
         take(address);
     }
 
-    /** {@code contpte_convert}, {@code get_and_clear_full_ptes}: the kernel takes a whole folded block. */
+    /** {@code contpte_convert}, {@code get_and_clear_full_ptes}: a loop takes each PTE of a folded block. */
     public void clearBlock(Address address) {
         require(pteAt(address).cont());
         boolean dirty = isDirty(address);
         for (Address each : blockOf(address)) {
             take(each);
-            held.put(each, heldAt(each).withState(dirty, heldAt(each).written())); // gather: pte_mkdirty
+            held.put(each, heldAt(each).withDirty(dirty)); // any PTE may have had the dirty bit of any page
         }
     }
 
@@ -132,7 +142,7 @@ public record ContpteBlocks(
         held.put(address, new Pte(page, prot, false, false, false));
     }
 
-    /** {@code move_ptes}: mremap carries a PTE, as it was read, to any other address, aligned or not. */
+    /** {@code move_ptes}: mremap carries a PTE to any address, aligned or not, even with {@code PTE_CONT}. */
     public void mremap(Address from, Address to) {
         require(isEmpty(to));
         held.put(to, required(held.remove(from)));
@@ -143,7 +153,7 @@ public record ContpteBlocks(
         held.put(address, heldAt(address).withProt(prot));
     }
 
-    /** {@code zap_present_ptes}, {@code try_to_unmap_one}: the PTE is not set again. Its dirty bit is core mm's now. */
+    /** {@code zap_present_ptes}, {@code try_to_unmap_one}: the PTE is dropped. Its dirty bit goes to the folio. */
     public void release(Address address) {
         required(held.remove(address));
     }
@@ -152,18 +162,18 @@ public record ContpteBlocks(
 
     /** {@code set_ptes}, for a PTE that does not become part of a folded block. */
     public void set(Address address) {
-        held.put(address, heldAt(address).withCont(false)); // strip: pte_mknoncont
+        held.put(address, heldAt(address).withCont(false)); // strip what clearBlock has left (pte_mknoncont)
         install(address);
     }
 
     /** {@code contpte_set_ptes}, {@code __contpte_try_fold}: a block gets {@code PTE_CONT}, if its PTEs allow that. */
     public void setBlock(Address address) {
-        Pte first = heldAt(address);
+        Pte sample = heldAt(address);
         for (Address each : blockOf(address)) {
             Page page = heldAt(each).page();
-            require(page.block() == first.page().block() && page.index() == each.index()); // aligned
-            require(heldAt(each).prot() == first.prot()); // uniform
-            require(page.folio() == first.page().folio()); // one folio, or clean would lose a store
+            require(page.block() == sample.page().block() && page.index() == each.index()); // aligned
+            require(heldAt(each).prot() == sample.prot()); // uniform
+            require(page.folio() == sample.page().folio()); // one folio: see clean()
             held.put(each, heldAt(each).withCont(true));
             install(each);
         }
@@ -171,19 +181,19 @@ public record ContpteBlocks(
 
     // ---- Changes in place, which keep page and size and so need no break
 
-    /** {@code contpte_wrprotect_ptes}: changes one PTE or a whole folded block. For a part, an unfold comes first. */
+    /** {@code contpte_wrprotect_ptes}: changes one PTE, or a whole folded block. For a part, unfold first. */
     public void protect(Address address, int prot) {
         for (Address each : foldedWith(address)) {
             ptes.put(each, pteAt(each).withProt(prot));
         }
     }
 
-    /** {@code contpte_clear_young_dirty_ptes}: core mm gives up a folio's stores, and the whole block becomes clean. */
+    /** {@code contpte_clear_young_dirty_ptes}: {@code MADV_FREE} of one folio cleans the whole folded block. */
     public void clean(Address address) {
         int folio = pteAt(address).page().folio();
         for (Address each : foldedWith(address)) {
-            Pte pte = pteAt(each);
-            ptes.put(each, pte.withState(false, pte.written() && pte.page().folio() != folio));
+            boolean stillMatters = pteAt(each).written() && pteAt(each).page().folio() != folio;
+            ptes.put(each, pteAt(each).withDirty(false).withWritten(stillMatters));
         }
     }
 
@@ -195,7 +205,7 @@ public record ContpteBlocks(
     }
 
     private void install(Address address) {
-        require(!unflushed.contains(address)); // flush: break before make
+        require(!unflushed.contains(address)); // flush first, or a TLB could hold both the old PTE and the new
         ptes.put(address, required(held.remove(address)));
     }
 

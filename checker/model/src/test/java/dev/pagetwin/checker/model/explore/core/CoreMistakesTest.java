@@ -43,11 +43,11 @@ public class CoreMistakesTest {
         "TaggedSwap, save:, noLostTags at step 7",
         "TaggedSwap, restore:, noLostTags at step 9",
         "TaggedSwap, invalidate:, noLeakedTags at step 6",
-        "ContpteBlocks, unfold:, blocksAreConsistent at step 4",
-        "ContpteBlocks, strip:, blocksAreConsistent at step 6",
-        "ContpteBlocks, flush:, noTlbConflict at step 7",
-        "DynamicTagStorage, no fewer:, tagsHaveStorage at step 4",
-        "DynamicTagStorage, no more:, noLeakedStorage at step 1"
+        "ContpteBlocks, unfold first, blocksAreConsistent at step 4",
+        "ContpteBlocks, strip, blocksAreConsistent at step 6",
+        "ContpteBlocks, flush first, noTlbConflict at step 7",
+        "DynamicTagStorage, not too little, tagsHaveStorage at step 4",
+        "DynamicTagStorage, not too much, noLeakedStorage at step 1"
     })
     void aCoreFailsWithoutALine(String core, String comment, String failure) throws Exception {
         assertThat(searchWith("core/" + core, ".*; // " + comment + ".*", "", core))
