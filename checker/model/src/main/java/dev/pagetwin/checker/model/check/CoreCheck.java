@@ -2,12 +2,16 @@ package dev.pagetwin.checker.model.check;
 
 import dev.pagetwin.checker.common.result.RunContext;
 import dev.pagetwin.checker.common.text.Phrases;
+import dev.pagetwin.checker.model.cex.OpText;
+import dev.pagetwin.checker.model.design.ContpteDesign;
+import dev.pagetwin.checker.model.explore.ContpteTieModel;
+import dev.pagetwin.checker.model.explore.StorageTieModel;
 import dev.pagetwin.checker.model.explore.SwapTieModel;
+import dev.pagetwin.checker.model.explore.TieModel;
 import dev.pagetwin.checker.model.explore.core.CoreExplorer;
 import dev.pagetwin.checker.model.explore.core.CoreSizes;
 import dev.pagetwin.checker.model.explore.core.CoreStep;
 import dev.pagetwin.checker.model.explore.core.SizedCore;
-import dev.pagetwin.checker.model.explore.engine.Model;
 import dev.pagetwin.checker.model.explore.engine.Options;
 import dev.pagetwin.checker.model.explore.engine.Search;
 import dev.pagetwin.checker.model.explore.engine.SearchResult;
@@ -18,18 +22,33 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 
-/** The stage of {@code check} that exhausts each core, and holds the operations of a few presets to the core for swap. */
+/** The stage of {@code check} that exhausts each core, and ties it to the running code in a few presets. */
 public final class CoreCheck {
     /** Small presets that together take every step of the core for swap. The tests have the others. */
-    public static final List<String> PRESETS =
+    public static final List<String> SWAP_PRESETS =
             List.of("swap+zap", "swap+mremap+swapoff", "swap+mprotect+swapoff", "swap+fork+zap");
 
+    // Each of the other two ties gets one tiny preset, which does not take every step.
+    private static final String CONTPTE_PRESET = "contpte+zap";
+    private static final String STORAGE_PRESET = "tiny-storage-alloc";
+
     private CoreCheck() {}
+
+    private static List<TieModel> ties() {
+        List<TieModel> ties = new ArrayList<>();
+        for (String preset : SWAP_PRESETS) {
+            ties.add(new SwapTieModel(Presets.get(preset)));
+        }
+        ties.add(new ContpteTieModel(Presets.get(CONTPTE_PRESET), ContpteDesign.MERGED));
+        ties.add(new StorageTieModel(Presets.get(STORAGE_PRESET)));
+        return ties;
+    }
 
     /** Stops at the first search that does not pass. */
     static CoreReport run(int threads, RunContext context) {
         List<SizedCore> cores = CoreSizes.all();
-        int parts = cores.size() + PRESETS.size();
+        List<TieModel> ties = ties();
+        int parts = cores.size() + ties.size();
         List<CoreSearch> searches = new ArrayList<>();
         long states = 0;
         for (SizedCore core : cores) {
@@ -43,9 +62,8 @@ public final class CoreCheck {
         }
         Options options = Options.defaults().withWorkers(threads).withStop(context.stop());
         long transitions = 0;
-        for (String preset : PRESETS) {
-            context.progress().at("tying the core to " + preset, searches.size(), parts);
-            Model model = new SwapTieModel(Presets.get(preset));
+        for (TieModel model : ties) {
+            context.progress().at("tying a core to " + model.name(), searches.size(), parts);
             SearchResult result = new Search(model, options).run();
             searches.add(evidence(model, result));
             if (result.status() != SearchResult.Status.EXHAUSTED) {
@@ -55,8 +73,8 @@ public final class CoreCheck {
         }
         return new CoreReport(
                 "swap, contpte and tag storage keep their invariants in all " + Phrases.count(states, "state")
-                        + ", and the steps of swap explain all " + Phrases.count(transitions, "transition") + " of "
-                        + Phrases.count(PRESETS.size(), "preset"),
+                        + ", and their steps explain all " + Phrases.count(transitions, "transition") + " of "
+                        + Phrases.count(ties.size(), "preset"),
                 searches);
     }
 
@@ -76,7 +94,7 @@ public final class CoreCheck {
     }
 
     /** Describes the result of a search that ties a core to the running code. */
-    public static CoreSearch evidence(Model model, SearchResult result) {
+    public static CoreSearch evidence(TieModel model, SearchResult result) {
         SearchResult.Violation violation = result.violation();
         if (violation == null) {
             String reason = result.reason();
@@ -85,13 +103,10 @@ public final class CoreCheck {
                     : model.name() + " was not exhausted: " + reason;
             return new CoreSearch(model.name(), message, List.of(), reason == null);
         }
-        List<String> actions = model.actions();
         return failure(
                 model.name(),
                 violation.property(),
-                violation.trace().steps().stream()
-                        .map(step -> actions.get(step.action()))
-                        .toList());
+                model.steps(violation.trace()).stream().map(OpText::of).toList());
     }
 
     private static CoreSearch failure(String name, String problem, List<String> steps) {

@@ -257,7 +257,8 @@ public final class Implementation {
         return log;
     }
 
-    boolean raceOverlapped() {
+    /** Whether the race of the last step came to its moment, so that there may be a later one. */
+    public boolean raceOverlapped() {
         return overlapped;
     }
 }

@@ -57,7 +57,7 @@ public final class ModelVerdicts {
             otherwise(Explored.class)
                     .then(INCONCLUSIVE, "The preset was not exhausted, or did not reach what it is for."),
             when(CoreSearch.class, "it has a trace", search -> !search.trace().isEmpty())
-                    .then(FAIL, "The core breaks its invariant, or an operation leaves the core."),
+                    .then(FAIL, "A core breaks its invariant, or an operation leaves a core."),
             when(CoreSearch.class, "it is exhausted", CoreSearch::exhausted)
                     .then(PASS, "Every state and transition has passed."),
             otherwise(CoreSearch.class).then(INCONCLUSIVE, "The search was interrupted, or ran out of memory."),

@@ -27,8 +27,8 @@ public sealed interface SearchEvidence extends ModelEvidence {
     }
 
     /**
-     * The exhaustive search of the core specification, or of its refinement in one preset. Neither has a design, so a failure has no
-     * counterexample file.
+     * The exhaustive search of a core, or of its tie to the running code in one preset. {@code replay} knows no core,
+     * so a failure has no counterexample file.
      *
      * @param trace the steps of a failure; empty if there is none
      */

@@ -4,22 +4,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.pagetwin.checker.model.check.CoreCheck;
+import dev.pagetwin.checker.model.explore.core.CoreStep;
 import dev.pagetwin.checker.model.explore.core.SwapTable;
-import dev.pagetwin.checker.model.explore.engine.Options;
-import dev.pagetwin.checker.model.explore.engine.Search;
-import dev.pagetwin.checker.model.explore.engine.SearchResult;
-import dev.pagetwin.checker.model.verdict.SearchEvidence.CoreSearch;
 import dev.pagetwin.spec.core.TaggedSwap;
 import dev.pagetwin.spec.preset.Preset;
 import dev.pagetwin.spec.preset.Presets;
 import java.io.IOException;
-import java.lang.reflect.Method;
-import java.lang.reflect.Modifier;
 import java.util.List;
 import java.util.Map;
-import java.util.TreeMap;
-import java.util.function.Predicate;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -27,29 +19,9 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Every transition of the full specification is a row of the {@link SwapTable}, in each preset that the core describes. */
 class SwapTieTest {
-    private static List<Preset> covered(Predicate<TableRow> selected) throws IOException {
-        return TableRow.read().stream()
-                .filter(selected)
-                .map(row -> Presets.get(row.preset()))
-                .filter(SwapTable::covers)
-                .toList();
-    }
-
     /** Returns how often each operation has taken each of its sequences of core steps. */
     private static Map<String, Long> assertRefines(List<Preset> presets) {
-        Map<String, Long> taken = new TreeMap<>();
-        for (Preset preset : presets) {
-            SwapTieModel model = new SwapTieModel(preset);
-            SearchResult result = new Search(model, Options.defaults()).run();
-            CoreSearch search = CoreCheck.evidence(model, result);
-            assertThat(search.exhausted())
-                    .as("%s%n%s", search.message(), String.join("\n", search.trace()))
-                    .isTrue();
-            for (int i = 0; i < model.counters().size(); i++) {
-                taken.merge(model.counters().get(i), result.counters().get(i), Long::sum);
-            }
-        }
-        return taken;
+        return TieSearches.assertExplains(presets, SwapTieModel::new);
     }
 
     @Test
@@ -72,8 +44,7 @@ class SwapTieTest {
     @Test
     @Tag("slow")
     void theCoreExplainsTheSmallPresets() throws IOException {
-        List<Preset> presets = covered(TableRow::runsInCi);
-        assertThat(presets).isNotEmpty();
+        List<Preset> presets = TieSearches.presets(TableRow::runsInCi, SwapTable::covers);
         assertRefines(presets);
     }
 
@@ -88,11 +59,8 @@ class SwapTieTest {
     @Tag("slow")
     void thePresetsOfCheckTakeEveryStepOfTheCore() {
         Map<String, Long> taken =
-                assertRefines(CoreCheck.PRESETS.stream().map(Presets::get).toList());
-        List<String> steps = Stream.of(TaggedSwap.class.getDeclaredMethods())
-                .filter(method -> Modifier.isPublic(method.getModifiers()) && method.getReturnType() == void.class)
-                .map(Method::getName)
-                .toList();
+                assertRefines(CoreCheck.SWAP_PRESETS.stream().map(Presets::get).toList());
+        List<String> steps = CoreStep.namesOf(TaggedSwap.class);
         assertThat(taken.keySet())
                 .filteredOn(sequence -> taken.get(sequence) > 0)
                 .flatMap(sequence -> List.of(sequence.replaceAll(".*\\[|]", "").split(", ")))
@@ -103,7 +71,7 @@ class SwapTieTest {
     @Test
     @Tag("nightly")
     void theCoreExplainsAllPresetsAndTheTableAllowsNothingElse() throws IOException {
-        Map<String, Long> taken = assertRefines(covered(row -> true));
+        Map<String, Long> taken = assertRefines(TieSearches.presets(row -> true, SwapTable::covers));
         assertThat(taken.keySet())
                 .filteredOn(sequence -> taken.get(sequence) == 0)
                 .containsExactly("swapoff.interrupt []");

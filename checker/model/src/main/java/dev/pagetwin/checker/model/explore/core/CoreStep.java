@@ -29,6 +29,11 @@ public record CoreStep(Method method, List<Object> arguments, MethodHandle call)
                 .toList();
     }
 
+    /** The names of the steps of a core, in the same order. */
+    public static List<String> namesOf(Class<? extends Record> core) {
+        return methodsOf(core).stream().map(Method::getName).toList();
+    }
+
     /** Each step with each combination of these values, which are listed by the type of a parameter. */
     static List<CoreStep> all(Class<? extends Record> core, Map<Class<?>, List<? extends Object>> values) {
         List<CoreStep> steps = new ArrayList<>();

@@ -5,10 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.pagetwin.checker.common.stop.Stop;
 import dev.pagetwin.checker.model.check.CoreCheck;
 import dev.pagetwin.checker.model.design.CompiledDesigns;
+import dev.pagetwin.checker.model.explore.StorageTieModel;
 import dev.pagetwin.checker.model.explore.SwapTieModel;
-import dev.pagetwin.checker.model.explore.engine.Model;
+import dev.pagetwin.checker.model.explore.TieModel;
 import dev.pagetwin.checker.model.explore.engine.Options;
 import dev.pagetwin.checker.model.explore.engine.Search;
+import dev.pagetwin.spec.preset.Preset;
 import dev.pagetwin.spec.preset.Presets;
 import java.io.File;
 import java.net.URL;
@@ -92,7 +94,19 @@ public class CoreMistakesTest {
                         "out",
                         "swap+zap"),
                 // swapoff ends while a slot is in use.
-                Arguments.of("op/swap/Swapoff", "m.anySlotInUse(device) ? SLOT_IN_USE : null", "null", "swap+swapoff"));
+                Arguments.of("op/swap/Swapoff", "m.anySlotInUse(device) ? SLOT_IN_USE : null", "null", "swap+swapoff"),
+                // A block is taken for tags while it holds data.
+                Arguments.of("op/tagstorage/Storage", "? null : BLOCK_IN_USE", "? null : null", "tiny-storage-alloc"),
+                // A reservation ends after the first of its blocks.
+                Arguments.of("op/tagstorage/Storage", "next < blocks.size()", "next < 0", "tiny-storage-alloc-large"),
+                // The allocator hands out a block that holds tags.
+                Arguments.of("op/shared/Folios", "m.unavailableForData(page.plus(i))", "false", "tiny-storage-alloc"),
+                // mprotect makes a tagged PTE valid before its page has storage.
+                Arguments.of(
+                        "op/shared/Mapping",
+                        "entry.exposesTags() && !m.hasStorage(entry.page())",
+                        "false",
+                        "tag-storage+mprotect+ptrace"));
     }
 
     @ParameterizedTest
@@ -127,7 +141,8 @@ public class CoreMistakesTest {
                         .message();
             }
         }
-        Model model = new SwapTieModel(Presets.get(name));
+        Preset preset = Presets.get(name);
+        TieModel model = StorageTieModel.covers(preset) ? new StorageTieModel(preset) : new SwapTieModel(preset);
         return CoreCheck.evidence(model, new Search(model, Options.defaults()).run())
                 .message();
     }

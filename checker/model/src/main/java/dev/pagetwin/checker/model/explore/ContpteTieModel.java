@@ -1,0 +1,225 @@
+package dev.pagetwin.checker.model.explore;
+
+import dev.pagetwin.checker.model.explore.core.ContpteExplainer;
+import dev.pagetwin.checker.model.explore.core.ContpteStates;
+import dev.pagetwin.checker.model.explore.core.ContpteStates.TrackedBit;
+import dev.pagetwin.checker.model.explore.core.CoreStep;
+import dev.pagetwin.checker.model.explore.engine.Sink;
+import dev.pagetwin.checker.model.twin.Design;
+import dev.pagetwin.checker.model.twin.Implementation;
+import dev.pagetwin.checker.model.twin.Stall;
+import dev.pagetwin.impl.Kernel;
+import dev.pagetwin.impl.Snapshot;
+import dev.pagetwin.spec.Bounds;
+import dev.pagetwin.spec.Machine;
+import dev.pagetwin.spec.Result;
+import dev.pagetwin.spec.core.ContpteBlocks;
+import dev.pagetwin.spec.core.ContpteBlocks.Address;
+import dev.pagetwin.spec.core.ContpteBlocks.Pte;
+import dev.pagetwin.spec.id.Cpu;
+import dev.pagetwin.spec.id.RacingAccess;
+import dev.pagetwin.spec.monitor.HardwareEvent;
+import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.op.compound.PteRace;
+import dev.pagetwin.spec.op.compound.Raced;
+import dev.pagetwin.spec.preset.Preset;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * Ties {@link ContpteBlocks} to the implementation, since the full specification has no {@code PTE_CONT}. The PTE
+ * writes and flushes of each transition must be steps of the core, once for the dirty bit and once for the young bit.
+ * If the preset has races, each transition is taken again with a store of another CPU before each read and each write
+ * of a PTE in the blocks that it writes. With aging, a load races in the same way.
+ *
+ * <p>The tie shows that the writes are safe, and not that they do what was asked: a fold that gives a PTE
+ * another page or other permissions passes, if the block ends up uniform. The tie does not see:
+ *
+ * <ul>
+ *   <li>PMD mappings, and PTEs that are not valid, such as swap entries and {@code PROT_NONE};
+ *   <li>what a read of a PTE returns, with or without the lock;
+ *   <li>a dirty bit once its PTE is cleared for good, which core mm must pass to the folio;
+ *   <li>the flush after a change in place, since the core's TLB has no permissions;
+ *   <li>the states in the middle of a loop over a folded block, which is one step of the core;
+ *   <li>a TLB. The implementation has none, so the core's step {@code walk} is never taken.
+ * </ul>
+ */
+public final class ContpteTieModel extends TieModel {
+    /** The counter of the transitions in which another CPU has set a bit in a PTE. */
+    static final String RACED = "raced transitions";
+
+    private static final List<String> COUNTERS = Stream.concat(
+                    CoreStep.namesOf(ContpteBlocks.class).stream(), Stream.of(RACED))
+            .toList();
+
+    private final Design design;
+
+    /** @throws IllegalArgumentException unless the tie {@link #covers} the preset */
+    public ContpteTieModel(Preset preset, Design design) {
+        super(Question.all(preset, design, /* symmetry= */ false), ContpteBlocks.class, covers(preset));
+        this.design = design;
+    }
+
+    /** Whether the preset has contpte blocks, and a CPU that needs the flush of a fold. One with BBML3 does not. */
+    public static boolean covers(Preset preset) {
+        Bounds bounds = preset.bounds();
+        return bounds.cont() > 1 && bounds.profile().cpu().bbmLevel() < Cpu.BBM_WITHOUT_ABORTS;
+    }
+
+    @Override
+    public String name() {
+        return design.name() + " in " + question.preset().name();
+    }
+
+    /** How often each step of the core was taken, and then {@link #RACED}. */
+    @Override
+    public List<String> counters() {
+        return COUNTERS;
+    }
+
+    @Override
+    MachineExpander newExpander() {
+        return new ContpteExpander();
+    }
+
+    /** The valid PTEs of a state, with one of their two bits. */
+    private record PageTables(ContpteStates states, Map<Address, Pte> ptes) {}
+
+    /** What a run with a race has done. Many moments of a race end alike, and are one transition. */
+    private record RaceOutcome(List<HardwareEvent> events, Snapshot state) {}
+
+    /** A state is a snapshot of the kernel, which itself rejects the operations that may not run. */
+    private final class ContpteExpander extends MachineExpander {
+        private final Machine boot;
+        private final Kernel kernel;
+        private final Implementation impl;
+        private final Snapshot bootSnapshot;
+        private final List<ContpteStates> views = new ArrayList<>();
+        private final List<PageTables> before = new ArrayList<>();
+        private Snapshot loaded;
+
+        ContpteExpander() {
+            super(ContpteTieModel.this.question, ContpteTieModel.this.moves, cache.forAnotherWorker());
+            Bounds bounds = question.preset().bounds();
+            this.boot = Machine.boot(bounds);
+            this.kernel = design.boot(bounds);
+            this.impl = new Implementation(kernel, bounds);
+            this.bootSnapshot = kernel.snapshot();
+            this.loaded = bootSnapshot;
+            for (TrackedBit bit : TrackedBit.values()) {
+                views.add(new ContpteStates(bounds, kernel.view(), bit));
+            }
+        }
+
+        @Override
+        public void initial(Sink sink) {
+            emit(0, bootSnapshot, sink);
+        }
+
+        @Override
+        public void load(long[] words, int from, int length) {
+            loaded = Snapshot.unpacked(words, from, length);
+            kernel.restore(loaded);
+            machine = impl.machine(boot);
+            before.clear();
+            for (ContpteStates states : views) {
+                before.add(new PageTables(states, states.ptes()));
+            }
+        }
+
+        /** No invariant tells the two bits apart in a state without ghost state, so one view suffices. */
+        @Override
+        public @Nullable String violation() {
+            PageTables tables = before.get(0);
+            return violationOf(tables.states().coreWith(tables.ptes()));
+        }
+
+        @Override
+        @Nullable
+        Stall stall() {
+            return null;
+        }
+
+        @Override
+        public void expand(Sink sink) {
+            for (int action = 0; action < moves.size(); action++) {
+                try {
+                    takeAloneAndRaced(action, sink);
+                } catch (RuntimeException e) {
+                    sink.broken(action, "throws " + e);
+                    kernel.restore(loaded);
+                }
+                variant = null;
+            }
+        }
+
+        private void takeAloneAndRaced(int action, Sink sink) {
+            if (impl.run(moves.op(action)) instanceof Result.Rejected) {
+                return;
+            }
+            Set<PteRace> races =
+                    question.preset().hasRaces() ? impl.raceWindows().inWrittenBlocks() : Set.of();
+            judge(action, kernel.snapshot(loaded), sink);
+            for (PteRace race : races) {
+                if (setsBit(race) && race.isPossible(machine)) {
+                    takeAtEachMoment(action, race, sink);
+                }
+            }
+            kernel.restore(loaded);
+        }
+
+        /** A preset without aging has no load that sets the young bit. */
+        private boolean setsBit(PteRace race) {
+            return race.access() == RacingAccess.STORE
+                    || race.access() == RacingAccess.LOAD && question.preset().isOn("age");
+        }
+
+        private void takeAtEachMoment(int action, PteRace race, Sink sink) {
+            Set<RaceOutcome> outcomes = new HashSet<>();
+            for (boolean beforeWrite : List.of(true, false)) {
+                int number = 0;
+                do {
+                    number++;
+                    Op raced = new Raced(moves.op(action), race.at(beforeWrite, number));
+                    variant = raced;
+                    kernel.restore(loaded);
+                    impl.run(raced);
+                    RaceOutcome outcome = new RaceOutcome(impl.events(), kernel.snapshot(loaded));
+                    if (outcome.events().stream().anyMatch(HardwareEvent.Marked.class::isInstance)
+                            && outcomes.add(outcome)) {
+                        sink.count(COUNTERS.indexOf(RACED));
+                        judge(action, outcome.state(), sink);
+                    }
+                } while (impl.raceOverlapped());
+            }
+        }
+
+        /** Emits the state that the kernel has just reached, if the core explains how it got there. */
+        private void judge(int action, Snapshot after, Sink sink) {
+            for (PageTables tables : before) {
+                ContpteExplainer explainer = new ContpteExplainer(
+                        tables.states(),
+                        tables.ptes(),
+                        currentStep(action),
+                        step -> sink.count(COUNTERS.indexOf(step)));
+                if (!explainer.explains(impl.events())) {
+                    sink.broken(action, LEAVES_THE_CORE);
+                    return;
+                }
+            }
+            emit(action, after, sink);
+        }
+
+        private void emit(int action, Snapshot state, Sink sink) {
+            long[] words = new long[state.packedWords()];
+            state.pack(words, 0);
+            key.of(words, 0, words.length);
+            sink.next(action, key.hi(), key.lo(), words, 0, words.length);
+        }
+    }
+}

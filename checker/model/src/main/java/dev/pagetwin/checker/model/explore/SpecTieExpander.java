@@ -1,0 +1,68 @@
+package dev.pagetwin.checker.model.explore;
+
+import dev.pagetwin.checker.model.explore.engine.Sink;
+import dev.pagetwin.checker.model.twin.Stall;
+import dev.pagetwin.spec.Machine;
+import dev.pagetwin.spec.invariant.TakenStep;
+import dev.pagetwin.spec.op.Op;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * Takes each transition of the full specification, and asks whether a core explains it. The invariants of the full
+ * specification are not checked, and no implementation runs.
+ *
+ * @param <S> the core
+ */
+abstract class SpecTieExpander<S extends Record> extends MachineExpander {
+    SpecTieExpander(TieModel model) {
+        super(model.question, model.moves, model.cache.forAnotherWorker());
+    }
+
+    /** The abstraction function: the core's view of a machine. */
+    abstract S coreOf(Machine state);
+
+    /** Whether core steps lead from one view to the other. Counts those steps, and changes neither view. */
+    abstract boolean isExplained(int action, TakenStep step, S before, S after, Sink sink);
+
+    @Override
+    public final void initial(Sink sink) {
+        emitSpecification(0, Machine.boot(question.preset().bounds()), sink);
+    }
+
+    @Override
+    public @Nullable String violation() {
+        return TieModel.violationOf(coreOf(machine));
+    }
+
+    @Override
+    final @Nullable Stall stall() {
+        return null;
+    }
+
+    @Override
+    public final void expand(Sink sink) {
+        S before = coreOf(machine);
+        for (int action = 0; action < moves.size(); action++) {
+            TakenStep step;
+            try {
+                step = take(moves.op(action));
+            } catch (RuntimeException e) {
+                sink.broken(action, "throws " + e);
+                continue;
+            }
+            if (step == null) {
+                continue;
+            }
+            S after = step.after() == machine ? before : coreOf(step.after());
+            if (isExplained(action, step, before, after, sink)) {
+                emitSpecification(action, step.after(), sink);
+            } else {
+                sink.broken(action, TieModel.LEAVES_THE_CORE);
+            }
+        }
+    }
+
+    private @Nullable TakenStep take(Op op) {
+        return op.guard(machine) == null ? new TakenStep(machine, op, op.step(machine)) : null;
+    }
+}
