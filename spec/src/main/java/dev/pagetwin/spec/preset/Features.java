@@ -54,9 +54,10 @@ public final class Features {
         return null;
     }
 
-    /** The features in the name of a preset; empty if that is not a list of features. */
+    /** The features in the name of a preset or of its wider twin; empty if that is not a list of features. */
     public static List<String> in(String presetName) {
-        List<String> names = List.of(presetName.replaceFirst("@.*", "").split("\\+", -1));
+        String combination = Widening.originalName(presetName).replaceFirst("@.*", "");
+        List<String> names = List.of(combination.split("\\+", -1));
         return NAMES.containsAll(names) ? names : List.of();
     }
 

@@ -173,6 +173,11 @@ public record Preset(String name, String theme, Bounds bounds, Set<String> paths
         return Features.in(name);
     }
 
+    /** The rule that made this preset a wider twin of another, or null if it is none. */
+    public @Nullable Widening widening() {
+        return Widening.in(name);
+    }
+
     /** Whether the preset is sized for exhaustive search, and reaches every operation that it enables. */
     public boolean isTiny() {
         return family().equals("tiny") || !features().isEmpty();

@@ -37,6 +37,7 @@ final class PresetTable {
     private final Map<String, String> groups = new HashMap<>();
     private final Map<String, String> aliases = new HashMap<>();
     private final List<Preset> presets = new ArrayList<>();
+    private final List<String> twins = new ArrayList<>();
 
     private PresetTable() {}
 
@@ -55,6 +56,11 @@ final class PresetTable {
         return List.copyOf(presets);
     }
 
+    /** The names of the members of the family wide. */
+    List<String> twins() {
+        return List.copyOf(twins);
+    }
+
     /** The name that an alias stands for; any other name stands for itself. */
     String resolve(String name) {
         return aliases.getOrDefault(name, name);
@@ -67,6 +73,11 @@ final class PresetTable {
         } else if (line.startsWith("alias ")) {
             String[] words = SPACES.split(line);
             aliases.put(words[1], words[2]);
+        } else if (line.startsWith("twins ")) {
+            String[] words = SPACES.split(line, 3);
+            for (String original : words[2].split(", ")) {
+                twins.add(words[1] + original);
+            }
         } else if (line.startsWith(" ")) {
             String[] words = SPACES.split(line.strip(), 2);
             presets.add(with(presets.remove(presets.size() - 1), words[0], words[1]));

@@ -8,8 +8,8 @@ import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Presets by name: those generated from {@link Features}, and hand-written ones. In a counterexample the preset name is
- * informational; the bounds beside it are authoritative.
+ * Presets by name: those generated from {@link Features}, their twins by {@link Widening}, and hand-written ones. In a
+ * counterexample the preset name is informational; the bounds beside it are authoritative.
  */
 public final class Presets {
     private static final PresetTable TABLE = PresetTable.read();
@@ -48,9 +48,15 @@ public final class Presets {
                 .toList();
     }
 
+    /** The presets of {@code model-checked.tsv}: the {@link #exhaustible} ones, and then the family wide. */
+    public static List<Preset> modelChecked() {
+        return Stream.concat(exhaustible().stream(), members(Widening.FAMILY).stream())
+                .toList();
+    }
+
     /** The names of families, features and hand-written presets, for suggestions. */
     public static List<String> names() {
-        List<String> names = new ArrayList<>(List.of("pairs", "triples", "core"));
+        List<String> names = new ArrayList<>(List.of("pairs", "triples", "core", Widening.FAMILY));
         names.addAll(Features.NAMES);
         HAND_WRITTEN.forEach(preset -> names.add(preset.name()));
         return names;
@@ -76,7 +82,12 @@ public final class Presets {
     private static @Nullable Preset withoutRelease(String name) {
         List<String> features = Features.in(name);
         if (!features.isEmpty()) {
-            return Features.conflict(features) == null ? Features.preset(features) : null;
+            if (Features.conflict(features) != null) {
+                return null;
+            }
+            Preset generated = Features.preset(features);
+            Widening widening = Widening.in(name);
+            return widening == null ? generated : widening.twinOf(generated);
         }
         return HAND_WRITTEN.stream()
                 .filter(p -> p.name().equals(name))
@@ -116,6 +127,7 @@ public final class Presets {
                 Features.pairs(pair ->
                         hasSubject(pair) && (Features.PTE_CHANGES.contains(pair.get(1)) || pair.contains("shmem")));
             case "triples" -> Features.triples();
+            case Widening.FAMILY -> TABLE.twins().stream().map(Presets::get).toList();
             default ->
                 HAND_WRITTEN.stream().filter(p -> p.family().equals(family)).toList();
         };

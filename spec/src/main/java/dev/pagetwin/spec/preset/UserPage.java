@@ -11,6 +11,7 @@ import dev.pagetwin.spec.op.large.Batch;
 import dev.pagetwin.spec.op.shmem.Punch;
 import dev.pagetwin.spec.op.swap.LazyFree;
 import dev.pagetwin.spec.state.Call;
+import dev.pagetwin.spec.state.Content;
 import dev.pagetwin.spec.state.Folio;
 import dev.pagetwin.spec.state.Mm;
 import dev.pagetwin.spec.state.MmId;
@@ -70,6 +71,13 @@ record UserPage(Machine m, MmId mm, Va va) {
         }
         Offset offset = offset();
         return offset == null ? null : m.file().swapped(offset);
+    }
+
+    /** Whether the data or tags that were last stored differ from those of another page. */
+    boolean differsFrom(UserPage other) {
+        Content mine = m.stored(mm, va);
+        Content theirs = m.stored(other.mm, other.va);
+        return mine.data() != theirs.data() || !mine.tags().equals(theirs.tags());
     }
 
     boolean folioIs(Predicate<Folio> test) {

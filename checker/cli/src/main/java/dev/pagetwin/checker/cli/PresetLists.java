@@ -50,6 +50,8 @@ final class PresetLists {
                 family("triples", "swap, tag-storage or contpte, with two of fork, mremap,"),
                 "                mprotect, zap, migration and swapoff; and some others",
                 family("core", "the pairs of those three with those six and with shmem"),
+                family("wide", "twins of small pairs and triples: wide-2slots-zap+adi has two"),
+                "                pages in swap, and wide-3mms-fork+zap three processes",
                 "Hand-written:",
                 family("tiny", "sizes and options that no feature has"),
                 family("small", "many operations at once, with most bounds at two"),
@@ -62,6 +64,7 @@ final class PresetLists {
                 "pagetwin list presets NAME shows a preset or a family in full.");
         List<Preset> presets = new ArrayList<>(Presets.family("pairs"));
         presets.addAll(Presets.family("triples"));
+        presets.addAll(Presets.family("wide"));
         presets.addAll(Presets.HAND_WRITTEN);
         return new Catalog(lines, presets.stream().map(Catalog.PresetJson::of).toList());
     }

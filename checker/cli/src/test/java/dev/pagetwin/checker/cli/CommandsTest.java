@@ -280,7 +280,7 @@ class CommandsTest {
                 .contains("NoLostDirtyBit (monitor)")
                 .doesNotContain("checked by", "on kernels");
         assertThat(list("presets"))
-                .hasSize(Stream.concat(Presets.exhaustible().stream(), Presets.forRandomTests().stream())
+                .hasSize(Stream.concat(Presets.modelChecked().stream(), Presets.forRandomTests().stream())
                         .distinct()
                         .toList()
                         .size());

@@ -230,8 +230,10 @@ public final class Hunt {
 
     /** The name of a preset in a counterexample file. */
     private static String name(Preset preset) {
-        String features = String.join("+", preset.features());
-        return features.isEmpty() || features.length() > LONGEST ? Texts.kebab(preset.name(), LONGEST) : features;
+        String withoutSuffixes = preset.name().replaceFirst("@.*", "");
+        return preset.features().isEmpty() || withoutSuffixes.length() > LONGEST
+                ? Texts.kebab(preset.name(), LONGEST)
+                : withoutSuffixes;
     }
 
     private static MinimisedRun minimised(

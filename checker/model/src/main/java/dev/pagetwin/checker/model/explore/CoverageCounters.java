@@ -13,6 +13,7 @@ import dev.pagetwin.spec.op.catalog.OpKind;
 import dev.pagetwin.spec.op.catalog.Ops;
 import dev.pagetwin.spec.preset.Meeting;
 import dev.pagetwin.spec.preset.Preset;
+import dev.pagetwin.spec.preset.Widening;
 import dev.pagetwin.spec.state.Call;
 import dev.pagetwin.spec.state.Folio;
 import java.util.ArrayList;
@@ -22,6 +23,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
+import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * Coverage counters of the exhaustive search: property preconditions, rejections and races. Rejections, hardware
@@ -68,8 +70,11 @@ final class CoverageCounters {
     /** States in which the features of the preset meet on one page. */
     static final int TOGETHER = OTHERS + 6;
 
+    /** States in which a wider twin has reached the goal of its {@link Widening}. */
+    static final int WIDE = OTHERS + 7;
+
     /** The first of the counters for {@link Question#sometimes}, which follow {@link #NAMES}. */
-    static final int SOMETIMES = OTHERS + 7;
+    static final int SOMETIMES = OTHERS + 8;
 
     private final Oracle oracle = new Oracle();
     private final Oracle oracleOfSteps = new Oracle();
@@ -77,9 +82,11 @@ final class CoverageCounters {
     private final int[] seen = new int[CALLS.size()];
 
     private final Meeting meeting;
+    private final @Nullable Widening widening;
 
     CoverageCounters(Preset preset) {
         this.meeting = new Meeting(preset.features());
+        this.widening = preset.widening();
     }
 
     private static List<String> names() {
@@ -97,7 +104,14 @@ final class CoverageCounters {
             }
         }
         names.addAll(List.of(
-                "stuck", "cut", "unwanted", "differing", "progress searched", "progress undecided", "together"));
+                "stuck",
+                "cut",
+                "unwanted",
+                "differing",
+                "progress searched",
+                "progress undecided",
+                "together",
+                "wide"));
         return List.copyOf(names);
     }
 
@@ -178,6 +192,7 @@ final class CoverageCounters {
     /** Updates the counters for the state last passed to {@link #judge}. */
     void count(Machine m, Sink sink) {
         count(meeting.happensIn(m), TOGETHER, sink);
+        count(widening != null && widening.isReachedIn(m), WIDE, sink);
         for (int i = 0; i < before.length; i++) {
             count(oracle.preconditions(i) > before[i], i, sink);
         }

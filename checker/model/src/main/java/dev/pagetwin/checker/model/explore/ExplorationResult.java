@@ -102,6 +102,11 @@ public record ExplorationResult(
         return isExhausted() && together() == 0 && !question.preset().features().isEmpty();
     }
 
+    /** The number of states in which a wider twin has two pages in swap or three processes, as its name promises. */
+    public long wideStates() {
+        return counter(CoverageCounters.WIDE);
+    }
+
     /** The design's own conditions that hold in no state. */
     public List<String> conditionsNeverMet() {
         List<String> names = question.sometimes();

@@ -15,6 +15,7 @@ import dev.pagetwin.checker.model.verdict.SearchEvidence.Gaps;
 import dev.pagetwin.spec.invariant.Liveness;
 import dev.pagetwin.spec.monitor.HardwareRules;
 import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.preset.Widening;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -265,6 +266,10 @@ public record ExploreReport(
         List<String> gaps = new ArrayList<>();
         if (row.featuresNeverTogether()) {
             gaps.add("its features never acted on the same page");
+        }
+        Widening widening = row.question().preset().widening();
+        if (widening != null && row.isExhausted() && row.wideStates() == 0) {
+            gaps.add("it never had " + widening.goal());
         }
         if (!row.isExhausted()) {
             gaps.add(limit(row));

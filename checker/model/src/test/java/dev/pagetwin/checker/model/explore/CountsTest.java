@@ -79,6 +79,11 @@ class CountsTest {
                 explored(row.preset(), Designs.reference(), /* symmetry= */ true, Options.defaults());
         check(explored, row.states(), row.transitions(), row.depth());
         assertThat(explored.together()).as("states in which the features meet").isEqualTo(row.together());
+        if (row.isWiderTwin()) {
+            assertThat(explored.wideStates())
+                    .as("states with two pages in swap, or with three processes")
+                    .isPositive();
+        }
     }
 
     @Test
@@ -86,7 +91,7 @@ class CountsTest {
         List<TableRow> rows = TableRow.read();
         assertThat(rows)
                 .map(row -> row.preset() + " " + row.bounds())
-                .isEqualTo(Presets.exhaustible().stream()
+                .isEqualTo(Presets.modelChecked().stream()
                         .map(preset -> preset.name() + " " + Printer.bounds(preset.bounds()))
                         .toList());
         assertThat(rows).map(TableRow::result).containsOnly("exhausted");
@@ -95,13 +100,13 @@ class CountsTest {
     @Test
     void theManualCountsThePresets() throws IOException {
         Path root = Path.of(System.getProperty("pagetwin.root"));
-        int searches = Presets.exhaustible().size();
+        int searches = Presets.modelChecked().size();
         assertThat(Files.readString(root.resolve("README.md"))).contains("The " + searches + " searches");
         String page = Files.readString(root.resolve("checker/docs/model-checking.md"));
         assertThat(page)
                 .contains(searches + " small machines")
                 .contains("each of the other " + Features.incompatiblePairs().size() + " |");
-        for (String family : List.of("pairs", "triples", "tiny")) {
+        for (String family : List.of("pairs", "triples", "tiny", "wide")) {
             assertThat(page)
                     .contains("| `" + family + "` | " + Presets.members(family).size() + " |");
         }

@@ -1,6 +1,7 @@
 package dev.pagetwin.checker.model.explore;
 
 import dev.pagetwin.spec.preset.Features;
+import dev.pagetwin.spec.preset.Widening;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -38,8 +39,15 @@ record TableRow(String preset, String bounds, long states, long transitions, int
                 cells[6]);
     }
 
+    boolean isWiderTwin() {
+        return Widening.in(preset) != null;
+    }
+
     /** The share that model-checking.md states. */
     boolean runsInCi() {
+        if (isWiderTwin()) {
+            return states <= 3_000;
+        }
         return states <= (Features.in(preset).size() == 2 ? 90_000 : 5_000);
     }
 

@@ -18,6 +18,8 @@ import java.util.Objects;
 import java.util.Set;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class ExploreReportTest {
     private static final Preset UNMAP = Objects.requireNonNull(Presets.named("tiny-unmap"));
@@ -82,6 +84,28 @@ class ExploreReportTest {
         assertThat(never.getAsJsonArray("races").toString()).contains("copying with swapoff");
         assertThat(never.getAsJsonArray("rejections").size())
                 .isEqualTo(report.rejectionsNeverGiven().size());
+    }
+
+    @Test
+    void aTwinWhosePagesInSwapNeverDifferIsInconclusive() throws IOException {
+        Preset twin = Presets.get("wide-2slots-zap+adi");
+        assertThat(report(twin, /* strict= */ false, Question.ANY).verdict()).isEqualTo(Verdict.PASS);
+        Set<String> frozen = new HashSet<>(twin.frozen());
+        frozen.add("stg");
+        Preset equalPages = new Preset(twin.name(), "equal pages", twin.bounds(), frozen);
+        assertThat(report(equalPages, /* strict= */ false, Question.ANY).sentence())
+                .isEqualTo("INCONCLUSIVE: wide-2slots-zap+adi, it never had two pages in swap at once");
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "wide-2slots-mremap+adi, mremap+adi, two pages in swap at once",
+        "wide-3mms-fork+thp, fork+thp, three live processes"
+    })
+    void aTwinWithTheBoundsOfItsOriginalIsInconclusive(String twin, String original, String goal) throws IOException {
+        Preset narrow = Presets.get(twin).withBounds(Presets.get(original).bounds());
+        assertThat(report(narrow, /* strict= */ false, Question.ANY).sentence())
+                .isEqualTo("INCONCLUSIVE: " + twin + ", it never had " + goal);
     }
 
     @Test

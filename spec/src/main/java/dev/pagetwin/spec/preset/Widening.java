@@ -1,0 +1,149 @@
+package dev.pagetwin.spec.preset;
+
+import dev.pagetwin.spec.Bounds;
+import dev.pagetwin.spec.Machine;
+import dev.pagetwin.spec.op.catalog.OpKind;
+import dev.pagetwin.spec.op.catalog.Ops;
+import dev.pagetwin.spec.state.MmId;
+import dev.pagetwin.spec.state.Va;
+import dev.pagetwin.spec.state.Vma;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/** The rules that derive a wider twin from a preset. A twin can do all that its preset can, and its name has a prefix. */
+public enum Widening {
+    /** A second swap slot for a preset that swaps to one, and a second page to fill it. */
+    TWO_SLOTS("wide-2slots-", "two pages in swap at once"),
+
+    /** A third process for a preset that forks once. */
+    THREE_MMS("wide-3mms-", "three live processes");
+
+    /** The family of the twins that are exhausted. */
+    public static final String FAMILY = "wide";
+
+    /**
+     * The kernel paths that work on an added address: those that bring a page in, move it, and swap it out and in. All
+     * others keep to the first address, since a second page with every operation squares the number of states.
+     */
+    private static final Set<String> PATHS_OF_SECOND_PAGE =
+            Set.of("mmap", "fault", "zero-page", "shmem", "migrate", "reclaim", "pageout", "swap-in", "unuse");
+
+    private final String prefix;
+    private final String goal;
+
+    Widening(String prefix, String goal) {
+        this.prefix = prefix;
+        this.goal = goal;
+    }
+
+    /** The rule that the name of a preset asks for, or null if that is no twin. */
+    public static @Nullable Widening in(String presetName) {
+        for (Widening widening : values()) {
+            if (presetName.startsWith(widening.prefix)) {
+                return widening;
+            }
+        }
+        return null;
+    }
+
+    /** The name of a twin's original preset; any other name stands for itself. */
+    static String originalName(String presetName) {
+        Widening widening = in(presetName);
+        return widening == null ? presetName : presetName.substring(widening.prefix.length());
+    }
+
+    /** What a search of a twin must reach, such as "three live processes". */
+    public String goal() {
+        return goal;
+    }
+
+    /** The twin of a preset, or null if this rule does not apply to the preset. */
+    @Nullable
+    Preset twinOf(Preset original) {
+        if (!appliesTo(original)) {
+            return null;
+        }
+        Bounds wider = widen(original.bounds());
+        Set<String> frozen = new HashSet<>(original.frozen());
+        if (wider.vas() > original.bounds().vas()) {
+            frozen.addAll(disabledAtSecondAddress(original));
+        }
+        String theme = original.theme() + ", and " + goal;
+        return new Preset(prefix + original.name(), theme, wider, original.paths(), Set.copyOf(frozen));
+    }
+
+    private boolean appliesTo(Preset preset) {
+        return switch (this) {
+            case TWO_SLOTS -> preset.swapsOut() && preset.bounds().slots() == 1;
+            case THREE_MMS -> preset.bounds().mms() == 2;
+        };
+    }
+
+    private Bounds widen(Bounds bounds) {
+        if (this == THREE_MMS) {
+            return bounds.withSizes(3, bounds.vas(), bounds.slots());
+        }
+        // A second process or a second address holds the other page. In shmem, that page also needs an offset.
+        int vas = bounds.mms() == 1 ? Math.max(2, bounds.vas()) : bounds.vas();
+        Bounds wider = bounds.withSizes(bounds.mms(), vas, 2);
+        return bounds.offsets() == 1 ? wider.withOffsets(2) : wider;
+    }
+
+    /** The ranges that span both addresses, and the operations that keep to the first one. */
+    private static List<String> disabledAtSecondAddress(Preset original) {
+        List<String> disabled = new ArrayList<>();
+        for (OpKind kind : Ops.KINDS) {
+            if (!original.enables(kind)) {
+                continue;
+            }
+            for (OpKind.Arg arg : kind.args()) {
+                if (arg.name().equals("len")) {
+                    disabled.add(kind.name() + " len=2");
+                }
+                if (arg.name().equals("va") && !worksOnSecondPage(kind, original)) {
+                    disabled.add(kind.name() + " va=v1");
+                }
+            }
+        }
+        return disabled;
+    }
+
+    private static boolean worksOnSecondPage(OpKind kind, Preset original) {
+        boolean onlyMprotectTags = original.frozen().contains("mmap mte=yes");
+        return PATHS_OF_SECOND_PAGE.contains(kind.path())
+                || onlyMprotectTags && kind.path().equals("mprotect");
+    }
+
+    /** Whether a state has reached the {@link #goal}. */
+    public boolean isReachedIn(Machine m) {
+        return switch (this) {
+            case TWO_SLOTS -> hasTwoPagesInSwap(m);
+            case THREE_MMS -> m.mms().keys().size() >= 3;
+        };
+    }
+
+    /** Two tagged pages with different contents are in two slots, and neither has a frame. */
+    private static boolean hasTwoPagesInSwap(Machine m) {
+        List<UserPage> swapped = new ArrayList<>();
+        for (MmId mm : m.mms().keys()) {
+            for (Va va : m.bounds().vaIds()) {
+                UserPage page = new UserPage(m, mm, va);
+                if (page.slot() != null && page.frame() == null && page.vmaIs(Vma::mte)) {
+                    swapped.add(page);
+                }
+            }
+        }
+        for (UserPage first : swapped) {
+            for (UserPage second : swapped) {
+                if (!Objects.equals(first.slot(), second.slot()) && first.differsFrom(second)) {
+                    return true;
+                }
+            }
+        }
+        return false;
+    }
+}
