@@ -41,10 +41,7 @@ public record ContpteBlocks(
     /** A physical page: its folio, its PFN divided by {@code CONT_PTES}, and the remainder. */
     public record Page(int folio, int block, int index) {}
 
-    /**
-     * @param prot one number for the permissions and the memory type
-     * @param written whether a store has reached this page. This is ghost state for the invariants, not a PTE bit
-     */
+    /** {@code prot} stands for permissions and memory type. {@code written} is ghost state: a store hit this page. */
     public record Pte(Page page, int prot, boolean cont, boolean dirty, boolean written) {
         Pte withProt(int value) {
             return new Pte(page, value, cont, dirty, written);
@@ -122,9 +119,9 @@ public record ContpteBlocks(
     public void clearBlock(Address address) {
         require(pteAt(address).cont());
         boolean dirty = isDirty(address);
-        for (Address each : blockOf(address)) {
-            take(each);
-            held.put(each, heldAt(each).withDirty(dirty)); // any PTE may have had the dirty bit of any page
+        for (Address member : blockOf(address)) {
+            take(member);
+            held.put(member, heldAt(member).withDirty(dirty)); // any PTE may have had the dirty bit of any page
         }
     }
 
@@ -139,7 +136,7 @@ public record ContpteBlocks(
     /** {@code mk_pte}: a fault or fork builds a PTE for an empty address. */
     public void build(Address address, Page page, int prot) {
         require(isEmpty(address));
-        held.put(address, new Pte(page, prot, false, false, false));
+        held.put(address, new Pte(page, prot, /* cont= */ false, /* dirty= */ false, /* written= */ false));
     }
 
     /** {@code move_ptes}: mremap carries a PTE to any address, aligned or not, even with {@code PTE_CONT}. */
@@ -169,13 +166,13 @@ public record ContpteBlocks(
     /** {@code contpte_set_ptes}, {@code __contpte_try_fold}: a block gets {@code PTE_CONT}, if its PTEs allow that. */
     public void setBlock(Address address) {
         Pte sample = heldAt(address);
-        for (Address each : blockOf(address)) {
-            Page page = heldAt(each).page();
-            require(page.block() == sample.page().block() && page.index() == each.index()); // aligned
-            require(heldAt(each).prot() == sample.prot()); // uniform
+        for (Address member : blockOf(address)) {
+            Page page = heldAt(member).page();
+            require(page.block() == sample.page().block() && page.index() == member.index()); // aligned
+            require(heldAt(member).prot() == sample.prot()); // uniform
             require(page.folio() == sample.page().folio()); // one folio: see clean()
-            held.put(each, heldAt(each).withCont(true));
-            install(each);
+            held.put(member, heldAt(member).withCont(true));
+            install(member);
         }
     }
 
@@ -183,17 +180,18 @@ public record ContpteBlocks(
 
     /** {@code contpte_wrprotect_ptes}: changes one PTE, or a whole folded block. For a part, unfold first. */
     public void protect(Address address, int prot) {
-        for (Address each : foldedWith(address)) {
-            ptes.put(each, pteAt(each).withProt(prot));
+        for (Address member : foldedWith(address)) {
+            ptes.put(member, pteAt(member).withProt(prot));
         }
     }
 
     /** {@code contpte_clear_young_dirty_ptes}: {@code MADV_FREE} of one folio cleans the whole folded block. */
     public void clean(Address address) {
         int folio = pteAt(address).page().folio();
-        for (Address each : foldedWith(address)) {
-            boolean stillMatters = pteAt(each).written() && pteAt(each).page().folio() != folio;
-            ptes.put(each, pteAt(each).withDirty(false).withWritten(stillMatters));
+        for (Address member : foldedWith(address)) {
+            Pte pte = pteAt(member);
+            boolean stillMatters = pte.written() && pte.page().folio() != folio; // only this folio is given up
+            ptes.put(member, pte.withDirty(false).withWritten(stillMatters));
         }
     }
 
@@ -211,7 +209,7 @@ public record ContpteBlocks(
 
     /** {@code contpte_ptep_get}: a folded block is dirty if any of its PTEs is. */
     private boolean isDirty(Address address) {
-        return foldedWith(address).stream().anyMatch(each -> pteAt(each).dirty());
+        return foldedWith(address).stream().anyMatch(member -> pteAt(member).dirty());
     }
 
     private boolean fitsBlock(Address address, Pte folded) {
@@ -230,13 +228,13 @@ public record ContpteBlocks(
     private List<Address> foldedWith(Address address) {
         boolean cont = pteAt(address).cont();
         return blockOf(address).stream()
-                .filter(each -> cont || each.equals(address))
+                .filter(member -> cont || member.equals(address))
                 .toList();
     }
 
     private List<Address> blockOf(Address address) {
         return addresses.stream()
-                .filter(each -> each.block() == address.block())
+                .filter(member -> member.block() == address.block())
                 .toList();
     }
 

@@ -17,6 +17,8 @@ import dev.pagetwin.checker.model.report.diagram.SeenOnLinux;
 import dev.pagetwin.checker.model.report.diagram.Sighting;
 import dev.pagetwin.checker.model.report.html.CexPage;
 import dev.pagetwin.checker.model.report.html.PassingRun;
+import dev.pagetwin.spec.core.ContpteBlocks;
+import dev.pagetwin.spec.core.DynamicTagStorage;
 import dev.pagetwin.spec.core.TaggedSwap;
 import dev.pagetwin.spec.op.catalog.OpKind;
 import dev.pagetwin.spec.op.catalog.Ops;
@@ -84,7 +86,9 @@ public final class SpecSite {
         Map<String, Object> model = new HashMap<>();
         model.put("diagrams", Stream.of(Diagram.values()).map(this::addDiagram).toList());
         model.put("chapters", Ops.CHAPTERS.stream().map(this::chapter).toList());
-        addSource(TaggedSwap.class.getSimpleName());
+        for (Class<?> core : List.of(TaggedSwap.class, ContpteBlocks.class, DynamicTagStorage.class)) {
+            addSource(core.getSimpleName());
+        }
         model.put("seen", seenOnLinux());
         model.put("kernels", charts.kernels());
         model.put("searched", Phrases.count(ArrowTraces.STATES, "state"));

@@ -53,7 +53,11 @@ public final class CoreRecords {
         return tables;
     }
 
-    /** A state with the same contents, which a step may change. */
+    /**
+     * A state with the same contents, which a step may change.
+     *
+     * @throws IllegalStateException if the core's constructor throws
+     */
     @SuppressWarnings("unchecked") // The constructor is that of the state's own class.
     public static <S extends Record> S copy(S state) {
         List<Object> tables = tablesOf(state);
