@@ -1,0 +1,88 @@
+package dev.pagetwin.checker.model.explore;
+
+import dev.pagetwin.checker.model.explore.core.SwapExplainer;
+import dev.pagetwin.checker.model.explore.core.SwapStates;
+import dev.pagetwin.checker.model.explore.core.SwapTable;
+import dev.pagetwin.checker.model.explore.engine.Sink;
+import dev.pagetwin.spec.Machine;
+import dev.pagetwin.spec.Result;
+import dev.pagetwin.spec.core.TaggedSwap;
+import dev.pagetwin.spec.invariant.TakenStep;
+import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.op.catalog.Ops;
+import dev.pagetwin.spec.preset.Preset;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.IntStream;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/** Ties {@link TaggedSwap} to the full specification: each transition is a row of the {@link SwapTable}. */
+public final class SwapTieModel extends TieModel {
+    private final List<SwapExplainer> explainers;
+    private final List<String> counters = new ArrayList<>();
+
+    /** For each action, the counter of its first sequence of core steps. Those of its other sequences follow. */
+    private final List<Integer> firstCounters = new ArrayList<>();
+
+    /** @throws IllegalArgumentException unless the {@link SwapTable} covers the preset */
+    public SwapTieModel(Preset preset) {
+        super(Question.all(preset, null, /* symmetry= */ true), TaggedSwap.class, SwapTable.covers(preset));
+        List<Op> ops = IntStream.range(0, moves.size()).mapToObj(moves::op).toList();
+        this.explainers = SwapExplainer.of(ops, preset.bounds());
+        for (Op op : ops) {
+            String operation = Ops.kindOf(op).name();
+            List<String> names = SwapTable.sequencesOf(operation).stream()
+                    .map(sequence -> operation + " " + sequence)
+                    .toList();
+            if (!counters.containsAll(names)) {
+                counters.addAll(names);
+            }
+            firstCounters.add(counters.indexOf(names.get(0)));
+        }
+    }
+
+    @Override
+    public String name() {
+        return "the specification in " + question.preset().name();
+    }
+
+    /** How often each operation took each of its sequences, under names such as {@code zap [zap, freeSwap]}. */
+    @Override
+    public List<String> counters() {
+        return counters;
+    }
+
+    @Override
+    MachineExpander newExpander() {
+        return new SwapExpander();
+    }
+
+    private final class SwapExpander extends SpecTieExpander<TaggedSwap> {
+        SwapExpander() {
+            super(SwapTieModel.this);
+        }
+
+        @Override
+        TaggedSwap coreOf(Machine state) {
+            return SwapStates.of(state);
+        }
+
+        @Override
+        public @Nullable String violation() {
+            TaggedSwap core = coreOf(machine);
+            return SwapStates.agreeOnSlots(machine, core) ? violationOf(core) : LEAVES_THE_CORE;
+        }
+
+        @Override
+        boolean isExplained(int action, TakenStep step, TaggedSwap before, TaggedSwap after, Sink sink) {
+            if (step.result() instanceof Result.Failed) {
+                return before.equals(after);
+            }
+            int sequence = explainers.get(action).explain(step, before, after);
+            if (sequence >= 0) {
+                sink.count(firstCounters.get(action) + sequence);
+            }
+            return sequence >= 0;
+        }
+    }
+}
