@@ -43,6 +43,7 @@ public abstract class ArchitectureRules {
 
     private static final String KERNEL_VIEW = "dev.pagetwin.impl.KernelView";
     private static final String ABSTRACTION = "dev.pagetwin.checker.model.twin.Abstraction";
+    private static final String CONTPTE_ABSTRACTION = "dev.pagetwin.checker.model.explore.core.ContpteStates";
 
     /**
      * A root package holds the types that all its subpackages use (Geometry), and beside it the façade, which uses all
@@ -128,10 +129,12 @@ public abstract class ArchitectureRules {
                 .check(CLASSES);
     }
 
+    /** The tie of contpte has an abstraction function of its own, since the full specification has no {@code PTE_CONT}. */
     @Test
     protected void onlyTheAbstractionReadsTheStateOfTheImplementation() {
         noClasses()
-                .that(resideInAPackage("dev.pagetwin.checker..").and(DescribedPredicate.not(within(ABSTRACTION))))
+                .that(resideInAPackage("dev.pagetwin.checker..")
+                        .and(DescribedPredicate.not(within(ABSTRACTION).or(within(CONTPTE_ABSTRACTION)))))
                 .should()
                 .dependOnClassesThat(within(KERNEL_VIEW))
                 .check(CLASSES);

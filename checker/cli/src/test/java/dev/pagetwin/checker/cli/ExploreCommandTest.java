@@ -247,6 +247,13 @@ class ExploreCommandTest {
     }
 
     @Test
+    void aWiderTwinSaysWhatItHasReached() {
+        assertThat(CliRun.of("explore", "--preset=wide-2slots-zap+adi").words())
+                .contains("it reached two pages in swap at once");
+        assertThat(CliRun.of("explore", "--preset=wide-3mms-swap+zap").err()).contains("expected the twin of a preset");
+    }
+
+    @Test
     void featuresAndPresetsEachFitOnAScreen() {
         for (String list : List.of("features", "presets")) {
             assertThat(CliRun.of("list", list).out().lines())

@@ -34,9 +34,12 @@ import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.preset.Preset;
 import dev.pagetwin.spec.preset.Presets;
+import dev.pagetwin.spec.preset.Widening;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.function.ToIntFunction;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
@@ -193,7 +196,20 @@ public record ExhaustiveCheck(
                 + Phrases.first(2, searched.stream().map(Preset::name).toList())
                 + ", with up to " + (processes == 1 ? "1 process" : processes + " processes") + ", "
                 + Phrases.count(largest(searched, Bounds::pages), "page") + " and "
-                + Phrases.count(largest(searched, Bounds::slots), "swap slot");
+                + Phrases.count(largest(searched, Bounds::slots), "swap slot")
+                + goalsReached(rows);
+    }
+
+    /** The sizes above count frames, and so do not show what a wider twin is for. */
+    private static String goalsReached(List<ExplorationResult> rows) {
+        Set<String> goals = new TreeSet<>();
+        for (ExplorationResult row : rows) {
+            Widening widening = row.question().preset().widening();
+            if (widening != null && row.wideStates() > 0) {
+                goals.add(widening.goal());
+            }
+        }
+        return goals.isEmpty() ? "" : "; it reached " + String.join(", and ", goals);
     }
 
     private static int largest(List<Preset> searched, ToIntFunction<Bounds> size) {

@@ -4,6 +4,7 @@ import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.spec.preset.Features;
 import dev.pagetwin.spec.preset.Preset;
 import dev.pagetwin.spec.preset.Presets;
+import dev.pagetwin.spec.preset.Widening;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
@@ -23,8 +24,12 @@ public final class PresetSelection {
         if (preset != null) {
             return preset;
         }
-        if (name.contains("+") && !name.contains("@")) {
+        if (name.contains("+") && !name.contains("@") && Widening.in(name) == null) {
             return ofFeatures(where, name);
+        }
+        if (Widening.in(name) != null) {
+            throw new BadInput(where + ": found '" + name + "', expected the twin of a preset that swaps to one slot "
+                    + "or forks once; see pagetwin list presets");
         }
         throw BadInput.unknown(where, name, "a preset", Presets.names(), "list presets");
     }

@@ -45,11 +45,11 @@ public final class CoreSizes {
                         int.class, IntStream.range(0, bounds.tags()).boxed().toList()));
     }
 
-    /** A folio of two pages, two neighbouring folios of one page each, and two protections. */
+    /** One folio fills a physical block and reaches into the next, where another folio begins. There are two protections. */
     private static SizedCore contpte() {
         List<ContpteBlocks.Address> addresses =
                 List.of(new ContpteBlocks.Address(0, 0), new ContpteBlocks.Address(0, 1));
-        List<Page> pages = List.of(new Page(0, 0, 0), new Page(0, 0, 1), new Page(1, 1, 0), new Page(2, 1, 1));
+        List<Page> pages = List.of(new Page(0, 0, 0), new Page(0, 0, 1), new Page(0, 1, 0), new Page(1, 1, 1));
         return new SizedCore(
                 "one block of two PTEs",
                 new ContpteBlocks(Set.copyOf(addresses), Map.of(), Map.of(), Set.of(), Set.of()),

@@ -23,6 +23,7 @@ import java.util.Map;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
@@ -54,6 +55,14 @@ public class CoreMistakesTest {
     void aCoreFailsWithoutALine(String core, String comment, String failure) throws Exception {
         assertThat(searchWith("core/" + core, ".*; // " + comment + ".*", "", core))
                 .endsWith("breaks " + failure);
+    }
+
+    /** Only a folio that spans two physical blocks tells these two conditions apart. */
+    @Test
+    void aFoldMustCompareThePhysicalBlockAndNotOnlyTheFolio() throws Exception {
+        String sameBlock = Pattern.quote("page.block() == sample.page().block() && ");
+        assertThat(searchWith("core/ContpteBlocks", sameBlock, "", "ContpteBlocks"))
+                .endsWith("breaks blocksAreConsistent at step 3");
     }
 
     /** Each case has a file, a piece of its text, the replacement, and a preset. */
