@@ -37,7 +37,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *   <li>how often saving tags allocates, and whether its store can be full ({@link #outcome});
  *   <li>when a page gets its tags, {@code PG_mte_tagged} and tag storage, and which tags are worth saving ({@code adopt});
  *   <li>what free frames hold ({@link #withoutFreeTags});
- *   <li>where the tags of a page are while it is in transit, and which lock guards them ({@link #permits}).
+ *   <li>where the tags of a page are while it is in transit, and which lock guards them ({@link #permits});
+ *   <li>which PTEs of a contpte block get the dirty bit of a racing store ({@link SpreadDirtyBit}).
  * </ol>
  *
  * <p>After each step the specification adopts these choices, and keeps its own record of what programs stored. The

@@ -20,6 +20,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
 import net.jqwik.api.Disabled;
+import org.checkerframework.checker.nullness.qual.Nullable;
 import org.junit.platform.commons.support.ReflectionSupport;
 
 /** Finds the counterexamples, step files and litmus tests of a project that none of its contracts runs. */
@@ -48,7 +49,7 @@ final class UnrunFiles {
      * @param ranHere the test instances that have run in this JVM
      */
     static List<String> of(Path project, Class<?> test, Collection<Object> ranHere) {
-        List<Object> contracts = new ArrayList<>(ranHere);
+        List<@Nullable Object> contracts = new ArrayList<>(ranHere);
         for (Class<?> type : ReflectionSupport.findAllClassesInClasspathRoot(
                 rootOf(test), type -> TestMethods.isContract(type) && mayRunElsewhere(type), name -> true)) {
             contracts.add(ReflectionSupport.newInstance(type));

@@ -78,11 +78,13 @@ public record PteRace(RacingAccess access, MmId mm, Va va, boolean beforeWrite, 
         return outcomes.isEmpty() ? List.of(first) : outcomes;
     }
 
-    private boolean isMapped(Machine m) {
+    /** Whether the PTE of the access is present. */
+    public boolean isMapped(Machine m) {
         return m.alive(mm) && m.mm(mm).present(va) != null;
     }
 
-    private Machine accessed(Machine m, boolean contiguous) {
+    /** The state after the access alone, which needs a present PTE. */
+    public Machine accessed(Machine m, boolean contiguous) {
         Pfn folio = m.head(m.mm(mm).presentAt(va).page());
         Machine out = m;
         for (Va page : contiguous ? blockAround(m.bounds(), va) : List.of(va)) {

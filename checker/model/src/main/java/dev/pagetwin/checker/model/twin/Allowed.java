@@ -4,11 +4,15 @@ import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.Outcome;
 import dev.pagetwin.spec.Result;
 import dev.pagetwin.spec.monitor.HardwareEvent;
+import dev.pagetwin.spec.monitor.HardwareEvent.Translation;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.compound.PteRace;
 import dev.pagetwin.spec.op.compound.Raced;
 import dev.pagetwin.spec.refinement.Refinement;
+import dev.pagetwin.spec.refinement.SpreadDirtyBit;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Function;
 
 /**
  * The outcome that the specification allows for a step that the implementation has just run. Where it allows several, this is the one
@@ -23,16 +27,28 @@ record Allowed(Outcome outcome, boolean byChoice, boolean lostDirtyBit) {
         HardwareEvent.Marked mark = impl.log().mark();
         PteRace access = Raced.accessDuring(op);
         if (access != null && mark != null) {
-            return ofRace(
-                    access,
-                    answer,
-                    impl,
-                    access.outcomes(
-                            before,
-                            mark.contiguous(),
-                            state -> withoutRace(op, state, answer, compare).outcome()));
+            Function<Machine, Outcome> step =
+                    state -> withoutRace(op, state, answer, compare).outcome();
+            List<Outcome> orders = new ArrayList<>(access.outcomes(before, mark.contiguous(), step));
+            if (mark.dirty() && !mark.contiguous() && wasFolded(access, impl.events())) {
+                orders.addAll(new SpreadDirtyBit(access, before, impl.machine(before)).outcomes(step));
+            }
+            return ofRace(access, answer, impl, orders);
         }
         return withoutRace(op, before, answer, compare);
+    }
+
+    /** Whether the PTE of the access had {@code PTE_CONT} when the step began, as the step's first write to it shows. */
+    private static boolean wasFolded(PteRace access, List<HardwareEvent> events) {
+        for (HardwareEvent event : events) {
+            if (event instanceof HardwareEvent.PteWritten write
+                    && write.mm().equals(access.mm())
+                    && write.va().equals(access.va())) {
+                Translation old = write.was();
+                return old != null && old.contiguous();
+            }
+        }
+        return false;
     }
 
     /** The only outcome of a step. */

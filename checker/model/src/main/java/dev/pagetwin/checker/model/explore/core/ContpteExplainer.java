@@ -14,6 +14,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.function.Consumer;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
@@ -174,7 +175,7 @@ public final class ContpteExplainer {
         for (Map.Entry<Address, Pte> entry : core.ptes().entrySet()) {
             Pte pte = entry.getValue();
             Pte withoutGhost = new Pte(pte.page(), pte.prot(), pte.cont(), pte.dirty(), /* written= */ false);
-            if (!withoutGhost.equals(ptes.get(entry.getKey()))) {
+            if (!Objects.equals(withoutGhost, ptes.get(entry.getKey()))) {
                 return false;
             }
         }

@@ -8,7 +8,6 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Queue;
 import java.util.Set;
 import java.util.TreeSet;
@@ -29,7 +28,7 @@ public final class CoreExplorer {
     private record Pending(Record state, List<CoreStep> trace) {}
 
     /** An element of a set, or an entry of a map, in the table with this index. */
-    private record Fact(int table, Object element) {}
+    private record Fact(int table, @Nullable Object element) {}
 
     private final Map<Fact, Integer> bitOfFact = new HashMap<>();
 
@@ -73,7 +72,7 @@ public final class CoreExplorer {
         for (int index = 0; index < tables.size(); index++) {
             Object table = tables.get(index);
             for (Object element : table instanceof Map<?, ?> map ? map.entrySet() : (Set<?>) table) {
-                Fact fact = new Fact(index, Objects.requireNonNull(element));
+                Fact fact = new Fact(index, element);
                 bits.set(bitOfFact.computeIfAbsent(fact, unknown -> bitOfFact.size()));
             }
         }

@@ -90,7 +90,11 @@ public final class CoreRecords {
 
     private static Object call(Method method, Record state) {
         try {
-            return Objects.requireNonNull(method.invoke(state));
+            Object result = method.invoke(state);
+            if (result == null) {
+                throw new IllegalStateException(method + " has returned null");
+            }
+            return result;
         } catch (InvocationTargetException e) {
             if (e.getCause() instanceof StepDisabled disabled) {
                 throw disabled;
