@@ -39,7 +39,7 @@ final class ContentInvariants {
             // Without PG_mte_tagged, the next copy or swap-out drops the page's tags.
             Invariant.named("ExposedTagsAreValid")
                     .says("A page mapped by an accessible tagged PTE has PG_mte_tagged.")
-                    .risk("the tags that {0} stores at {1} are lost when the page is copied or saved")
+                    .risk("{0} can access tags at {1}, but the page lacks PG_mte_tagged")
                     .onKernels(KernelCheck.PAGES)
                     .checkedBy((m, accounting, checks) -> {
                         PteWalker.present(m, (mm, va, entry, stored) -> {
@@ -52,7 +52,7 @@ final class ContentInvariants {
             // A process must never see a previous owner's tags.
             Invariant.named("NoStaleTags")
                     .says("A tagged page mapped without tag access holds its owner's tags, which mprotect may expose.")
-                    .harm("the page of {0} at {1} has stale tags, which mprotect would expose")
+                    .harm("the page of {0} at {1} has stale tags")
                     .onKernels(KernelCheck.READS)
                     .checkedBy((m, accounting, checks) -> {
                         PteWalker.present(m, (mm, va, entry, stored) -> {
@@ -65,7 +65,7 @@ final class ContentInvariants {
             // Swap, migration and shmem preserve data.
             Invariant.named("NoLostData")
                     .says("Swap entries, migration entries and shmem preserve the data last stored.")
-                    .harm("the data that {0} stored at {1} is lost")
+                    .harm("the page of {0} at {1} has wrong data")
                     .with(Attribute.SHOWS_AS_WRONG_READ)
                     .onKernels(KernelCheck.PAGE_TABLES)
                     .checkedBy((m, accounting, checks) -> PteWalker.nonPresent(
@@ -74,7 +74,7 @@ final class ContentInvariants {
             // Swap, migration, shmem and PROT_NONE preserve tags, however a design stores them.
             Invariant.named("NoLostTags")
                     .says("Swap entries, migration entries, shmem and PROT_NONE PTEs preserve the tags last stored.")
-                    .harm("the tags that {0} stored at {1} are lost")
+                    .harm("the page of {0} at {1} has wrong tags")
                     .with(Attribute.SHOWS_AS_WRONG_READ)
                     .onKernels(KernelCheck.PAGE_TABLES)
                     .checkedBy((m, accounting, checks) -> {
@@ -110,7 +110,7 @@ final class ContentInvariants {
             // An empty PTE or shmem hole reads as zero, so clearing one by mistake loses data.
             Invariant.named("EmptyEntryReadsZero")
                     .says("An empty private PTE (unless being installed) or a shmem hole has zero expected content.")
-                    .harm("the page that {0} stored to at {1} is gone")
+                    .harm("the page of {0} at {1} is gone")
                     .onKernels(KernelCheck.PAGE_TABLES)
                     .checkedBy((m, accounting, checks) -> {
                         m.mms()
@@ -130,7 +130,7 @@ final class ContentInvariants {
             // The zero page reads as zero, data and tags, so it is right only where that was last stored.
             Invariant.named("ZeroPageReadsZero")
                     .says("The zero page is mapped only where the expected data and tags are zero.")
-                    .harm("{0} reads zeroes at {1} where it stored something")
+                    .harm("{0} reads zeroes at {1} instead of its content")
                     .onKernels(KernelCheck.PAGE_TABLES)
                     .checkedBy((m, accounting, checks) ->
                             PteWalker.zero(m, (mm, va, entry, stored) -> checks.expect(stored.isZero(), mm, va))),
@@ -138,7 +138,7 @@ final class ContentInvariants {
             // Reclaim may only discard content that MADV_FREE covers.
             Invariant.named("OnlyLazyFreeIsDiscardable")
                     .says("A page that reclaim may discard is covered by MADV_FREE or is all zero.")
-                    .harm("the content that {0} stored at {1} is lost under memory pressure")
+                    .harm("the content of {0} at {1} is lost under memory pressure")
                     .with(Attribute.SHOWS_AS_WRONG_READ)
                     .onKernels(KernelCheck.READS)
                     .checkedBy((m, accounting, checks) -> {

@@ -12,7 +12,8 @@ import java.util.Set;
  *
  * @param sentence the property in one positive sentence
  * @param harm the user-visible effect of a violation, with {@code {0}} and {@code {1}} for its location; empty if there
- *     is no immediate effect
+ *     is no immediate effect. It heads a report, so it must be true of every run that breaks the property: it names no
+ *     call or store
  * @param risk like {@code harm}, for damage that has not happened yet but may follow; empty if none
  */
 public record Invariant(

@@ -14,7 +14,7 @@ final class OwnershipInvariants {
             // Two processes that share a writable private page would see each other's stores.
             Invariant.named("WritablePageHasOneOwner")
                     .says("A private page with a writable PTE or migration entry is mapped exactly once.")
-                    .risk("stores by {0} at {1} are visible to other users of the page")
+                    .risk("{0} can write to its page at {1}, which has other users")
                     .with(Attribute.COUNTS_HOLDERS)
                     .onKernels(KernelCheck.PAGES)
                     .checkedBy((m, accounting, checks) -> {
@@ -33,7 +33,7 @@ final class OwnershipInvariants {
             // fork relies on PageAnonExclusive to avoid sharing a page that a device writes to.
             Invariant.named("WritableMeansExclusive")
                     .says("A writable private PTE maps an exclusive page.")
-                    .risk("after fork, DMA to {1} of {0} may be visible to the child")
+                    .risk("{0} can write to its page at {1}, which is not marked exclusive")
                     .onKernels(KernelCheck.PAGES)
                     .checkedBy((m, accounting, checks) -> {
                         PteWalker.present(m, (mm, va, entry, stored) -> {
@@ -46,7 +46,7 @@ final class OwnershipInvariants {
             // A write fault reuses a PageAnonExclusive page without further checks, so it must not be shared.
             Invariant.named("ExclusivePageHasOneOwner")
                     .says("An exclusive page has exactly one PTE, swap entry or migration entry.")
-                    .risk("stores by {0} at {1} may be visible to other users of the page")
+                    .risk("the page of {0} at {1} is marked exclusive, but has other users")
                     .with(Attribute.COUNTS_HOLDERS)
                     .onKernels(KernelCheck.PAGES)
                     .checkedBy((m, accounting, checks) -> {
@@ -72,7 +72,7 @@ final class OwnershipInvariants {
             // COW of a pinned page would leave the device with a page that the process no longer maps.
             Invariant.named("PinnedPageIsExclusive")
                     .says("A pinned private page that is mapped is exclusive.")
-                    .risk("DMA to the page that {0} pinned at {1} is invisible to {0} after its next store")
+                    .risk("the page of {0} at {1} is pinned, but not marked exclusive")
                     .with(Attribute.COUNTS_HOLDERS)
                     .onKernels(KernelCheck.PAGES)
                     .checkedBy((m, accounting, checks) -> {
@@ -86,7 +86,7 @@ final class OwnershipInvariants {
             // The device and the process must see each other's writes to a pinned page.
             Invariant.named("PinnedPageStays")
                     .says("A pinned private page stays mapped at its address until the process unmaps or moves it.")
-                    .harm("DMA to the page that {0} pinned at {1} is invisible to {0}")
+                    .harm("the pinned page of {0} at {1} is no longer mapped there")
                     .onKernels(KernelCheck.READS)
                     .checkedBy((m, accounting, checks) -> {
                         m.mms()

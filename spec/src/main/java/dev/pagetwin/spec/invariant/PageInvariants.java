@@ -26,7 +26,7 @@ final class PageInvariants {
             // A page that is freed while mapped would be shared with its next owner.
             Invariant.named("MappedPageIsAllocated")
                     .says("A page that is mapped or in the page cache is allocated.")
-                    .risk("the page of {0} at {1} is reallocated while in use")
+                    .risk("the page of {0} at {1} may be reallocated while in use")
                     .onKernels(KernelCheck.PAGES)
                     .checkedBy((m, accounting, checks) -> {
                         PteWalker.present(m, (mm, va, entry, stored) -> checks.expect(!m.free(entry.page()), mm, va));

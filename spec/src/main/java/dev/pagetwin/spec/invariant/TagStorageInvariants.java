@@ -27,7 +27,7 @@ final class TagStorageInvariants {
             // Hardware tag accesses must only reach memory that is reserved for tags.
             Invariant.named("AccessibleTagsHaveStorage")
                     .says("A page mapped by an accessible tagged PTE has tag storage.")
-                    .harm("the tags that {0} stores at {1} overwrite another page's data")
+                    .harm("{0} can access tags at {1}, but the page has no tag storage")
                     .onKernels(KernelCheck.NEEDS_TAG_STORAGE)
                     .checkedBy((m, accounting, checks) -> {
                         PteWalker.present(m, (mm, va, entry, stored) -> {

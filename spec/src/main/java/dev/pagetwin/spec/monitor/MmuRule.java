@@ -57,7 +57,7 @@ public enum MmuRule {
             "A writable PTE that software has made dirty is dirty for hardware too.",
             "the table of dirty states in asm/pgtable.h; the comments in pte_modify() and"
                     + " contpte_ptep_set_access_flags()",
-            "a device that writes to {0} faults although the PTE is dirty"),
+            "the PTE of {0} is dirty only for software, so a device that writes there faults"),
     TAGS_BEFORE_MAPPING(
             "TagsBeforeMapping",
             "A page's tags are initialised or restored before a PTE gives access to them.",

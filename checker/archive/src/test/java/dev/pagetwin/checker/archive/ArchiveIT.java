@@ -98,7 +98,7 @@ class ArchiveIT {
                         + " \"$INSTALLED/checker/example/src/main/java/example/ByAddress.java\" && pagetwin check "
                         + design);
         String command = failure.split("to replay: ")[1].lines().findFirst().orElseThrow();
-        assertThat(sh(1, "cd / && " + command)).contains("leaked tag storage", "to open: ByAddress.java:");
+        assertThat(sh(1, "cd / && " + command)).contains("leaked tag storage", "last write of the leaked saved[");
     }
 
     @Test
@@ -129,7 +129,7 @@ class ArchiveIT {
                     .findFirst()
                     .orElseThrow()
                     .replaceFirst(".*? replay ", "pagetwin replay ");
-            assertThat(sh(1, "cd / && " + command)).contains("leaked tag storage", "to open: ByAddress.java:");
+            assertThat(sh(1, "cd / && " + command)).contains("leaked tag storage", "last write of the leaked saved[");
         }
     }
 

@@ -9,6 +9,7 @@ import dev.pagetwin.checker.jqwik.DiscardOutput;
 import dev.pagetwin.checker.jqwik.Jqwik;
 import dev.pagetwin.checker.jqwik.LockstepContract;
 import dev.pagetwin.checker.model.bug.input.CexFiles;
+import dev.pagetwin.checker.model.report.Scope;
 import dev.pagetwin.impl.arch.ArchHooks;
 import example.SlotTags;
 import example.StaticCounter;
@@ -87,7 +88,7 @@ class ExampleTest {
         CliRun replayed = CliRun.of(words.toArray());
         assertThat(replayed.code()).as("%s", replayed).isEqualTo(ExitCode.FAIL);
         assertThat(replayed.words())
-                .contains(failure.replaceFirst("(?s).*?(step \\d+ breaks \\w+).*", "$1"), "to open");
+                .contains(failure.replaceFirst("(?s).*?(step \\d+ breaks \\w+).*", "$1"), "ByAddress.java:");
     }
 
     @Test
@@ -103,8 +104,8 @@ class ExampleTest {
             String failure = Jqwik.run(test, "followsTheSpecification", temp).failure();
             assertThat(failure + "\n").matches(MarkdownPages.shownIn(page, "-Dtest=ByAddressPropertyTest"));
             assertThat(failure)
-                    .containsPattern("to open: ByAddress.java:\\d+, where unmapOne")
-                    .containsPattern("or: zapPte\\(\\), .* not implemented");
+                    .containsPattern(
+                            "not freed\\Rlast write of the leaked saved\\S+: ByAddress.java:\\d+, in step \\d+\\R");
             assertThatItsCommandReplays(failure);
         }
     }
@@ -146,6 +147,32 @@ class ExampleTest {
                 "--threads",
                 2);
         assertThat(result.words()).containsPattern("(\\d+) of \\1 lines of the design ran");
+    }
+
+    @Test
+    @Tag("slow")
+    void thePassOfAContpteDesignSaysWhatItNeedsAndThatItIsASample(@TempDir Path temp) {
+        CliRun result = CliRun.of(
+                "check",
+                "--design",
+                "example.FoldOnMap",
+                "--classpath",
+                classes,
+                "--preset",
+                "contpte+fork",
+                "--steps",
+                2_000,
+                "--threads",
+                2,
+                "--out",
+                temp);
+
+        assertThat(result.code()).as("%s", result).isEqualTo(ExitCode.PASS);
+        assertThat(result.out().lines()).hasSizeLessThanOrEqualTo(Scope.MAX_LINES);
+        assertThat(result.words())
+                .contains(
+                        "some runs, since the design needs a machine with contpte blocks", "another seed may find more")
+                .doesNotContainPattern("there are no contpte|ran and \\d+ more");
     }
 
     @Test
@@ -268,9 +295,7 @@ class ExampleTest {
     void aPresetThatDoesNotApplyIsSkippedWithTheReason() {
         assertThat(CliRun.of("explore", "--design=adi-repaired", "--preset=adi+pin", "--preset=tag-storage+migration")
                         .words())
-                .contains(
-                        "what does not apply: SPARC has no dynamic tag storage",
-                        "PASS: all of 1,008 states in 1 preset");
+                .contains("some runs, since SPARC has no dynamic tag storage", "PASS: all of 1,008 states in 1 preset");
     }
 
     static class WithStaticState extends LockstepContract {

@@ -125,7 +125,7 @@ class OneVerdictTest {
     @Test
     void aFileThatDoesNotTestTheDesignIsAReportedSkip() throws Exception {
         CliRun.committed(temp, "unuse-forgets-restore");
-        String[] report = {"INCONCLUSIVE: no test ran", "SKIP: there are no contpte blocks"};
+        String[] report = {"INCONCLUSIVE: no test ran", "SKIP: the design needs a machine with contpte blocks"};
         assertThat(CliRun.of("replay", temp, "--design=example.FoldOnMap", "--classpath", classes)
                         .words())
                 .contains(report);

@@ -110,7 +110,7 @@ class ReferenceBugTest {
         CliRun onReference = withBrokenReference("replay", steps().toString(), "--out=" + temp);
         assertThat(onReference.words())
                 .containsPattern("LargeSwapIn.java:\\d+.*: \\w*IndexOutOfBoundsException: Index")
-                .containsPattern("to open: \\w+.java:\\d+, in ");
+                .containsPattern("thrown at \\w+.java:\\d+, in ");
     }
 
     @Test

@@ -2,6 +2,7 @@ package dev.pagetwin.checker.jqwik;
 
 import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.model.design.UserDesign;
+import dev.pagetwin.checker.model.report.Scope;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.Observer;
 import dev.pagetwin.checker.model.twin.Twin;
@@ -248,7 +249,7 @@ final class ChainStatistics {
             remarks.add("chooses otherwise than the reference in " + Phrases.first(3, coverage.differing())
                     + ", see strict()");
         }
-        List<String> parts = new ArrayList<>(List.of(summary()));
+        List<String> parts = new ArrayList<>(List.of(summary() + " " + Scope.SAMPLE));
         parts.addAll(remarks);
         if (!gaps.isEmpty()) {
             parts.add("not tested: " + String.join("; ", gaps));

@@ -28,14 +28,15 @@ final class FailureReport {
 
     private FailureReport() {}
 
-    /** Writes the counterexample and its HTML report, both under its id, and returns the steps and the advice that go below the failure's sentence. */
+    /** Writes the counterexample and its HTML report, both under its id, and returns the evidence, the steps and the advice that go below the failure's sentence. */
     static List<String> write(Counterexample found, Design design, Path directory) {
         Counterexample cex = withSeededBug(found, design);
         RecordedRun recording = RecordedRun.of(cex, design);
         DesignOutput.show(cex.bounds(), design, cex.compare(), cex.ops());
         Path file = directory.resolve(cex.id() + Counterexamples.EXTENSION).toAbsolutePath();
         Path page = file.resolveSibling(cex.id() + ".html");
-        List<String> lines = new ArrayList<>(List.of(""));
+        List<String> lines = new ArrayList<>(FailureAdvice.evidence(cex, recording, design));
+        lines.add("");
         lines.addAll(CexText.steps(cex, recording));
         lines.add("");
         try {
@@ -44,7 +45,7 @@ final class FailureReport {
             AtomicFile.write(
                     page,
                     CexPage.ofFailure(cex, recording, design, replay).html().getBytes(StandardCharsets.UTF_8));
-            lines.addAll(FailureAdvice.lines(cex, recording, design, file));
+            lines.addAll(FailureAdvice.lines(cex, design, file));
             lines.add("written to " + file + ", with a report in " + page.getFileName());
         } catch (IOException e) {
             lines.add("cannot write to " + directory + ": " + Output.reason(e));

@@ -126,9 +126,9 @@ record TestSetup(LockstepChains settings) {
             for (String reason : DesignPresets.skipReasons(settings.asked, settings.design)) {
                 // What a built-in design lacks is no gap in its test, unless the test has asked for it.
                 if (hasNamedPresets() || settings.design instanceof UserDesign) {
-                    statistics.addUntested("what does not apply: " + reason);
+                    statistics.addUntested(Scope.skippedRuns(reason));
                 } else {
-                    statistics.addInventory("what does not apply: " + reason);
+                    statistics.addInventory(Scope.skippedRuns(reason));
                 }
             }
             DesignPresets.notes(settings.asked, settings.design).forEach(statistics::addInventory);

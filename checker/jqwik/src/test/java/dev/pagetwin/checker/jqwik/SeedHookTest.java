@@ -91,7 +91,9 @@ class SeedHookTest {
     @Test
     void theSeedComesBeforeTheFirstTryAndRepeatsTheRun() {
         String printed = printedBy("passes");
-        assertThat(printed).matches("pagetwin: passes, seed -?\\d+:(\\[try]){3} PASS: 3 chains .*not tested: .*\\R");
+        assertThat(printed)
+                .matches(
+                        "pagetwin: passes, seed -?\\d+:(\\[try]){3} PASS: 3 chains .*a sample: another seed may find more.*not tested: .*\\R");
         List<List<String>> first = List.copyOf(Seeded.TRIED);
         assertThat(printedBy("passes")).as("the next run has a new seed").isNotEqualTo(printed);
 

@@ -199,7 +199,7 @@ public final class SourceDesign implements Design {
         if (adi != null) {
             return AdiDesign.POSTED.skipReason(bounds);
         }
-        return tags != null || bounds.cont() > 1 ? null : "there are no contpte blocks";
+        return tags != null || bounds.cont() > 1 ? null : "the design needs a machine with contpte blocks";
     }
 
     @Override

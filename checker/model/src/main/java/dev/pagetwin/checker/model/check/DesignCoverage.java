@@ -1,6 +1,7 @@
 package dev.pagetwin.checker.model.check;
 
 import dev.pagetwin.checker.common.result.TestResult;
+import dev.pagetwin.checker.model.report.Scope;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.verdict.ModelVerdicts;
 import dev.pagetwin.checker.model.verdict.SearchEvidence.Gaps;
@@ -30,7 +31,7 @@ public final class DesignCoverage {
 
     /** One item for all that was skipped for these reasons; none without a reason. */
     static List<String> inapplicable(Collection<String> reasons) {
-        return reasons.isEmpty() ? List.of() : List.of("what does not apply: " + String.join("; ", reasons));
+        return reasons.isEmpty() ? List.of() : List.of(Scope.skippedRuns(String.join("; ", reasons)));
     }
 
     /** A result for what the design needs for a PASS and did not get; none if nothing is missing. */

@@ -46,14 +46,15 @@ public final class Failures {
     /** A replayed file that a design has failed, with the steps as the design ran them. */
     static TestResult replayed(CexFile file, Counterexample failure, Divergence divergence, Design design) {
         RecordedRun recording = RecordedRun.of(failure, design);
-        List<String> lines = new ArrayList<>(List.of(""));
+        List<String> lines = new ArrayList<>(FailureAdvice.evidence(failure, recording, design));
+        lines.add("");
         lines.addAll(CexText.steps(failure, recording));
         int ownSteps = file.counterexample().allSteps().size();
         if (divergence.step() > ownSteps) {
             lines.addAll(Wrap.words("", "The file's last step is " + ownSteps + ". The others are from " + CLEANUP));
         }
         lines.add("");
-        lines.addAll(FailureAdvice.source(failure, recording, design));
+        lines.addAll(FailureAdvice.relatedFiles(failure, design));
         String sentence = FailureSentence.of(failure.withEnd(Counterexample.End.of(failure, design)));
         return ModelVerdicts.judge(new Diverged(file.name(), sentence))
                 .withSignature(file.counterexample().id() + ": " + divergence.words())
@@ -80,9 +81,12 @@ public final class Failures {
         List<String> notes = new ArrayList<>(designNotes);
         notes.addAll(origin);
         Path file = context.out().resolve(cex.id() + Counterexamples.EXTENSION);
-        String steps = "\n" + String.join("\n", CexText.steps(cex, run)) + "\n\n";
+        List<String> lines = new ArrayList<>(FailureAdvice.evidence(cex, run, design));
+        lines.add("");
+        lines.addAll(CexText.steps(cex, run));
+        String steps = String.join("\n", lines) + "\n\n";
         String detail = steps + String.join("\n", notes);
-        notes.addAll(FailureAdvice.lines(cex, run, design, file));
+        notes.addAll(FailureAdvice.lines(cex, design, file));
         String replay = FailureAdvice.replayCommand(
                 cex, design, file.toAbsolutePath().normalize().toString());
         TestResult test = of(cex).withHtml(() -> CexPage.ofFailure(cex, run, design, replay)

@@ -309,7 +309,9 @@ public final class UserDesign implements Design {
                 || sample instanceof TagStorageHooks && dynamicStorage) {
             return null;
         }
-        return sample instanceof PageTableHooks ? "there are no contpte blocks" : "tag storage is not dynamic";
+        return sample instanceof PageTableHooks
+                ? "the design needs a machine with contpte blocks"
+                : "the design needs a machine with dynamic tag storage";
     }
 
     @Override

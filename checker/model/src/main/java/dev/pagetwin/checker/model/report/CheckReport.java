@@ -99,7 +99,7 @@ public record CheckReport(
     }
 
     private String passMessage() {
-        return Phrases.count(coverage.steps(), "random step") + " agree with the specification";
+        return Phrases.count(coverage.steps(), "random step") + " agree " + Scope.SAMPLE;
     }
 
     long runsAtRealSizes() {

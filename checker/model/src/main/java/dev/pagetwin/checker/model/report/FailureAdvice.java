@@ -24,15 +24,15 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** The lines of a failure that say what to do next: the source to open, the command that replays it, and how to keep it. */
+/** The lines of a failure besides its steps: the evidence above them, and below them how to replay it and to keep it. */
 public final class FailureAdvice {
     private static final Path LAUNCHER = Path.of("checker", "pagetwin");
 
     private FailureAdvice() {}
 
-    /** All advice on a counterexample that is saved in a file. Its paths are absolute, so that a line works in any directory. */
-    public static List<String> lines(Counterexample cex, RecordedRun recording, Design design, Path file) {
-        List<String> lines = new ArrayList<>(source(cex, recording, design));
+    /** The lines below the steps of a counterexample in a file. Its paths are absolute, so that a line works in any directory. */
+    public static List<String> lines(Counterexample cex, Design design, Path file) {
+        List<String> lines = new ArrayList<>(relatedFiles(cex, design));
         if (isUsers(design)) {
             lines.add(replay(cex, design, file));
             lines.add("to keep it as a test: copy it to src/test/counterexamples, and extend LockstepContract");
@@ -79,25 +79,43 @@ public final class FailureAdvice {
         return design instanceof UserDesign && !SuiteDesigns.contains(design);
     }
 
-    /** Names the code that most likely has the bug, or nothing if the design is C source, whose own notes have that. */
-    public static List<String> source(Counterexample cex, RecordedRun recording, Design design) {
+    /**
+     * The lines that follow the failure's sentence: what the run shows about places in the source. There are none for a
+     * seeded bug, whose place is known, or for C source, whose own notes have them.
+     */
+    public static List<String> evidence(Counterexample cex, RecordedRun recording, Design design) {
+        Divergence failure = cex.divergence();
+        List<String> lines = new ArrayList<>();
         if (design instanceof UserDesign own && isUsers(own)) {
-            return usersSource(cex, recording, own);
+            if (Thrown.isInDesign(failure)) {
+                return thrownAt(failure);
+            }
+            if (failure.failure() == FailureClass.CRASH) {
+                lines.add("no line of the design has thrown: also check what its hooks return");
+            }
+            lines.addAll(new DesignEvidence(failure, recording, own.type()).lines());
+        } else if (isInOurSource(cex, design)) {
+            lines.addAll(thrownAt(failure));
+            lines.add("step " + cex.ops().size() + " starts in " + implementationOf(lastOperation(cex)));
         }
-        if (cex.bug() != null || !isOurs(design) || cex.ops().isEmpty()) {
+        return lines;
+    }
+
+    private static boolean isInOurSource(Counterexample cex, Design design) {
+        return cex.bug() == null && isOurs(design);
+    }
+
+    private static Class<?> lastOperation(Counterexample cex) {
+        return Raced.without(cex.ops().get(cex.ops().size() - 1)).getClass();
+    }
+
+    /** For one of our designs, the rule of the failing step and the arch code that the machine runs. */
+    public static List<String> relatedFiles(Counterexample cex, Design design) {
+        if (!isInOurSource(cex, design)) {
             return List.of();
         }
-        Class<?> last = Raced.without(cex.ops().get(cex.ops().size() - 1)).getClass();
-        String step = implementationOf(last) + ", which runs step " + cex.ops().size();
-        String thrown = thrownAt(cex.divergence());
         List<String> lines = new ArrayList<>();
-        if (thrown == null) {
-            lines.add("to open (a guess): " + step);
-        } else {
-            lines.add("to open: " + thrown);
-            lines.add("then: " + step);
-        }
-        lines.add("its rule: " + ruleOf(last));
+        lines.add("the rule of step " + cex.ops().size() + ": " + ruleOf(lastOperation(cex)));
         archCode(design, cex.bounds()).forEach(file -> lines.add("arch code: " + file));
         if (hasKnownBug(design)) {
             lines.add(design.name() + " models a published design with known bugs; see pagetwin list bugs");
@@ -107,10 +125,15 @@ public final class FailureAdvice {
         return lines;
     }
 
-    /** The file, line and method of the exception that has ended a run, without its message; null if there is none. */
-    private static @Nullable String thrownAt(Divergence divergence) {
+    /** A line with the place of the exception that has ended a run, without its message; none if nothing was thrown. */
+    private static List<String> thrownAt(Divergence divergence) {
         String where = Thrown.where(divergence);
-        return where == null ? null : where.replaceFirst(": .*", "");
+        if (where == null) {
+            return List.of();
+        }
+        String place = where.replaceFirst(": .*", "");
+        // Only an endless loop has no method. It is stopped wherever it happens to be.
+        return List.of((place.contains(", in ") ? "thrown at " : "stopped at ") + place);
     }
 
     private static boolean isOurs(Design design) {
@@ -151,17 +174,8 @@ public final class FailureAdvice {
         return "spec/src/main/java/" + operation.getNestHost().getName().replace('.', '/') + ".java";
     }
 
-    static String fileOf(Class<?> type) {
+    private static String fileOf(Class<?> type) {
         return type.getNestHost().getSimpleName() + ".java";
-    }
-
-    private static List<String> usersSource(Counterexample cex, RecordedRun recording, UserDesign design) {
-        List<String> lines =
-                new ArrayList<>(SourceToOpen.of(cex, recording, design).lines());
-        if (cex.divergence().failure() == FailureClass.CRASH && !Thrown.isInDesign(cex.divergence())) {
-            lines.add("no line of the design has thrown: also check what its hooks return");
-        }
-        return lines;
     }
 
     /** The launcher of this checkout or archive. The one on the PATH may be missing, or lack the bug. */

@@ -3,6 +3,8 @@ package dev.pagetwin.checker.model.report;
 import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.twin.Difference;
 import dev.pagetwin.checker.model.twin.Divergence;
+import dev.pagetwin.checker.model.twin.Stores;
+import dev.pagetwin.checker.model.twin.Stores.Kind;
 import dev.pagetwin.checker.model.twin.Thrown;
 import dev.pagetwin.spec.Result;
 import dev.pagetwin.spec.op.Op;
@@ -19,7 +21,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * Says in one sentence what a failure means for the program, such as "process A reads tag 0 at v0, but stored 1". It reads the words of a
- * {@link Counterexample}, since {@code show} has only the file.
+ * {@link Counterexample}, since {@code show} has only the file. The sentence names only processes, calls and stores that
+ * occur in its steps.
  */
 public final class FailureSentence {
     private static final Pattern WRONG_READ = Pattern.compile("([A-Z]) reads wrong (tags|data) at (v[0-9]+)");
@@ -34,19 +37,22 @@ public final class FailureSentence {
     public static String of(Counterexample cex) {
         Divergence failure = cex.divergence();
         Counterexample.Step last = cex.steps().get(cex.steps().size() - 1);
-        String read = wrongValue(last, failure.implResult(""));
+        Stores stores = new Stores();
+        cex.steps().forEach(step -> stores.add(step.op(), step.result()));
+        String read = wrongValue(last, failure.implResult(""), stores);
         if (read != null) {
             return read;
         }
         Counterexample.End end = cex.end();
         if (end != null && Thrown.where(failure) == null) {
-            return ofHarm(end, failure);
+            return ofHarm(end, failure, stores);
         }
         String call = Ops.kindOf(last.op()).name();
         if (failure.differences().isEmpty()) {
-            return CexText.sentences(cex).values().stream()
+            // The rule's own sentence is about all runs, and follows the steps.
+            return CexText.sentences(cex).keySet().stream()
                     .findFirst()
-                    .map(rule -> call + " breaks a rule: " + rule.replaceFirst("\\.$", ""))
+                    .map(rule -> call + " breaks a rule: " + rule)
                     .orElse(call + " breaks the design's invariant or promise " + String.join(", ", failure.broken()));
         }
         Difference first = failure.differences().get(0);
@@ -63,28 +69,34 @@ public final class FailureSentence {
     }
 
     /** Describes a read that has returned another value; null for any other step. */
-    private static @Nullable String wrongValue(Counterexample.Step step, String found) {
+    private static @Nullable String wrongValue(Counterexample.Step step, String found, Stores stores) {
         String stored = step.result().text();
-        if (!DIGITS.matcher(found).matches() || !(step.result() instanceof Result.Value)) {
+        if (!DIGITS.matcher(found).matches() || !(step.result() instanceof Result.Value expected)) {
             return null;
         }
         Op op = Raced.without(step.op());
         if (op instanceof Ldg ldg) {
-            return reads(ldg.mm(), "tag " + found, ldg.va(), stored);
+            boolean isOwn = stores.has(Kind.TAGS, ldg.mm() + " " + ldg.va(), expected.value());
+            return reads(ldg.mm(), "tag " + found, ldg.va(), stored, isOwn);
         }
-        return op instanceof Load load ? reads(load.mm(), "the value " + found, load.va(), stored) : null;
+        if (op instanceof Load load) {
+            boolean isOwn = stores.has(Kind.DATA, load.mm() + " " + load.va(), expected.value());
+            return reads(load.mm(), "the value " + found, load.va(), stored, isOwn);
+        }
+        return null;
     }
 
-    private static String reads(Object process, String found, Object place, String stored) {
-        return "process " + process + " reads " + found + " at " + place
-                + (stored.equals("0") ? " instead of 0" : ", but stored " + stored);
+    /** @param isOwn whether the process has itself stored the expected value there */
+    private static String reads(Object process, String found, Object place, String expected, boolean isOwn) {
+        return "process " + process + " reads " + found + " at " + place + (isOwn ? ", but stored " : " instead of ")
+                + expected;
     }
 
-    private static String ofHarm(Counterexample.End end, Divergence failure) {
+    private static String ofHarm(Counterexample.End end, Divergence failure, Stores stores) {
         String words = end.harm().words();
         Matcher read = WRONG_READ.matcher(words);
         if (read.matches() && end.steps().isEmpty()) {
-            String withValues = withValues(read, failure.differences());
+            String withValues = withValues(read, failure.differences(), stores);
             if (withValues != null) {
                 return withValues;
             }
@@ -97,14 +109,16 @@ public final class FailureSentence {
             return "tag storage leaks: " + words.substring(LEAK.length());
         }
         // The name of a leak is the design's, and may have any capital letter.
-        return words.startsWith(LEAK) ? words : PROCESS.matcher(words).replaceFirst("process $0");
+        if (words.startsWith(LEAK)) {
+            return words;
+        }
+        // What may follow, such as "so reclaim may discard it", has not happened in this run.
+        return PROCESS.matcher(words.replaceFirst(", so .*", "")).replaceFirst("process $0");
     }
 
     /** Returns null unless the differences leave no doubt about the page that the process reads. */
-    private static @Nullable String withValues(Matcher read, List<Difference> differences) {
-        String process = String.valueOf(read.group(1));
+    private static @Nullable String withValues(Matcher read, List<Difference> differences, Stores stores) {
         String field = String.valueOf(read.group(2));
-        String va = String.valueOf(read.group(3));
         List<Difference> pages = differences.stream()
                 .filter(difference -> difference.path().matches("page p[0-9]+ / " + field))
                 .toList();
@@ -112,19 +126,26 @@ public final class FailureSentence {
                 || differences.stream().anyMatch(difference -> difference.path().startsWith("mm "))) {
             return null;
         }
+        String process = String.valueOf(read.group(1));
+        String va = String.valueOf(read.group(3));
         String stored = pages.get(0).spec();
         String found = pages.get(0).impl();
         if (field.equals("data")) {
-            return reads(process, "the value " + found, va, stored);
+            boolean isOwn =
+                    stored.matches("[0-9]{1,9}") && stores.has(Kind.DATA, process + " " + va, Integer.parseInt(stored));
+            return reads(process, "the value " + found, va, stored, isOwn);
         }
         int granule = Arrays.mismatch(stored.toCharArray(), found.toCharArray());
         // A file cuts the tags of a large page short.
         boolean isShown = granule >= 0
                 && granule < Math.min(stored.length(), found.length())
                 && DIGITS.matcher(stored.substring(0, granule + 1)).matches();
+        if (!isShown) {
+            return null;
+        }
         String place = stored.length() == 1 ? va : "granule " + granule + " of " + va;
-        return isShown
-                ? reads(process, "tag " + found.charAt(granule), place, stored.substring(granule, granule + 1))
-                : null;
+        String expected = stored.substring(granule, granule + 1);
+        boolean isOwn = stores.has(Kind.TAGS, process + " " + va, Integer.parseInt(expected, 16));
+        return reads(process, "tag " + found.charAt(granule), place, expected, isOwn);
     }
 }

@@ -76,7 +76,7 @@ public final class HookText {
         boolean showsReads =
                 failing && failure != null && !failure.differences().isEmpty();
         // Most hooks are optional. But a leak may show some steps after the one that should have freed something.
-        boolean showsMissing = failing || failure == null || CauseSearch.isLeak(failure);
+        boolean showsMissing = failing || failure == null || DesignEvidence.isLeak(failure);
         List<TracedCall> hooks = withoutRereads(step.hooks(), HookText::onlyReadsPtes).stream()
                 .filter(hook -> showsReads || !onlyReadsPtes(hook))
                 .filter(hook -> !hook.isMissing() || showsMissing && hook.returnsNothing())

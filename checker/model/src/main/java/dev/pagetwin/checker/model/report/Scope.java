@@ -1,6 +1,7 @@
 package dev.pagetwin.checker.model.report;
 
 import dev.pagetwin.checker.common.result.Verdict;
+import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.common.text.Wrap;
 import dev.pagetwin.checker.model.design.Designs;
 import dev.pagetwin.checker.model.twin.Design;
@@ -17,6 +18,9 @@ public final class Scope {
 
     /** What every run on the model leaves out. */
     public static final String LINUX = "Linux itself, only a model of its mm code";
+
+    /** What the PASS of a random search is worth. */
+    public static final String SAMPLE = "(a sample: another seed may find more)";
 
     private static final int HEADING_WIDTH = 12;
 
@@ -46,6 +50,11 @@ public final class Scope {
     /** The name of a design in a sentence. */
     public static String subject(Design design) {
         return design == Designs.reference() ? "the reference implementation" : design.name();
+    }
+
+    /** The item for the runs that a design has no part in. */
+    public static String skippedRuns(String reason) {
+        return "some runs, since " + reason;
     }
 
     /** Adds an item, which starts on a line of its own. */
@@ -81,7 +90,7 @@ public final class Scope {
         }
         shown = within(room - 1);
         List<String> lines = new ArrayList<>(shown.lines());
-        lines.addAll(row("", "and " + shown.leftOut() + " more; see " + option));
+        lines.addAll(row("not shown", Phrases.count(shown.leftOut(), "more item") + "; see " + option));
         return lines;
     }
 

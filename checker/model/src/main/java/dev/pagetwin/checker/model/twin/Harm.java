@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.model.twin;
 
+import dev.pagetwin.checker.model.twin.Stores.Kind;
 import dev.pagetwin.spec.Accounting;
 import dev.pagetwin.spec.Checks;
 import dev.pagetwin.spec.Machine;
@@ -9,16 +10,20 @@ import dev.pagetwin.spec.invariant.Liveness;
 import dev.pagetwin.spec.monitor.HardwareEvent;
 import dev.pagetwin.spec.monitor.Monitor;
 import dev.pagetwin.spec.monitor.Monitors;
+import dev.pagetwin.spec.state.Content;
 import dev.pagetwin.spec.state.Folio;
 import dev.pagetwin.spec.state.Id;
 import dev.pagetwin.spec.state.IdMap;
 import dev.pagetwin.spec.state.Mm;
 import dev.pagetwin.spec.state.MmId;
+import dev.pagetwin.spec.state.Offset;
 import dev.pagetwin.spec.state.Pfn;
 import dev.pagetwin.spec.state.Pte;
 import dev.pagetwin.spec.state.Va;
 import dev.pagetwin.spec.state.Vma;
 import java.util.List;
+import java.util.Map;
+import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
@@ -28,14 +33,30 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param words a description, such as {@code the tags that A stored at v0 are lost}
  */
 public record Harm(String property, String words) {
+    /** A sentence that is true only if the process has itself stored content of a given kind at the address. */
+    private record OwnStore(String words, Set<Kind> kinds) {}
+
+    private static final Set<Kind> ANY_KIND = Set.of(Kind.values());
+
+    /** The sentence that replaces the general one of each invariant after a store by the process. */
+    private static final Map<String, OwnStore> AFTER_OWN_STORE = Map.of(
+            "NoLostData", new OwnStore("the data that {0} stored at {1} is lost", Set.of(Kind.DATA)),
+            "NoLostTags", new OwnStore("the tags that {0} stored at {1} are lost", Set.of(Kind.TAGS)),
+            "EmptyEntryReadsZero", new OwnStore("the page that {0} stored to at {1} is gone", ANY_KIND),
+            "ZeroPageReadsZero", new OwnStore("{0} reads zeroes at {1} where it stored something", ANY_KIND),
+            "OnlyLazyFreeIsDiscardable",
+                    new OwnStore("the content that {0} stored at {1} is lost under memory pressure", ANY_KIND));
+
     /** The first user-visible violation after a step, or null. */
-    static @Nullable Harm of(Machine before, List<HardwareEvent> events, Machine after, Accounting accounting) {
+    static @Nullable Harm of(
+            Machine before, List<HardwareEvent> events, Machine after, Accounting accounting, Stores stores) {
         for (Invariant invariant : Invariants.ALL) {
             if (!invariant.harm().isEmpty()) {
                 Checks checks = new Checks();
                 invariant.judge(after, accounting, checks);
                 if (!checks.broken().isEmpty()) {
-                    return describe(invariant.name(), invariant.harm(), checks);
+                    return describe(
+                            invariant.name(), wordsOf(invariant, checks.broken().get(0), after, stores), checks);
                 }
             }
         }
@@ -50,6 +71,32 @@ public record Harm(String property, String words) {
         return kept == null ? unchecked(after) : kept;
     }
 
+    /** @param place where the invariant is broken, such as {@code A v0} */
+    private static String wordsOf(Invariant invariant, String place, Machine m, Stores stores) {
+        OwnStore sentence = AFTER_OWN_STORE.get(invariant.name());
+        Content expected = expectedAt(place, m);
+        if (sentence != null && expected != null && stores.explain(sentence.kinds(), place, expected)) {
+            return sentence.words();
+        }
+        return invariant.harm();
+    }
+
+    private static @Nullable Content expectedAt(String place, Machine m) {
+        for (MmId id : m.mms().keys()) {
+            for (Va va : m.mm(id).vmas().keys()) {
+                if (place.equals(id + " " + va)) {
+                    return m.stored(id, va);
+                }
+            }
+        }
+        for (Offset offset : m.file().ghost().keys()) {
+            if (place.equals(Stores.ANY_MAPPER + " " + offset)) {
+                return m.file().ghost().at(offset);
+            }
+        }
+        return null;
+    }
+
     /**
      * The potential effect of a step that has caused no loss yet, or null.
      *
@@ -57,7 +104,7 @@ public record Harm(String property, String words) {
      * @param sameResult whether the step's results matched
      */
     static @Nullable Harm risk(
-            Machine before, Machine expected, Machine after, Accounting accounting, boolean sameResult) {
+            Machine before, Machine expected, Machine after, Accounting accounting, Stores stores, boolean sameResult) {
         for (Invariant invariant : Invariants.ALL) {
             Checks checks = new Checks();
             if (!invariant.risk().isEmpty()) {
@@ -68,7 +115,7 @@ public record Harm(String property, String words) {
             }
         }
         Harm device = device(before, expected, after);
-        Harm stored = device == null ? unwritten(expected, after) : device;
+        Harm stored = device == null ? unwritten(expected, after, stores) : device;
         return stored == null && sameResult ? frame(expected, after) : stored;
     }
 
@@ -109,7 +156,7 @@ public record Harm(String property, String words) {
      *
      * @param expected the specification's state after the step
      */
-    private static @Nullable Harm unwritten(Machine expected, Machine after) {
+    private static @Nullable Harm unwritten(Machine expected, Machine after, Stores stores) {
         for (MmId id : after.mms().keys()) {
             for (Va va : expected.mms().has(id) ? after.mm(id).ptes().keys() : List.<Va>of()) {
                 Pfn specified = place(expected, expected.mm(id).ptes().get(va));
@@ -118,9 +165,12 @@ public record Harm(String property, String words) {
                 boolean passes =
                         actual == null ? after.mm(id).ptes().at(va) instanceof Pte.Swap : !isDirty(after, actual);
                 if (newer && passes) {
+                    boolean isOwn = expected.mm(id).vmas().has(va)
+                            && stores.explain(ANY_KIND, id + " " + va, expected.stored(id, va));
+                    String owner = isOwn ? "that " + id + " stored" : "of " + id;
                     return new Harm(
                             "Agreement",
-                            "the content that " + id + " stored at " + va
+                            "the content " + owner + " at " + va
                                     + " is wrongly marked clean, so reclaim may discard it");
                 }
             }

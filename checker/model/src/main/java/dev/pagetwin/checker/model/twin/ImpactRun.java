@@ -28,11 +28,13 @@ public final class ImpactRun {
     private static final String AGAIN = "failed EAGAIN";
 
     private final Implementation impl;
+    private final Stores stores;
     private Machine machine;
     private @Nullable Harm harm;
 
-    private ImpactRun(Implementation impl, Machine machine, @Nullable Harm harm) {
+    private ImpactRun(Implementation impl, Stores stores, Machine machine, @Nullable Harm harm) {
         this.impl = impl;
+        this.stores = stores;
         this.machine = machine;
         this.harm = harm;
     }
@@ -41,6 +43,7 @@ public final class ImpactRun {
     public static @Nullable ImpactRun of(Bounds bounds, Design design, Compare compare, List<Op> ops) {
         LiveRun run = boot(bounds, design, compare).replaying(ops.size());
         Twin twin = run.twin();
+        Stores stores = new Stores();
         ImpactRun after = null;
         for (Op op : ops) {
             if (after != null) {
@@ -54,9 +57,10 @@ public final class ImpactRun {
             }
             Machine before = twin.machine();
             run.take(op);
+            stores.add(op, twin.result());
             Divergence divergence = run.divergence();
             if (divergence != null) {
-                after = divergence.failure() == FailureClass.CRASH ? null : of(twin, op, before, divergence);
+                after = divergence.failure() == FailureClass.CRASH ? null : of(twin, stores, op, before, divergence);
                 if (after == null) {
                     return null;
                 }
@@ -70,15 +74,17 @@ public final class ImpactRun {
                 new Twin(bounds, design, compare == Compare.RESULTS ? Compare.STATE : compare, Observer.NONE));
     }
 
-    private static @Nullable ImpactRun of(Twin twin, Op op, Machine before, Divergence divergence) {
+    private static @Nullable ImpactRun of(Twin twin, Stores stores, Op op, Machine before, Divergence divergence) {
         if (divergence.failure() == FailureClass.PROGRESS) {
             return new ImpactRun(
                     twin.implementation(),
+                    stores,
                     twin.machine(),
                     Harm.stalled(divergence.broken().get(0)));
         }
         return entered(
                 twin.implementation(),
+                stores,
                 op,
                 before,
                 new Outcome(twin.result(), twin.machine()),
@@ -86,17 +92,21 @@ public final class ImpactRun {
     }
 
     private static @Nullable ImpactRun entered(
-            Implementation impl, Op op, Machine before, Outcome spec, String answer) {
+            Implementation impl, Stores stores, Op op, Machine before, Outcome spec, String answer) {
         boolean asked = Ops.kindOf(op).actor() != Actor.KERNEL;
         if (asked
                 && spec.result() instanceof Result.Value
                 && !answer.equals(spec.result().text())) {
             return new ImpactRun(
-                    impl, before, Harm.read(Ops.kindOf(op).name(), spec.result().text(), answer));
+                    impl,
+                    stores,
+                    before,
+                    Harm.read(Ops.kindOf(op).name(), spec.result().text(), answer));
         }
         boolean held = isBusy(op) && spec.result() instanceof Result.Failed && answer.equals(Result.OK.text());
         if (held) {
-            return new ImpactRun(impl, before, Harm.stolenPage(Ops.kindOf(op).name()));
+            return new ImpactRun(
+                    impl, stores, before, Harm.stolenPage(Ops.kindOf(op).name()));
         }
         Machine stored = stored(op, before, spec, answer);
         if (stored == null) {
@@ -104,7 +114,8 @@ public final class ImpactRun {
         }
         try {
             Machine now = impl.machine(stored);
-            return new ImpactRun(impl, now, Harm.of(before, impl.events(), now, impl.accounting(stored)));
+            return new ImpactRun(
+                    impl, stores, now, Harm.of(before, impl.events(), now, impl.accounting(stored), stores));
         } catch (Throwable e) {
             // The state is too corrupt to evaluate.
             Thrown.caught(e);
@@ -116,10 +127,12 @@ public final class ImpactRun {
     public static @Nullable Harm risk(Bounds bounds, Design design, Compare compare, List<Op> ops) {
         LiveRun run = boot(bounds, design, compare).replaying(ops.size());
         Twin twin = run.twin();
+        Stores stores = new Stores();
         List<Machine> seen = new ArrayList<>();
         for (Op op : ops) {
             seen.add(twin.machine());
             run.take(op);
+            stores.add(op, twin.result());
         }
         Divergence divergence = run.divergence();
         if (divergence == null || divergence.step() != ops.size() || divergence.failure() == FailureClass.CRASH) {
@@ -138,7 +151,7 @@ public final class ImpactRun {
             }
             boolean sameResult =
                     answer.equals(expected) || (answer.startsWith("failed") && expected.startsWith("failed"));
-            return Harm.risk(seen.get(seen.size() - 1), twin.machine(), now, impl.accounting(now), sameResult);
+            return Harm.risk(seen.get(seen.size() - 1), twin.machine(), now, impl.accounting(now), stores, sameResult);
         } catch (Throwable e) {
             // The state is too corrupt to evaluate.
             Thrown.caught(e);
@@ -194,7 +207,8 @@ public final class ImpactRun {
         try {
             Outcome spec = op.apply(machine);
             Result answer = impl.run(op);
-            ImpactRun next = entered(impl, op, machine, spec, answer.text());
+            stores.add(op, spec.result());
+            ImpactRun next = entered(impl, stores, op, machine, spec, answer.text());
             if (next != null) {
                 machine = next.machine;
                 harm = next.harm;

@@ -62,7 +62,7 @@ class CheckReportTest {
         CheckReport report = report(everything(), HELD);
         assertThat(report.verdict()).isEqualTo(Verdict.PASS);
         assertThat(report.sentence())
-                .isEqualTo("PASS: " + Ops.KINDS.size() + " random steps agree with the specification");
+                .isEqualTo("PASS: " + Ops.KINDS.size() + " random steps agree (a sample: another seed may find more)");
     }
 
     @Test

@@ -46,9 +46,10 @@ class FailureAdviceTest {
         Path file = Counterexamples.directory().resolve("fixed/large-swap-in-drops-tags.cex");
         Counterexample cex = Counterexamples.load(file);
         Design design = Designs.named(cex.design());
-        assertThat(String.join("\n", FailureAdvice.lines(cex, RecordedRun.of(cex, design), design, file)))
+        assertThat(FailureAdvice.evidence(cex, RecordedRun.of(cex, design), design))
+                .containsExactly("step 8 starts in impl/src/main/java/dev/pagetwin/impl/path/LargeSwapIn.java");
+        assertThat(String.join("\n", FailureAdvice.lines(cex, design, file)))
                 .contains(
-                        "to open (a guess): impl/src/main/java/dev/pagetwin/impl/path/LargeSwapIn.java, which runs step 8",
                         ROOT.resolve("checker/pagetwin")
                                 .toAbsolutePath()
                                 .normalize()
@@ -64,8 +65,7 @@ class FailureAdviceTest {
                 bug.design(),
                 Compare.STATE,
                 "mmap mte=yes; fault; stg tag=7; reclaim.add-to-swap; reclaim.unmap; munmap; zap");
-        assertThat(String.join(
-                        "\n", FailureAdvice.lines(cex, RecordedRun.of(cex, bug.design()), bug.design(), bug.file())))
+        assertThat(String.join("\n", FailureAdvice.lines(cex, bug.design(), bug.file())))
                 .contains("arch/adi/Adi.java", "known bugs", "to replay: ")
                 .doesNotContain("to keep it");
     }
@@ -83,14 +83,15 @@ class FailureAdviceTest {
         Design throwing = UserDesign.load("example.Throws", List.of(temp));
         Counterexample cex = CompiledDesigns.run(throwing, Compare.REFINEMENT, "mmap; fault; munmap; zap");
         RecordedRun recording = RecordedRun.of(cex, throwing);
-        assertThat(FailureAdvice.source(cex, recording, throwing)).containsExactly("to open: Throws.java:3, in zapPte");
+        assertThat(FailureAdvice.evidence(cex, recording, throwing))
+                .containsExactly("thrown at Throws.java:3, in zapPte");
 
         // As if core mm had thrown the same, on a value that a hook returned.
         Throwable inCoreMm = new ArrayIndexOutOfBoundsException();
         inCoreMm.setStackTrace(
                 new StackTraceElement[] {new StackTraceElement("dev.pagetwin.impl.path.Zap", "zap", "Zap.java", 1)});
         Thrown.caught(inCoreMm);
-        assertThat(String.join("\n", FailureAdvice.source(cex, recording, throwing)))
+        assertThat(String.join("\n", FailureAdvice.evidence(cex, recording, throwing)))
                 .contains("also check what its hooks return")
                 .doesNotContain("Zap.java");
     }

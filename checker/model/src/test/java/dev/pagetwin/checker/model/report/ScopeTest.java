@@ -26,7 +26,7 @@ class ScopeTest {
     void whatDoesNotFitAboveALongVerdictIsCounted() {
         assertThat(withGaps(7).linesAbove("fine ".repeat(20), 1, "--verbose"))
                 .hasSize(7)
-                .endsWith("            gap 4", "            and 2 more; see --verbose");
+                .endsWith("            gap 4", "not shown   2 more items; see --verbose");
     }
 
     @Test
@@ -40,6 +40,6 @@ class ScopeTest {
         assertThat(withGaps(6)
                         .add(Heading.NOTE, List.of("first note", "second note"))
                         .linesAbove("fine", 1, "--verbose"))
-                .endsWith("            gap 5", "            and 2 more; see --verbose");
+                .endsWith("            gap 5", "not shown   2 more items; see --verbose");
     }
 }

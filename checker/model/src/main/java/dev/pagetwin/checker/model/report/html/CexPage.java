@@ -63,7 +63,11 @@ public final class CexPage {
         page.addVerdict(cex, replay);
         page.addSteps(cex);
         page.addBackground(cex);
-        return design == null ? page : page.withAdvice(FailureAdvice.source(cex, recording, design));
+        if (design == null) {
+            return page;
+        }
+        return page.withAdvice(FailureAdvice.evidence(cex, recording, design))
+                .withAdvice(FailureAdvice.relatedFiles(cex, design));
     }
 
     /** The page of steps on which a design agrees with the specification. */

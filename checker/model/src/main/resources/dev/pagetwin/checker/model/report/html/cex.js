@@ -12,7 +12,7 @@ function showRun() {
   const data = JSON.parse(byId("data").textContent); // See StateData.java.
   const items = findAll("#steps li");
   const failing = items.find(item => item.matches(".fails"));
-  const [toOpen, ...alsoToOpen] = findAll("#advice [data-file]");
+  const [evidence, ...moreEvidence] = findAll("#advice [data-file]");
   let selected = 0;
 
   function make(tag, className, ...children) {
@@ -152,7 +152,7 @@ function showRun() {
     markLines("shown", [place]);
     // A file that is named without a line opens below its imports.
     const line = lineOf(place) ?? findAll("[data-line]", excerpt).find(other => /^(public |final )*class /.test(other.textContent));
-    if (line) reveal(line, line.parentElement, place === toOpen ? alsoToOpen.map(lineOf) : []);
+    if (line) reveal(line, line.parentElement, place === evidence ? moreEvidence.map(lineOf) : []);
   }
 
   // ---- the selection
@@ -177,11 +177,11 @@ function showRun() {
 
     const calls = findAll("[data-file]", byId("detail-" + selected));
     markLines("called", calls);
-    markLines("suspect", item === failing ? alsoToOpen : []);
+    markLines("suspect", item === failing ? moreEvidence : []);
     markLines("shown", []);
-    const place = item === failing && toOpen ? toOpen : calls[0];
+    const place = item === failing && evidence ? evidence : calls[0];
     if (place) showSource(place);
-    const blamed = byId("detail-" + selected).querySelector(".to-open");
+    const blamed = byId("detail-" + selected).querySelector(".evidence");
     if (blamed) reveal(blamed, blamed.parentElement);
     document.dispatchEvent(new CustomEvent("step", {detail: selected}));
   }
@@ -225,11 +225,11 @@ function showRun() {
     byId("copy").textContent = document.execCommand("copy") ? "Copied" : "Press Ctrl-C";
   });
 
-  markLines("to-open", toOpen ? [toOpen] : []);
+  markLines("evidence", evidence ? [evidence] : []);
   const isOneFile = findAll(".excerpt").length === 1;
   for (const call of findAll(".hooks [data-file]")) {
-    const isToOpen = call.dataset.file === toOpen?.dataset.file && call.dataset.line === toOpen.dataset.line;
-    call.closest("li").classList.toggle("to-open", isToOpen);
+    const isEvidence = call.dataset.file === evidence?.dataset.file && call.dataset.line === evidence.dataset.line;
+    call.closest("li").classList.toggle("evidence", isEvidence);
     if (isOneFile) call.textContent = "line " + call.dataset.line;
   }
   show(stepIn(location.hash) ?? numberOf(failing ?? items.at(-1)));

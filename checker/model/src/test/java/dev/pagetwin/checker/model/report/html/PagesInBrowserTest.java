@@ -95,15 +95,17 @@ class PagesInBrowserTest {
             String address = open(wrong.name(), page, "");
             browser.picture(pictures().resolve(wrong.name().toLowerCase(Locale.ROOT) + "-" + width + ".png"));
             assertIsOneScreen(width);
-            for (String part : List.of("h1", "#replay", ".fails[aria-current] a", ".excerpt .to-open")) {
+            for (String part : List.of("h1", "#replay", ".fails[aria-current] a", ".excerpt .evidence")) {
                 assertThat(isInView("document.querySelector('" + part + "')"))
                         .as("%s at %d", part, width)
                         .isTrue();
             }
+            // The evidence of a leak is the write, and not the free that is missing.
+            String expected = wrong == WrongDesign.LONG_RUN ? "saved.put(slot, tags);" : wrong.wrongLine;
             String wrongLine =
                     "[...document.querySelectorAll('.excerpt code')].find(line => line.textContent.trim() === '"
-                            + wrong.wrongLine + "')";
-            assertThat(width < 1280 || isInView(wrongLine)).as(wrong.wrongLine).isTrue();
+                            + expected + "')";
+            assertThat(width < 1280 || isInView(wrongLine)).as(expected).isTrue();
             assertThat(browser.requests()).containsOnly(address);
             assertThat(browser.errors()).isEmpty();
         }

@@ -21,7 +21,7 @@ import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** Each design is an example of the manual with one wrong line. */
-class SourceToOpenTest {
+class DesignEvidenceTest {
     private static final String SWAP_IN = SWAP_OUT + "; readahead; swapoff; unuse";
     private static final String UNFOLD = "bounds order=1 cont=2; mmap len=2; large.fault order=1; age.reference";
 
@@ -70,8 +70,6 @@ class SourceToOpenTest {
                 "    @Sometimes",
                 "@Override public void copyHighpage(int to, int from) { if (env().tagged(from) && env().tryTagLock(to)) env().setTagged(to); }\n@Sometimes");
         mutate("BySlot", "Spins", "saved.put(slot, tags);", "while (slot >= 0) saved.size();");
-        mutate("BySlot", "ForgetsOnly", "saved.remove(slot);", "frees++; }\n int frees; void unused() {");
-        mutate("BySlot", "KeepsOld", "saved.put(slot, tags);", "saved.putIfAbsent(slot, tags);");
         mutate("BySlot", "InRecord", "saved.put(slot, tags);", """
                 copies.add(new Copy(tags)); return true; }
                 record Copy(byte[] tags) {}
@@ -95,10 +93,10 @@ class SourceToOpenTest {
                         + 1);
     }
 
-    private static SourceToOpen toOpen(String name, String steps) throws Exception {
+    private static List<String> evidenceOf(String name, String steps) throws Exception {
         UserDesign design = UserDesign.load("example." + name, List.of(classes));
         Counterexample cex = CompiledDesigns.run(design, Compare.REFINEMENT, steps);
-        return SourceToOpen.of(cex, RecordedRun.of(cex, design), design);
+        return FailureAdvice.evidence(cex, RecordedRun.of(cex, design), design);
     }
 
     static Stream<Arguments> evidence() {
@@ -123,70 +121,44 @@ class SourceToOpenTest {
     @ParameterizedTest
     @MethodSource("evidence")
     void namesTheLineThatWroteTheWrongObject(String design, String steps, String code) throws Exception {
-        SourceToOpen source = toOpen(design, steps);
-
-        assertThat(source.place()).isEqualTo(lineOf(design, code));
-        assertThat(source.lines().get(0)).startsWith("to open: " + source.place());
+        assertThat(evidenceOf(design, steps)).anyMatch(line -> line.contains(": " + lineOf(design, code) + ","));
     }
 
     @Test
     void namesTheCallThatBrokeAMonitor() throws Exception {
-        SourceToOpen source = toOpen("FlagFirst", SWAP_IN);
-
-        assertThat(source.evidence()).endsWith("which breaks FlagAfterTags");
-        assertThat(source.place()).isIn(lineOf("FlagFirst", "setTagged"), lineOf("FlagFirst", "zeroTags"));
+        assertThat(evidenceOf("FlagFirst", SWAP_IN).get(0))
+                .startsWith("the call that breaks FlagAfterTags: ")
+                .containsAnyOf(lineOf("FlagFirst", "setTagged"), lineOf("FlagFirst", "zeroTags"));
     }
 
     @Test
-    void aLeakHasItsWriteAndThenTheHookThatShouldHaveFreedIt() throws Exception {
-        SourceToOpen source = toOpen("Leaks", SWAP_OUT + "; munmap; zap");
-
-        assertThat(source.place()).isEqualTo(lineOf("Leaks", "saved.put"));
-        assertThat(source.idleHooks().get(0))
-                .startsWith(lineOf("Leaks", "saved.get(slot);") + ", swapInvalidatePage()");
+    void aLeakHasOnlyItsLastWrite() throws Exception {
+        assertThat(evidenceOf("Leaks", SWAP_OUT + "; munmap; zap"))
+                .containsExactly("last write of the leaked saved[0]: " + lineOf("Leaks", "saved.put") + ", in step 6");
     }
 
     @Test
     void withTwoLinesThatCanHaveWrittenTheFieldItNamesTheirHook() throws Exception {
-        assertThat(toOpen("TwoPuts", SWAP_OUT).lines().get(0))
-                .startsWith("to open (a guess): " + lineOf("TwoPuts", "env().tagged"));
+        assertThat(evidenceOf("TwoPuts", SWAP_OUT).get(0))
+                .contains("saved[1]: within prepareToSwap() at " + lineOf("TwoPuts", "env().tagged"));
     }
 
     @Test
-    void aWriteThatIsMissingGivesAGuess() throws Exception {
-        assertThat(toOpen("WritesNothing", SWAP_IN).lines().get(0))
-                .startsWith("to open (a guess): " + lineOf("WritesNothing", "saved.isEmpty() &&") + ", swapRestore()");
-        assertThat(toOpen("SavesNothing", SWAP_OUT).lines().get(0))
-                .startsWith("to open (a guess): " + lineOf("SavesNothing", "env().tagged") + ", prepareToSwap()");
+    void aWriteThatIsMissingGivesNoGuess() throws Exception {
+        assertThat(evidenceOf("WritesNothing", SWAP_IN)).isEmpty();
+        assertThat(evidenceOf("SavesNothing", SWAP_OUT)).isEmpty();
     }
 
     @Test
-    void staleSavedTagsLeadToTheSaveThatChangedNothing() throws Exception {
-        String twoWritebacks =
-                "profile device=sync slotcache=off; mmap mte=yes; fault; reclaim.add-to-swap; reclaim.unmap; "
-                        + "reclaim.writeback; reclaim.putback; swap-in.lookup; writable-swap-in; stg tag=7; "
-                        + "reclaim.isolate; reclaim.unmap; reclaim.writeback; reclaim.drop";
-
-        assertThat(toOpen("KeepsOld", twoWritebacks).lines().get(0))
-                .endsWith("prepareToSwap(), which runs in step 12 and changes nothing");
+    void anEndlessLoopHasThePlaceWhereItWasStopped() throws Exception {
+        assertThat(evidenceOf("Spins", SWAP_OUT)).containsExactly("stopped at " + lineOf("Spins", "while (slot"));
     }
 
     @Test
     void aStepFileNeverStoresTheStaleTag() throws Exception {
-        assertThat(toOpen("CopiesBack", "mmap mte=yes; fault; stg tag=7; fork child=B; finish; cow.copy; cow.map")
-                        .place())
-                .isEqualTo(lineOf("CopiesBack", "copyHighpage"));
-    }
+        UserDesign design = UserDesign.load("example.CopiesBack", List.of(classes));
+        String steps = "mmap mte=yes; fault; stg tag=7; fork child=B; finish; cow.copy; cow.map";
 
-    @Test
-    void anEndlessLoopIsAGuessAtThePlaceWhereItWasStopped() throws Exception {
-        assertThat(toOpen("Spins", SWAP_OUT).lines())
-                .containsExactly("to open (a guess): " + lineOf("Spins", "while (slot") + ", where it was stopped");
-    }
-
-    @Test
-    void aHookThatChangesAnotherFieldMayLackTheFree() throws Exception {
-        assertThat(toOpen("ForgetsOnly", SWAP_OUT + "; munmap; zap").idleHooks().get(0))
-                .startsWith(lineOf("ForgetsOnly", "frees++") + ", swapInvalidatePage(), which left saved[0] alone");
+        assertThat(CompiledDesigns.run(design, Compare.REFINEMENT, steps)).isNotNull();
     }
 }

@@ -1,0 +1,244 @@
+package dev.pagetwin.checker.model.report;
+
+import dev.pagetwin.checker.model.design.trace.FieldWrites;
+import dev.pagetwin.checker.model.design.trace.TracedCall;
+import dev.pagetwin.checker.model.twin.Difference;
+import dev.pagetwin.checker.model.twin.Divergence;
+import dev.pagetwin.spec.Checks;
+import dev.pagetwin.spec.monitor.HardwareEvent;
+import dev.pagetwin.spec.monitor.MmuRule;
+import dev.pagetwin.spec.monitor.Monitor;
+import dev.pagetwin.spec.monitor.Monitors;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.regex.Pattern;
+
+/**
+ * What the recorded calls of a user's design show about a failure. Each line states a fact and its place in the source.
+ * None claims that the bug is there: the fix for a leak, for one, is seldom at the write.
+ */
+final class DesignEvidence {
+    private static final Set<String> TAG_WRITES = Set.of("writeTags", "zeroTags", "copyTags");
+    private static final Set<String> PTE_WRITES = Set.of("write", "exchange", "compareAndExchange");
+    private static final Set<String> FLAG_WRITES = Set.of("setTagged", "clearTagFlags", "takeBlock", "releaseBlock");
+
+    /** The steps below the evidence list all writes. */
+    private static final int FIELD_WRITES_SHOWN = 3;
+
+    /** Each of these costs a run of the monitor on the events before it. */
+    private static final int MAX_CALLS_JUDGED = 2_000;
+
+    /** A call of a hook, and its step. The steps of the progress check follow the last. */
+    private record Hook(int step, TracedCall call) {}
+
+    private final Divergence failure;
+    private final RecordedRun recording;
+    private final Class<?> design;
+
+    /** The last call comes first. */
+    private final List<Hook> hooks = new ArrayList<>();
+
+    DesignEvidence(Divergence failure, RecordedRun recording, Class<?> design) {
+        this.failure = failure;
+        this.recording = recording;
+        this.design = design;
+        new TreeMap<>(recording.calls())
+                .forEach((step, calls) -> calls.hooks().forEach(call -> hooks.add(new Hook(step, call))));
+        int step = failure.step();
+        for (RecordedRun.LaterStep later : recording.progressCheck()) {
+            step++;
+            for (TracedCall call : later.calls().hooks()) {
+                hooks.add(new Hook(step, call));
+            }
+        }
+        Collections.reverse(hooks);
+    }
+
+    /** The lines of a report; none if the design has written nothing that the failure is about. */
+    List<String> lines() {
+        List<String> lines = new ArrayList<>();
+        writeAfterRace().ifPresent(lines::add);
+        brokenMonitor().ifPresent(lines::add);
+        writeOfWrongObject().ifPresent(lines::add);
+        writeOfLeakedField().ifPresentOrElse(lines::add, () -> lines.addAll(lastFieldWrites()));
+        return lines;
+    }
+
+    private Optional<String> writeAfterRace() {
+        if (!failure.broken().contains(MmuRule.NO_LOST_DIRTY_BIT.title())) {
+            return Optional.empty();
+        }
+        return ofFailingStep().stream()
+                .flatMap(hook -> hook.call.services().stream().dropWhile(service -> !service.isOfOtherCpu()))
+                .filter(service -> service.byUser() && isWrite(service))
+                .findFirst()
+                .map(write -> "first write after the racing access: " + placeAndName(write));
+    }
+
+    /** The service call of the failing step from which on its events break a monitor. */
+    private Optional<String> brokenMonitor() {
+        Monitor monitor = Monitors.ALL.stream()
+                .filter(candidate -> failure.broken().contains(candidate.name()))
+                .findFirst()
+                .orElse(null);
+        if (monitor == null || recording.firstStep() >= failure.step() || recording.lastStep() != failure.step()) {
+            return Optional.empty();
+        }
+        int judged = 0;
+        for (Hook hook : ofFailingStep()) {
+            List<TracedCall> services = hook.call.services();
+            for (int i = services.size() - 1; i >= 0 && judged++ < MAX_CALLS_JUDGED; i--) {
+                TracedCall service = services.get(i);
+                boolean loggedAnEvent = i == 0
+                        ? isWrite(service)
+                        : service.events() > services.get(i - 1).events();
+                if (loggedAnEvent && service.byUser() && startsToBreak(monitor, service.events())) {
+                    return Optional.of("the call that breaks " + monitor.name() + ": " + placeAndName(service));
+                }
+            }
+        }
+        return Optional.empty();
+    }
+
+    private boolean startsToBreak(Monitor monitor, int events) {
+        return events > 0 && isBroken(monitor, events) && !isBroken(monitor, events - 1);
+    }
+
+    /** Judges the failing step as if it had ended after so many of its own events. */
+    private boolean isBroken(Monitor monitor, int ownEvents) {
+        List<HardwareEvent> events = new ArrayList<>();
+        int own = 0;
+        for (HardwareEvent event : recording.after(failure.step()).events()) {
+            if (!isLogged(event) || ++own <= ownEvents) {
+                events.add(event);
+            }
+        }
+        Checks checks = new Checks();
+        monitor.judge(recording.after(failure.step() - 1).spec().machine(), events, checks);
+        return !checks.broken().isEmpty();
+    }
+
+    /** The other events are those of another CPU, and the state that the step has left. */
+    private static boolean isLogged(HardwareEvent event) {
+        return !(event instanceof HardwareEvent.Marked
+                || event instanceof HardwareEvent.Held
+                || event instanceof HardwareEvent.ReadLockless
+                || event instanceof HardwareEvent.EndedClean
+                || event instanceof HardwareEvent.BlockAfterStep);
+    }
+
+    /** The last write of a field that the failure names as leaked, such as {@code saved[3]}. */
+    private Optional<String> writeOfLeakedField() {
+        for (Hook hook : hooks) {
+            for (String change : hook.call.changes()) {
+                String field = TracedCall.fieldOf(change);
+                if (failure.differences().stream().anyMatch(leak -> isLeak(leak) && names(leak.impl(), field))) {
+                    return Optional.of(
+                            "last write of the leaked " + field + ": " + placeOf(hook, change) + ", " + when(hook));
+                }
+            }
+        }
+        return Optional.empty();
+    }
+
+    private static boolean names(String text, String field) {
+        return Pattern.compile("(?<![\\w.])" + Pattern.quote(field) + "(?![\\w\\[])")
+                .matcher(text)
+                .find();
+    }
+
+    /** Whether something is never freed. */
+    static boolean isLeak(Divergence failure) {
+        return failure.differences().stream().anyMatch(DesignEvidence::isLeak);
+    }
+
+    private static boolean isLeak(Difference difference) {
+        return difference.path().startsWith("leaked") || difference.path().startsWith("memory in use");
+    }
+
+    /** The last service call of the failing step that has written a page or a PTE that differs from the specification's. */
+    private Optional<String> writeOfWrongObject() {
+        for (Hook hook : ofFailingStep()) {
+            List<TracedCall> services = hook.call.services();
+            for (int i = services.size() - 1; i >= 0; i--) {
+                TracedCall service = services.get(i);
+                for (Difference difference : failure.differences()) {
+                    if (service.byUser() && writes(service, difference)) {
+                        String object = String.join(" ", Focus.idsIn(difference.path()));
+                        return Optional.of(
+                                "last write to " + object + ": " + placeAndName(service) + ", " + when(hook));
+                    }
+                }
+            }
+        }
+        return Optional.empty();
+    }
+
+    private static boolean writes(TracedCall service, Difference difference) {
+        Set<String> writers = FLAG_WRITES;
+        if (difference.path().startsWith("mm ")) {
+            writers = PTE_WRITES;
+        } else if (difference.path().endsWith("/ tags")) {
+            writers = TAG_WRITES;
+        }
+        // The first argument of copyTags is its destination.
+        String written = service.name().equals("copyTags") ? service.text().replaceFirst(",.*", "") : service.text();
+        Set<String> wrong = Focus.idsIn(difference.path());
+        return writers.contains(service.name())
+                && !wrong.isEmpty()
+                && Focus.idsIn(written).containsAll(wrong);
+    }
+
+    private static boolean isWrite(TracedCall service) {
+        return TAG_WRITES.contains(service.name())
+                || PTE_WRITES.contains(service.name())
+                || FLAG_WRITES.contains(service.name());
+    }
+
+    /** The writes of the last hook that has changed a field, in the failing step or for a slot whose saved tags are wrong. */
+    private List<String> lastFieldWrites() {
+        for (Hook hook : hooks) {
+            if (!hook.call.changes().isEmpty() && (hook.step >= failure.step() || isGivenWrongSlot(hook))) {
+                return hook.call.changes().stream()
+                        .limit(FIELD_WRITES_SHOWN)
+                        .map(change -> "write of " + TracedCall.fieldOf(change) + ": " + placeOf(hook, change) + ", "
+                                + when(hook))
+                        .toList();
+            }
+        }
+        return List.of();
+    }
+
+    private boolean isGivenWrongSlot(Hook hook) {
+        Set<String> arguments = Focus.idsIn(hook.call.text());
+        return failure.differences().stream()
+                .map(Difference::path)
+                .anyMatch(path -> path.startsWith("slot ") && arguments.containsAll(Focus.idsIn(path)));
+    }
+
+    /** The line that has made a change, or its hook if several lines can have. */
+    private String placeOf(Hook hook, String change) {
+        String line = FieldWrites.lineOf(design, hook.call.name(), change);
+        if (line != null) {
+            return line;
+        }
+        String name = hook.call.name() + "()";
+        return hook.call.byUser() ? "within " + name + " at " + hook.call.place() : "within the inherited " + name;
+    }
+
+    private static String placeAndName(TracedCall service) {
+        return service.place() + ", " + service.name() + "()";
+    }
+
+    private String when(Hook hook) {
+        return hook.step > failure.step() ? "at teardown" : "in step " + hook.step;
+    }
+
+    private List<Hook> ofFailingStep() {
+        return hooks.stream().filter(hook -> hook.step >= failure.step()).toList();
+    }
+}
