@@ -72,7 +72,10 @@ public final class LockstepChains implements Arbitrary<ActionChain<Twin>> {
     Path reports = FailureReport.DEFAULT_DIRECTORY;
     int maxSteps = Integer.MAX_VALUE;
     boolean fullCoverage;
-    List<Tuple2<Integer, OwnAction>> ownActions = List.of();
+
+    /** Each is an {@code OwnAction}. The javadoc is built without that class, so no field may have its type. */
+    List<Tuple2<Integer, Action<Twin>>> ownActions = List.of();
+
     boolean isBesideSearch;
     boolean isRestricted;
 
@@ -274,7 +277,7 @@ public final class LockstepChains implements Arbitrary<ActionChain<Twin>> {
     /** @throws BadInput if the restrictions leave no operation */
     @Override
     public RandomGenerator<ActionChain<Twin>> generator(int genSize) {
-        ownActions.forEach(own -> ChainStatistics.current().require(own.get2()));
+        ownActions.forEach(own -> ChainStatistics.current().require((OwnAction) own.get2()));
         return new TestSetup(this).generator(genSize);
     }
 

@@ -20,6 +20,7 @@ import java.util.function.Consumer;
 import net.jqwik.api.Arbitrary;
 import net.jqwik.api.RandomGenerator;
 import net.jqwik.api.Tuple.Tuple2;
+import net.jqwik.api.state.Action;
 import net.jqwik.api.state.ActionChain;
 import net.jqwik.api.state.ActionChainArbitrary;
 
@@ -79,7 +80,7 @@ record TestSetup(LockstepChains settings) {
         if (settings.design.triesLocks()) {
             chains = chains.withAction(16, actions.callWithBusyLock());
         }
-        for (Tuple2<Integer, OwnAction> own : settings.ownActions) {
+        for (Tuple2<Integer, Action<Twin>> own : settings.ownActions) {
             chains = chains.withAction(own.get1(), own.get2());
         }
         ChainSetup setup =
