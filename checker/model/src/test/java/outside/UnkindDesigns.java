@@ -14,6 +14,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.concurrent.locks.StampedLock;
+import java.util.function.Consumer;
 import java.util.function.LongUnaryOperator;
 import java.util.stream.IntStream;
 
@@ -302,6 +303,13 @@ public final class UnkindDesigns {
         void dropPrefetched(int slot) {
             if (prefetched.size() > 16) {
                 prefetched.remove(Collections.min(prefetched.keySet()));
+            }
+        }
+
+        @Override
+        public void leakedTags(Consumer<String> report) {
+            if (prefetched.keySet().stream().filter(env()::slotFree).count() > 16) {
+                report.accept("more than 16 prefetched entries of free slots");
             }
         }
     }

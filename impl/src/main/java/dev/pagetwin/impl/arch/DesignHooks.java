@@ -13,6 +13,7 @@ public interface DesignHooks {
     /**
      * Describes each leak, in a deterministic order. The checker itself finds saved tags that are left in maps, collections
      * and arrays of objects. This method is for what it cannot see, such as a lost bit of an allocation bitmap.
+     * A design with a pool, a cache or a batch of frees is INCONCLUSIVE without it.
      */
     default void leakedTags(Consumer<String> report) {}
 

@@ -7,12 +7,14 @@ import dev.pagetwin.checker.common.report.Json;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.result.ExitCode;
 import dev.pagetwin.checker.common.result.Output;
+import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.common.text.Wrap;
 import dev.pagetwin.checker.model.bug.input.CexFiles;
 import dev.pagetwin.checker.model.cex.CexFile;
 import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.cex.ReplayCost;
+import dev.pagetwin.checker.model.check.DesignCoverage;
 import dev.pagetwin.checker.model.check.DesignTarget;
 import dev.pagetwin.checker.model.check.Failures;
 import dev.pagetwin.checker.model.check.StepFileRunner;
@@ -130,6 +132,10 @@ public final class StepShow {
         }
         if (wrongResult != null || !writesFiles()) {
             command.out().println("# " + title);
+        }
+        for (TestResult gap : DesignCoverage.gaps(design)) {
+            command.out().println("# " + Output.oneLine(gap.text()));
+            gap.detail().lines().forEach(line -> command.out().println(("# " + line).stripTrailing()));
         }
     }
 

@@ -57,6 +57,8 @@ class OneVerdictTest {
             "tag-init-does-not-zero",
             "tagstorage-v2-past-the-end");
 
+    private static final String[] UNJUDGED = {"leaks in groups cannot be judged", "public void leakedTags("};
+
     @TempDir
     private static Path classes;
 
@@ -98,6 +100,8 @@ class OneVerdictTest {
     @ParameterizedTest
     @CsvSource({
         "example.ByAddress, adi-zap-leaks-tags, FAIL",
+        "outside.StoreDesigns$ByProcessWithoutZap, adi-zap-leaks-tags, FAIL",
+        "outside.StoreDesigns$CheckedSlab, adi-zap-leaks-tags, PASS",
         "example.BySlot, unuse-forgets-restore, PASS",
         "outside.TagDesigns$NeverFrees, unuse-forgets-restore, FAIL",
         "outside.TagDesigns$Pooled, unuse-forgets-restore, PASS",
@@ -113,6 +117,46 @@ class OneVerdictTest {
                 .verdictsOfCounterexample(SeededBugs.named(bug).file(), UserDesign.of(examples.loadClass(name)));
         verdicts.put("LockstepContract", ofContract);
         assertAll(verdicts, expected);
+    }
+
+    @Test
+    @Tag("slow")
+    void leaksThatCannotBeJudgedAreInconclusiveInEachCommand() throws Exception {
+        String design = "--design=outside.StoreDesigns$GroupsStay";
+        Path steps = Files.writeString(temp.resolve("map.steps"), "mmap\n");
+        Path xml = temp.resolve("results.xml");
+        for (CliRun run : List.of(
+                CliRun.of("check", design, "--preset=swap", "--steps=20000", "--junit-xml", xml),
+                CliRun.of("explore", design, "--preset=swap"),
+                CliRun.of("replay", design, "adi-zap-leaks-tags"),
+                CliRun.of("replay", design, steps, "--json"))) {
+            assertThat(run.words()).contains(UNJUDGED);
+            assertThat(run.code()).as("%s", run).isEqualTo(ExitCode.INCONCLUSIVE);
+        }
+        assertThat(Files.readString(xml)).contains("<error").contains(UNJUDGED);
+        assertThat(CliRun.of("show", design, steps).words())
+                .contains("# INCONCLUSIVE")
+                .contains(UNJUDGED);
+    }
+
+    @Test
+    @Tag("slow")
+    void leaksThatCannotBeJudgedFailAContract() throws Exception {
+        CliRun.committed(temp, "adi-zap-leaks-tags");
+        assertThatThrownBy(contract("outside.StoreDesigns$GroupsStay")::fixedCounterexamplesPass)
+                .isInstanceOf(AssertionError.class)
+                .hasMessageStartingWith("INCONCLUSIVE")
+                .hasMessageContainingAll(UNJUDGED);
+    }
+
+    /** The exhaustive search is skipped if the states cannot be copied or are endless, but not for a bug of the design. */
+    @ParameterizedTest
+    @CsvSource({"SaveThrows, INCONCLUSIVE", "Appends, FAIL"})
+    @Tag("slow")
+    void aBugDoesNotSkipTheExhaustiveSearch(String name, Verdict expected) throws Exception {
+        assertThatThrownBy(contract("outside.StoreDesigns$" + name)::everyStateAgrees)
+                .isInstanceOf(AssertionError.class)
+                .hasMessageStartingWith(expected.name());
     }
 
     @Test

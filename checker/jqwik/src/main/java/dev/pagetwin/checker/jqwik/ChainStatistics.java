@@ -1,6 +1,7 @@
 package dev.pagetwin.checker.jqwik;
 
 import dev.pagetwin.checker.common.text.Phrases;
+import dev.pagetwin.checker.model.check.DesignCoverage;
 import dev.pagetwin.checker.model.design.UserDesign;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.Observer;
@@ -52,6 +53,7 @@ final class ChainStatistics {
     /** For each parameter of the property that is a chain, from 1, whether any try has run it. */
     private final Map<Integer, Boolean> chainParameterHasRun = new TreeMap<>();
 
+    private boolean isFullSearch;
     private boolean hasFailed;
     private String unit = "chain";
     private boolean expectsRuns;
@@ -192,9 +194,22 @@ final class ChainStatistics {
         designs.forEach((name, loads) -> {
             List<String> neverMet = steps.getOrDefault(name, new Coverage()).conditionsNeverMet();
             addGap(gaps, "no " + unit + " met @Sometimes ", neverMet, List.of());
-            gaps.addAll(loads.iterator().next().untested());
+            Design design = loads.iterator().next();
+            gaps.addAll(isFullSearch ? DesignCoverage.untestedByFullSearch(design) : design.untested());
         });
         return gaps;
+    }
+
+    /** Takes note that the property searches all presets, and so should reproduce each known bug of its design. */
+    void searchesAllPresets() {
+        isFullSearch = true;
+    }
+
+    /** The lines that show how to close the designs' gaps. */
+    List<String> remedies() {
+        List<String> lines = new ArrayList<>();
+        designs.values().forEach(loads -> lines.addAll(loads.iterator().next().remedy()));
+        return lines;
     }
 
     /** A provider may create its actions anew for each try, so those of one name count together. */

@@ -52,7 +52,12 @@ public final class CounterexampleHook implements AroundPropertyHook, AroundTryHo
         statistics.publish();
         if (result.status() == PropertyExecutionResult.Status.SUCCESSFUL) {
             TestResult coverage = ModelVerdicts.judge(new Gaps("coverage", statistics.gaps()));
-            return coverage.isInconclusive() ? result.mapToFailed(coverage.text()) : result;
+            if (!coverage.isInconclusive()) {
+                return result;
+            }
+            List<String> message = new ArrayList<>(List.of(coverage.text()));
+            message.addAll(statistics.remedies());
+            return result.mapToFailed(String.join(System.lineSeparator(), message));
         }
         Throwable thrown = result.throwable().orElse(null);
         if (thrown instanceof UnshrunkFailure failure) {

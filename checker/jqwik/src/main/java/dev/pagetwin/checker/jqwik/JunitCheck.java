@@ -11,6 +11,7 @@ import dev.pagetwin.checker.common.result.Verdict;
 import dev.pagetwin.checker.common.stop.Stop;
 import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.model.cex.Counterexample;
+import dev.pagetwin.checker.model.check.DesignCoverage;
 import dev.pagetwin.checker.model.check.FailureWriter;
 import dev.pagetwin.checker.model.check.Failures;
 import dev.pagetwin.checker.model.check.ImplementationBugs;
@@ -166,7 +167,12 @@ public final class JunitCheck implements FailureWriter {
         message.add(result.lastLine());
         result.tests().stream()
                 .filter(test -> test.isInconclusive() || test.isNewFailure() && !Objects.equals(test, first))
-                .forEach(test -> message.add(headline(test)));
+                .forEach(test -> {
+                    message.add(headline(test));
+                    if (first == null && test.name().equals(DesignCoverage.TEST)) {
+                        test.detail().lines().forEach(message::add);
+                    }
+                });
         details.addAll(result.summary());
         return DetailedFailure.error(message, details);
     }

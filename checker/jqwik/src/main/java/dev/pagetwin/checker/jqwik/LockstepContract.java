@@ -136,6 +136,9 @@ public abstract class LockstepContract {
         int count = TestOptions.tries().map(tries -> RUNS_PER_TRY * tries).orElse(DEFAULT_RUNS);
         setup.engine().execute("searchAgrees", runs(schedule, count, seed));
         ChainStatistics statistics = ChainStatistics.current();
+        if (presets().isEmpty()) {
+            statistics.searchesAllPresets();
+        }
         schedule.leftOut(count).forEach(statistics::addUntested);
         statistics.addInventory("real sizes: " + schedule.describeStressRuns(count));
         statistics.addInventory("exhaustive: " + schedule.describeExhausted(count));

@@ -53,6 +53,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
+import outside.BatchesReads;
 import outside.FewSlots;
 import outside.Watched;
 
@@ -206,6 +207,12 @@ class LockstepChainsTest {
     void anExceptionThatNoChainReachesIsNoPass() {
         assertThat(run(LockstepChains.of(FewSlots.class, "tiny-swap")).failure())
                 .contains("INCONCLUSIVE", "FewSlots.java:9");
+    }
+
+    @Test
+    void leaksThatCannotBeJudgedAreNoPass() {
+        assertThat(run(LockstepChains.of(BatchesReads.class, "tiny-swap")).failure())
+                .contains("INCONCLUSIVE", "leaks in batch cannot be judged", "public void leakedTags(");
     }
 
     @Test

@@ -4,11 +4,15 @@ import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.verdict.ModelVerdicts;
 import dev.pagetwin.checker.model.verdict.SearchEvidence.Gaps;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 
 /** What every check says about the code of a design that it has not judged. */
 public final class DesignCoverage {
+    /** The name of the result that lists gaps. */
+    public static final String TEST = "coverage";
+
     private DesignCoverage() {}
 
     /** The design's notes, unless a failure has cut the check short. */
@@ -36,6 +40,29 @@ public final class DesignCoverage {
     /** A result for what the design needs for a PASS and did not get; none if nothing is missing. */
     public static List<TestResult> gaps(Design design) {
         List<String> untested = design.untested();
-        return untested.isEmpty() ? List.of() : List.of(ModelVerdicts.judge(new Gaps("coverage", untested)));
+        if (untested.isEmpty()) {
+            return List.of();
+        }
+        return withRemedy(List.of(ModelVerdicts.judge(new Gaps(TEST, untested))), design);
+    }
+
+    /** The design's gaps after a search of all presets that has found no failure. */
+    public static List<String> untestedByFullSearch(Design design) {
+        List<String> untested = new ArrayList<>(design.untested());
+        design.knownBugs().forEach(bug -> untested.add("no run has reproduced " + bug));
+        return untested;
+    }
+
+    /** Adds the design's remedy to the last result that lists gaps. */
+    public static List<TestResult> withRemedy(List<TestResult> tests, Design design) {
+        List<TestResult> results = new ArrayList<>(tests);
+        for (int i = results.size() - 1; i >= 0; i--) {
+            TestResult result = results.get(i);
+            if (result.isInconclusive() && result.name().equals(TEST)) {
+                results.set(i, result.withDetail(String.join("\n", design.remedy())));
+                break;
+            }
+        }
+        return results;
     }
 }

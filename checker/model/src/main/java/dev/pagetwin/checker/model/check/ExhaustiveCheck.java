@@ -144,7 +144,7 @@ public record ExhaustiveCheck(
                 cex == null ? null : cex.id() + Counterexamples.EXTENSION,
                 left,
                 design.untested());
-        List<TestResult> tests = new ArrayList<>(report.tests());
+        List<TestResult> tests = new ArrayList<>(DesignCoverage.withRemedy(report.tests(), design));
         if (cex != null) {
             tests.add(writer.write(cex, design, List.of()));
         }

@@ -160,7 +160,9 @@ public final class RandomCheck {
                 diverged,
                 System.nanoTime() - startNanos,
                 context.stop().requested(),
-                design.untested());
+                settings.presets().isEmpty() && diverged == null
+                        ? DesignCoverage.untestedByFullSearch(design)
+                        : design.untested());
         return result(report, summary(report, asked, schedule.leftOut(search.runs())), budgeted.throughput());
     }
 
@@ -207,7 +209,7 @@ public final class RandomCheck {
 
     private RunResult result(CheckReport report, List<String> summary, Throughput throughput) {
         CheckReport.Failure diverged = report.divergence();
-        tests.addAll(report.tests());
+        tests.addAll(DesignCoverage.withRemedy(report.tests(), design));
         List<RunPage.Found> links = Failures.link(diverged == null ? null : diverged.counterexample());
         return new RunResult(
                 tests,

@@ -347,7 +347,21 @@ public final class UserDesign implements Design {
 
     @Override
     public List<String> untested() {
-        return inspector.workloadFailures();
+        List<String> untested = new ArrayList<>(inspector.untested());
+        if (scrubs && managesTagStorage()) {
+            untested.add("the hooks for tag storage never run, since scrubs() needs tag storage for every page");
+        }
+        return untested;
+    }
+
+    @Override
+    public List<String> remedy() {
+        return inspector.remedy();
+    }
+
+    @Override
+    public List<String> knownBugs() {
+        return inspector.knownLeaks();
     }
 
     /** Random numbers, clocks and threads are refused where they are used, so identity hash codes are the likely cause. */

@@ -88,6 +88,16 @@ public interface Design {
         return List.of();
     }
 
+    /** Lines that show the author how to close a gap of {@link #untested}. */
+    default List<String> remedy() {
+        return List.of();
+    }
+
+    /** Bugs that the inspection of the design has seen. A search of all presets that finds none is INCONCLUSIVE. */
+    default List<String> knownBugs() {
+        return List.of();
+    }
+
     /** The exception to throw if steps that have failed do not fail again. */
     default RuntimeException notRepeated() {
         return new NotRepeated(this);

@@ -132,15 +132,6 @@ class RefinementOfDesignsTest {
     }
 
     @Test
-    void aPassSaysWhereLeaksCannotBeJudged() throws Exception {
-        assertThat(design("OnDevice").notes())
-                .singleElement()
-                .asString()
-                .contains("cannot be judged")
-                .endsWith("saved");
-    }
-
-    @Test
     @Tag("slow")
     void aConditionThatNoStateMeetsIsInconclusive() throws Exception {
         ExplorationResult explored = explore(design("WithProperties"), "mprotect+swapoff", Compare.REFINEMENT);

@@ -62,6 +62,16 @@ class RunOnDesignsTest {
                 "run", Files.writeString(directory.resolve("t.litmus"), lines.replace("; ", "\n")), "--out", directory);
     }
 
+    @ParameterizedTest
+    @CsvSource({"ByProcessWithoutZap, 1, NoLeakedTagStorage", "GroupsStay, 3, public void leakedTags("})
+    @Tag("slow")
+    void aDesignThatMayLeakDoesNotPass(String design, int code, String expected) throws IOException {
+        Path test = Files.writeString(directory.resolve("t.litmus"), "mmap mte=yes\nstg tag=7\nmadvise.pageout\nany\n");
+        CliRun result = LinuxCli.of("run", test, "--design=outside.StoreDesigns$" + design, "--out", directory);
+        assertThat(result.words()).contains(expected);
+        assertThat(result.code()).as("%s", result).isEqualTo(code);
+    }
+
     @Test
     void theLastLineHasSkippedCases() throws IOException {
         assertThat(run("for c in load,compact; mmap; $c").words())

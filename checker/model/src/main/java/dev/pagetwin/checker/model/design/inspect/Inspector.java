@@ -42,7 +42,16 @@ public final class Inspector {
     private final PropertyMethods always;
     private final PropertyMethods sometimes;
     private final @Nullable LeakRule leaks;
-    private final Set<String> workloadFailures = new CopyOnWriteArraySet<>();
+    private final Class<?> type;
+
+    /** The fields that only the design's {@code leakedTags} judges. */
+    private final List<Field> judgedByDesign = new ArrayList<>();
+
+    /** The fields in which nothing would notice a leak. */
+    private final List<Field> unjudged = new ArrayList<>();
+
+    /** How the design has failed where no step can replay it. */
+    private final Set<String> failures = new CopyOnWriteArraySet<>();
 
     /** The fields that the design's own {@code save} does not cover. */
     private final List<Field> copiedFields;
@@ -69,9 +78,18 @@ public final class Inspector {
         this.always = new PropertyMethods(sample.getClass(), Always.class);
         this.sometimes = new PropertyMethods(sample.getClass(), Sometimes.class);
         this.copiedFields = copiedFields(sample);
-        this.leaks = learnsLeaks && sample instanceof ArchHooks
-                ? LeakRule.learn(() -> (ArchHooks) designs.get(), triesLocks, workloadFailures::add)
+        this.type = sample.getClass();
+        LeakRule rule = learnsLeaks && sample instanceof ArchHooks
+                ? LeakRule.learn(() -> (ArchHooks) designs.get(), triesLocks, failures::add)
                 : null;
+        this.leaks = rule;
+        for (Field field : rule == null ? Set.<Field>of() : rule.unjudged()) {
+            if (OwnLeakCheck.covers(type, field)) {
+                judgedByDesign.add(field);
+            } else {
+                unjudged.add(field);
+            }
+        }
         statics.check();
         this.classes = loadedClasses.stream()
                 .sorted(Comparator.comparing(Class::getName))
@@ -102,6 +120,7 @@ public final class Inspector {
                 leaks == null
                         ? List.of("the design saves no tags, so no leaks were looked for in its fields")
                         : leaks.notes());
+        notes.addAll(reservations());
         List<String> own = Stream.concat(always.names().stream(), sometimes.names().stream())
                 .toList();
         if (!own.isEmpty()) {
@@ -110,20 +129,49 @@ public final class Inspector {
         return notes;
     }
 
-    /** The places in which the design could leak unnoticed. */
+    /** What a PASS says on leaks. */
     public List<String> reservations() {
-        return leaks == null ? List.of() : leaks.reservations();
+        List<String> reservations = new ArrayList<>();
+        if (!judgedByDesign.isEmpty()) {
+            reservations.add("leaks in " + LeakRule.names(judgedByDesign) + " that the design's leakedTags misses");
+        }
+        reservations.addAll(knownLeaks());
+        return reservations;
     }
 
-    /** A line for each inspection so far in which the design threw. A search that does not find the same is no PASS. */
-    public List<String> workloadFailures() {
-        return List.copyOf(workloadFailures);
+    /** A line on the fields that have leaked during the inspection; none if no field has. */
+    public List<String> knownLeaks() {
+        if (leaks == null || leaks.leaking().isEmpty()) {
+            return List.of();
+        }
+        return List.of("a leak in " + LeakRule.names(leaks.leaking()) + ", which shows with " + SwapWorkload.PAGES
+                + " pages in swap");
     }
 
-    /** The name of a copied field that never repeats while one page is swapped again and again, such as a counter; else null. */
+    /** Why no run can pass: each failure so far that no step replays, and the fields whose leaks nothing judges. */
+    public List<String> untested() {
+        List<String> untested = new ArrayList<>(failures);
+        if (!unjudged.isEmpty()) {
+            untested.add("leaks in " + LeakRule.names(unjudged) + " cannot be judged without a leakedTags in "
+                    + type.getSimpleName());
+        }
+        return untested;
+    }
+
+    /** The code that the design must add for its leaks to be judged; empty if it needs none. */
+    public List<String> remedy() {
+        return unjudged.isEmpty() ? List.of() : OwnLeakCheck.template(type, LeakRule.names(unjudged));
+    }
+
+    /** The name of a copied field that never repeats while one page is swapped again and again, such as a counter; else null.
+     * A field that leaks does not count, since the search ends at that failure. */
     public @Nullable String endlessField() {
         if (!(designs.get() instanceof ArchHooks design)) {
             return null;
+        }
+        List<Field> fields = new ArrayList<>(copiedFields);
+        if (leaks != null) {
+            fields.removeAll(leaks.leaking());
         }
         Map<Field, Set<Long>> values = new LinkedHashMap<>();
         try {
@@ -135,14 +183,14 @@ public final class Inspector {
                     0);
             for (int round = 0; round < ROUNDS; round++) {
                 workload.reseed(0);
-                workload.round(0, 0, 1);
-                for (Field field : copiedFields) {
+                workload.uncountedRound(0, 0, 1);
+                for (Field field : fields) {
                     values.computeIfAbsent(field, key -> new HashSet<>())
                             .add(ObjectGraph.hash(ObjectGraph.read(field, design), design));
                 }
             }
         } catch (Throwable e) {
-            workloadFailures.add("within " + ROUNDS + " swap-outs of one page the design fails, "
+            failures.add("within " + ROUNDS + " swap-outs of one page the design fails, "
                     + Thrown.describe(Thrown.caught(e)));
             return null;
         }
@@ -220,10 +268,11 @@ public final class Inspector {
             }
         }
 
-        /** No step replays such a failure, so it has no counterexample. */
+        /** No step replays such a failure, so it has no counterexample. It also counts if the caller skips the search. */
         private Unsupported failedOutsideStep(String method, Throwable e) {
-            return new Unsupported(
-                    design.getClass().getName() + ": " + method + " fails, " + Thrown.describe(Thrown.caught(e)));
+            String failure = method + " fails, " + Thrown.describe(Thrown.caught(e));
+            failures.add(failure);
+            return new Unsupported(design.getClass().getName() + ": " + failure);
         }
 
         /** False until the first {@link #save}, which an exhaustive search calls at boot. Random tests thus never need a copy. */

@@ -2,6 +2,7 @@ package dev.pagetwin.checker.model.design.inspect;
 
 import dev.pagetwin.checker.model.design.inspect.ObjectGraph.Place;
 import dev.pagetwin.checker.model.design.inspect.SwapWorkload.Census;
+import dev.pagetwin.checker.model.design.inspect.SwapWorkload.Contents;
 import dev.pagetwin.checker.model.design.inspect.SwapWorkload.Round;
 import dev.pagetwin.checker.model.design.inspect.SwapWorkload.Variant;
 import dev.pagetwin.checker.model.twin.Thrown;
@@ -14,6 +15,7 @@ import dev.pagetwin.impl.arch.TagStorageEnv;
 import java.lang.reflect.Field;
 import java.util.ArrayList;
 import java.util.BitSet;
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -34,7 +36,8 @@ import java.util.stream.Stream;
 /**
  * Decides which objects of a design have leaked. In a model with two slots, a leak and a pool look the same. So the design first runs each
  * {@link SwapWorkload}, which shows the places that hold an object for every page in swap, and how many stay there for reuse.
- * Whenever swap is empty, such a place may hold no more than that.
+ * Whenever swap is empty, such a place may hold no more than that. A field that keeps anything for reuse is
+ * {@link #unjudged}, since what it keeps may be a leak.
  */
 final class LeakRule {
     private static final int PAGES = SwapWorkload.PAGES;
@@ -42,13 +45,16 @@ final class LeakRule {
     /** A place that still grows after this many equal rounds, or 4,096 pages, is taken to grow for ever. */
     private static final int REPEATS = 16;
 
+    private static final Comparator<Field> BY_NAME =
+            Comparator.comparing(Field::getName).thenComparing(Field::toString);
+
     /** How one workload uses a place. */
     private enum Use {
         /** The place's size does not follow the number of pages. */
         BOUNDED,
-        /** The place gets an object for each page in swap, and gives it up afterwards. */
+        /** The place gets more objects with more pages in swap, and gives them up afterwards. */
         FREED,
-        /** The place gets an object for each page, and keeps it for the next page or as a table's entry. */
+        /** The place keeps objects for later pages, as a pool, a free list, a batch or a table. */
         REUSED,
         /** The place gets an object for each page, and neither frees nor reuses it. */
         LEAKED
@@ -69,6 +75,8 @@ final class LeakRule {
      * @param newSlots the round after {@code first}, with other addresses and slots
      * @param oldSlots the last round, with yet other addresses and the slots of {@code first}
      * @param repeats what is left after the last round, and after each repeat of it for as long as anything grows
+     * @param endless the places that grow for ever
+     * @param contents what the design holds after {@code newSlots}
      */
     private record Trial(
             Variant variant,
@@ -78,8 +86,11 @@ final class LeakRule {
             Round newSlots,
             Round oldSlots,
             List<Census> repeats,
+            Set<Place> endless,
+            Map<Place, Contents> contents,
             boolean allocated) {
-        static Trial run(ArchHooks design, Variant variant, long seed) {
+        /** @param knownEndless the places that grow for ever in other trials, and need only one repeat. Gets this trial's too */
+        static Trial run(ArchHooks design, Variant variant, long seed, Set<Place> knownEndless) {
             SwapWorkload workload = new SwapWorkload(design, variant, PAGES, seed);
             Census boot = workload.census();
             List<Round> singles = IntStream.range(0, PAGES / 8)
@@ -87,14 +98,43 @@ final class LeakRule {
                     .toList();
             Round first = workload.round(0, 0, PAGES);
             Round newSlots = workload.round(PAGES, PAGES, PAGES);
+            Map<Place, Contents> contents = workload.contents();
             Round oldSlots = workload.round(2 * PAGES, 0, PAGES);
+
             List<Census> repeats = new ArrayList<>(List.of(oldSlots.released()));
-            Census previous = newSlots.released();
-            while (repeats.size() <= REPEATS && repeats.get(repeats.size() - 1).exceeds(previous)) {
-                previous = repeats.get(repeats.size() - 1);
-                repeats.add(workload.round(2 * PAGES, 0, PAGES).released());
+            Set<Place> growing = oldSlots.released().grownSince(newSlots.released());
+            Set<Place> endless = new HashSet<>(growing);
+            boolean isOpen = !growing.isEmpty();
+            while (isOpen && repeats.size() <= REPEATS) {
+                workload.uncountedRound(2 * PAGES, 0, PAGES);
+                Census after = workload.census();
+                growing = after.grownSince(repeats.get(repeats.size() - 1));
+                repeats.add(after);
+                endless.retainAll(growing);
+                isOpen = !knownEndless.containsAll(growing);
             }
-            return new Trial(variant, boot, singles, first, newSlots, oldSlots, repeats, workload.hasAllocated());
+            knownEndless.addAll(endless);
+            return new Trial(
+                    variant,
+                    boot,
+                    singles,
+                    first,
+                    newSlots,
+                    oldSlots,
+                    repeats,
+                    endless,
+                    contents,
+                    workload.hasAllocated());
+        }
+
+        /** Whether the store has refused a page, though no allocation or trylock failed. */
+        boolean wasFull() {
+            return !hasBusyLocks() && first.saved() < PAGES;
+        }
+
+        /** The most objects that a place has with many pages in swap. */
+        int mostInSwap(Place place) {
+            return Math.max(first.swapped().at(place), newSlots.swapped().at(place));
         }
 
         boolean hasBusyLocks() {
@@ -116,31 +156,44 @@ final class LeakRule {
     }
 
     private final Map<Place, Limit> limits = new HashMap<>();
-    private final Set<Field> judged =
-            new TreeSet<>(Comparator.comparing(Field::getName).thenComparing(Field::toString));
-    private final Set<String> reused = new TreeSet<>();
+    private final Set<Field> judged = new TreeSet<>(BY_NAME);
+    private final Set<Field> unjudged = new TreeSet<>(BY_NAME);
+    private final Set<Field> leaking = new TreeSet<>(BY_NAME);
     private final List<Field> containers = new ArrayList<>();
-    private String whyNothingIsJudged = "the design holds no object for each page in swap";
 
     private LeakRule() {}
 
-    /** Runs the workloads on new instances of a design. If it throws, {@code failures} gets a line on that. */
+    /** Runs the workloads on new instances of a design. If it throws or saves no page, {@code failures} gets a line on that. */
     static LeakRule learn(Supplier<ArchHooks> designs, boolean triesLocks, Consumer<String> failures) {
         LeakRule rule = new LeakRule();
         try {
+            Set<Place> endless = new HashSet<>();
             List<Trial> trials = Variant.all(triesLocks).stream()
-                    .map(variant -> Trial.run(designs.get(), variant, 0))
+                    .map(variant -> Trial.run(designs.get(), variant, 0, endless))
                     .toList();
+            if (trials.stream()
+                    .anyMatch(trial ->
+                            !trial.hasBusyLocks() && trial.singles().get(0).saved() == 0)) {
+                failures.accept("with " + 2 * PAGES + " slots the design refuses to save the first page, "
+                        + "so leaks cannot be judged");
+            }
             boolean allocates = trials.stream().anyMatch(Trial::allocated);
             Map<Variant, Trial> reruns = new HashMap<>();
-            Function<Trial, Trial> withOtherTags =
-                    trial -> reruns.computeIfAbsent(trial.variant(), variant -> Trial.run(designs.get(), variant, 1));
+            Function<Trial, Trial> withOtherTags = trial ->
+                    reruns.computeIfAbsent(trial.variant(), variant -> Trial.run(designs.get(), variant, 1, endless));
             ObjectGraph.fields(designs.get().getClass()).stream()
                     .filter(LeakRule::canHoldObjects)
                     .forEach(rule.containers::add);
             Set<Place> places = new HashSet<>();
-            trials.forEach(
-                    trial -> places.addAll(trial.oldSlots().swapped().objects().keySet()));
+            for (Trial trial : trials) {
+                places.addAll(trial.oldSlots().swapped().objects().keySet());
+                // A place that is empty with many pages in swap has reused all that it kept. But a free list that was
+                // filled in advance can lose an entry.
+                Census idle = trial.singles().get(0).released();
+                idle.objects().keySet().stream()
+                        .filter(place -> idle.at(place) > 1)
+                        .forEach(places::add);
+            }
             for (Place place : places) {
                 boolean freed = trials.stream().anyMatch(trial -> use(trial, place, () -> false) == Use.FREED);
                 // Memory for each slot is a table if it has no tags, and the swap device if it was never allocated.
@@ -155,8 +208,12 @@ final class LeakRule {
                                                         && holdsTags(
                                                                 place.field(), trial, withOtherTags.apply(trial))))));
             }
+            for (Place place : FixedPools.of(designs, trials.stream().anyMatch(Trial::wasFull))) {
+                if (!rule.limits.containsKey(place)) {
+                    rule.unjudged.add(place.field());
+                }
+            }
         } catch (Throwable e) {
-            rule.whyNothingIsJudged = "the design fails with many pages in swap";
             failures.accept("with " + 2 * PAGES + " slots the design fails, " + Thrown.describe(Thrown.caught(e)));
         }
         return rule;
@@ -178,10 +235,12 @@ final class LeakRule {
 
     private static Use use(Trial trial, Place place, BooleanSupplier slotEntriesLeak) {
         int boot = trial.boot().at(place);
+        // A design may create its tables at the first save, once it knows the size of the machine.
+        int afterOnePage = trial.singles().get(0).released().at(place);
         int afterFirst = trial.first().released().at(place);
         int afterNewSlots = trial.newSlots().released().at(place);
         IntSummaryStatistics growth = trial.growth(place);
-        if (growth.getCount() == REPEATS && growth.getMin() > 0) {
+        if (trial.endless().contains(place)) {
             return Use.LEAKED;
         }
         if (growth.getMin() < 0
@@ -195,9 +254,7 @@ final class LeakRule {
                 && boot < afterFirst
                 && afterFirst < inSwap
                 && afterFirst < afterNewSlots;
-        boolean storeStaysFull = trial.oldSlots().saved() == 0
-                && afterNewSlots > boot
-                && trial.singles().get(0).released().at(place) < afterNewSlots;
+        boolean storeStaysFull = trial.oldSlots().saved() == 0 && afterNewSlots > boot && afterOnePage < afterNewSlots;
         if (storeStaysFull
                 || freesOnlySome
                 || isOneForEach(trial.oldSlots().released().at(place) - afterNewSlots, trial.oldSlots())) {
@@ -209,7 +266,16 @@ final class LeakRule {
         if (isOneForEach(trial.first().swapped().at(place) - afterFirst, trial.first())) {
             return Use.FREED;
         }
-        return isOneForEach(afterFirst - boot, trial.first()) ? Use.REUSED : Use.BOUNDED;
+        boolean isFreeList = inSwap < afterOnePage;
+        if (isFreeList || isOneForEach(afterFirst - afterOnePage, trial.first())) {
+            return Use.REUSED;
+        }
+        // Several pages may share an object, such as a group of slots. The first round of all may create other things.
+        int withOnePage = trial.singles().get(1).swapped().at(place);
+        if (trial.mostInSwap(place) > withOnePage) {
+            return afterNewSlots <= afterOnePage ? Use.FREED : Use.REUSED;
+        }
+        return Use.BOUNDED;
     }
 
     /** Some pages of a round have equal tags or fit a cache, and need no object of their own. */
@@ -218,9 +284,10 @@ final class LeakRule {
     }
 
     private static boolean holdsTags(Field field, Trial trial, Trial withOtherTags) {
-        return !Objects.equals(
-                trial.newSlots().released().hashes().get(field),
-                withOtherTags.newSlots().released().hashes().get(field));
+        return trial.contents().keySet().stream()
+                .filter(place -> place.field().equals(field))
+                .anyMatch(place -> !Objects.equals(
+                        trial.contents().get(place), withOtherTags.contents().get(place)));
     }
 
     private void add(Place place, Map<Use, List<Trial>> uses) {
@@ -228,23 +295,32 @@ final class LeakRule {
         uses.forEach((use, trials) -> trials.removeIf(trial -> trial.hasBusyLocks() && use != Use.LEAKED));
         uses.values().removeIf(List::isEmpty);
         List<Trial> freeing = uses.getOrDefault(Use.FREED, List.of());
-        if (freeing.isEmpty() && !uses.containsKey(Use.LEAKED)) {
+        boolean leaks = uses.containsKey(Use.LEAKED);
+        if (freeing.isEmpty() && !leaks) {
             if (uses.containsKey(Use.REUSED)) {
-                reused.add(place.field().getName());
+                unjudged.add(place.field());
             }
             return;
         }
         List<Trial> allTrials = uses.values().stream().flatMap(List::stream).toList();
         int boot = allTrials.get(0).boot().at(place);
-        int left = (uses.containsKey(Use.LEAKED) ? freeing : allTrials)
-                .stream().flatMapToInt(trial -> trial.left(place)).reduce(boot, Math::max);
-        boolean varies = uses.containsKey(Use.REUSED)
+        int left;
+        if (leaks) {
+            // The leak may also leave a few objects in other trials. A pool would be there in all that free.
+            left = freeing.stream()
+                    .mapToInt(
+                            trial -> Math.max(boot, trial.oldSlots().released().at(place)))
+                    .min()
+                    .orElse(boot);
+            leaking.add(place.field());
+        } else if (uses.containsKey(Use.REUSED)
                 || freeing.stream()
-                        .anyMatch(trial -> trial.left(place).distinct().count() > 1);
-        if (varies && !uses.containsKey(Use.LEAKED)) {
+                        .anyMatch(trial -> trial.left(place).distinct().count() > 1)) {
             // Frees are deferred. The workloads show that there is a bound, but not the bound on every path.
-            reused.add(place.field().getName());
+            unjudged.add(place.field());
             return;
+        } else {
+            left = allTrials.stream().flatMapToInt(trial -> trial.left(place)).reduce(boot, Math::max);
         }
         boolean whileResident = freeing.stream()
                 .anyMatch(trial -> trial.first().resident().at(place)
@@ -253,7 +329,7 @@ final class LeakRule {
         limits.put(place, new Limit(left, whileResident, leaksWhenBusy));
         judged.add(place.field());
         if (left > boot) {
-            reused.add(place.field().getName());
+            unjudged.add(place.field());
         }
     }
 
@@ -268,48 +344,46 @@ final class LeakRule {
         for (Field field : judged) {
             Map<Place, Integer> objects = new HashMap<>();
             ObjectGraph.walk(design, field, (place, object) -> objects.merge(place, 1, Integer::sum));
-            List<Place> leaking = new ArrayList<>();
+            List<Place> exceeded = new ArrayList<>();
             limits.forEach((place, limit) -> {
                 if (objects.getOrDefault(place, 0) > pools * limit.objects()
                         && !(anyResident && limit.whileResident())
                         && (!hasBeenBusy || limit.afterBusyLock())) {
-                    leaking.add(place);
+                    exceeded.add(place);
                 }
             });
-            if (!leaking.isEmpty()) {
-                report.accept(FieldPaths.entriesAt(design, field, leaking));
+            if (!exceeded.isEmpty()) {
+                report.accept(FieldPaths.entriesAt(design, field, exceeded));
             }
         }
     }
 
-    /** Says where leaks are judged, and where they cannot be. */
+    /** The fields in which a leak can hide from {@link #check}. */
+    Set<Field> unjudged() {
+        return unjudged;
+    }
+
+    /** The fields that have leaked in a workload. */
+    Set<Field> leaking() {
+        return leaking;
+    }
+
+    /** Says where leaks are looked for, and which fields have nothing to leak. */
     List<String> notes() {
         List<String> notes = new ArrayList<>();
         if (!judged.isEmpty()) {
-            notes.add("leaks were looked for in these fields: "
-                    + judged.stream().map(Field::getName).collect(Collectors.joining(", ")));
+            notes.add("leaks were looked for in these fields: " + names(judged));
         }
-        notes.addAll(reservations());
-        List<String> unused = containers.stream()
-                .filter(field -> !judged.contains(field))
-                .map(Field::getName)
-                .filter(name -> !reused.contains(name))
+        List<Field> unused = containers.stream()
+                .filter(field -> !judged.contains(field) && !unjudged.contains(field))
                 .toList();
         if (!unused.isEmpty()) {
-            notes.add("leaks cannot be judged in these fields, which do not grow with swap: "
-                    + String.join(", ", unused));
+            notes.add("no leaks were looked for in these fields, which do not grow with swap: " + names(unused));
         }
         return notes;
     }
 
-    /** The notes on where saved tags could leak unnoticed. */
-    List<String> reservations() {
-        if (!reused.isEmpty()) {
-            return List.of("leaks cannot be judged in what these fields keep as a pool, batch, table or swap device: "
-                    + String.join(", ", reused));
-        }
-        return judged.isEmpty()
-                ? List.of("leaks cannot be judged, except by the design's leakedTags: " + whyNothingIsJudged)
-                : List.of();
+    static String names(Collection<Field> fields) {
+        return fields.stream().map(Field::getName).collect(Collectors.joining(", "));
     }
 }

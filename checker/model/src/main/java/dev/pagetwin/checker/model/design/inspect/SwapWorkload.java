@@ -13,15 +13,20 @@ import dev.pagetwin.impl.path.FailNth;
 import dev.pagetwin.spec.id.Prot;
 import dev.pagetwin.spec.id.TagSpan;
 import dev.pagetwin.spec.op.compound.LockRace;
-import java.lang.reflect.Field;
-import java.util.Collection;
+import java.lang.reflect.Array;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.BitSet;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.SplittableRandom;
+import java.util.function.BiConsumer;
 import java.util.function.LongSupplier;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** Swaps many tagged pages out and releases them, on one instance of a design, and counts its objects meanwhile. */
@@ -64,8 +69,15 @@ final class SwapWorkload {
         }
     }
 
-    /** @param busyLock which trylock fails on the way of every second page, from 1; or 0 for none */
-    record Variant(boolean shmem, Way way, TagKind tags, int granules, int busyLock) {
+    /**
+     * @param busyLock which trylock fails on the way of every second page, from 1; or 0 for none
+     * @param stride the distance between the slots of two pages, and between their addresses
+     */
+    record Variant(boolean shmem, Way way, TagKind tags, int granules, int busyLock, int stride) {
+        Variant(boolean shmem, Way way, TagKind tags, int granules, int busyLock) {
+            this(shmem, way, tags, granules, busyLock, 1);
+        }
+
         /** The two usual ways meet every kind of page, and busy locks. The others get private pages with tags that no store can compress. */
         static List<Variant> all(boolean triesLocks) {
             Set<Variant> variants = new LinkedHashSet<>();
@@ -78,6 +90,8 @@ final class SwapWorkload {
                 }
             }
             Stream.of(Way.values()).forEach(way -> variants.add(dense(way, 0)));
+            // With gaps between them, the pages do not merge into one extent.
+            variants.add(new Variant(/* shmem= */ false, Way.ZAP, TagKind.RANDOM, 256, 0, 2));
             for (int number = 1; triesLocks && number <= BusyLock.MOST_TRYLOCKS; number++) {
                 variants.addAll(List.of(dense(Way.ZAP, number), dense(Way.FAULT, number)));
             }
@@ -89,25 +103,62 @@ final class SwapWorkload {
         }
     }
 
-    /** The number of objects at each place, and a hash of the contents below each field. */
-    record Census(Map<ObjectGraph.Place, Integer> objects, Map<Field, Long> hashes) {
-        static Census of(Object design, Collection<Field> fields) {
-            Census census = new Census(new HashMap<>(), new HashMap<>());
-            for (Field field : fields) {
-                ObjectGraph.walk(design, field, (place, object) -> {
-                    census.objects.merge(place, 1, Integer::sum);
-                    census.hashes.merge(field, (long) ObjectGraph.shallowHash(object), Long::sum);
-                });
-            }
-            return census;
-        }
-
-        boolean exceeds(Census earlier) {
-            return objects.keySet().stream().anyMatch(place -> at(place) > earlier.at(place));
+    /** The number of objects at each place. */
+    record Census(Map<ObjectGraph.Place, Integer> objects) {
+        /** The places that have more objects than before. */
+        Set<ObjectGraph.Place> grownSince(Census earlier) {
+            return objects.keySet().stream()
+                    .filter(place -> at(place) > earlier.at(place))
+                    .collect(Collectors.toSet());
         }
 
         int at(ObjectGraph.Place place) {
             return objects.getOrDefault(place, 0);
+        }
+    }
+
+    /**
+     * What the objects at one place hold.
+     *
+     * @param hash depends on their values and their order
+     * @param marks the number of objects, in which a bit set or an array of numbers counts once for each bit that is set
+     */
+    record Contents(long hash, long marks) {
+        static Contents of(Object object) {
+            // The JDK's hashes of bitmaps cannot tell a full word from an empty one.
+            Object value = object instanceof long[] words ? BitSet.valueOf(words) : object;
+            if (value instanceof BitSet bits) {
+                return new Contents(Arrays.hashCode(bits.stream().toArray()), bits.cardinality());
+            }
+            return new Contents(ObjectGraph.shallowHash(object), marks(object));
+        }
+
+        private static long marks(Object object) {
+            if (object instanceof byte[] bytes) {
+                return BitSet.valueOf(bytes).cardinality();
+            }
+            if (object instanceof ByteBuffer buffer) {
+                return BitSet.valueOf(buffer.duplicate().clear()).cardinality();
+            }
+            if (!object.getClass().isArray()
+                    || object instanceof Object[]
+                    || object instanceof float[]
+                    || object instanceof double[]) {
+                return 1;
+            }
+            long marks = 0;
+            for (int i = 0; i < Array.getLength(object); i++) {
+                if (object instanceof boolean[] flags) {
+                    marks += flags[i] ? 1 : 0;
+                } else {
+                    marks += Long.bitCount(Array.getLong(object, i));
+                }
+            }
+            return marks;
+        }
+
+        Contents followedBy(Contents next) {
+            return new Contents(hash * 1_000_003 + next.hash, marks + next.marks);
         }
     }
 
@@ -135,9 +186,9 @@ final class SwapWorkload {
         this.random = new SplittableRandom(seed);
         Geometry geometry = new Geometry(
                 2,
-                3 * pages + 1,
+                3 * pages * variant.stride() + 1,
                 2,
-                2 * pages,
+                2 * pages * variant.stride(),
                 variant.granules(),
                 variant.shmem() ? 3 * pages : 0,
                 0,
@@ -158,7 +209,19 @@ final class SwapWorkload {
     }
 
     Census census() {
-        return Census.of(design, ObjectGraph.fields(design.getClass()));
+        Map<ObjectGraph.Place, Integer> objects = new HashMap<>();
+        walk((place, object) -> objects.merge(place, 1, Integer::sum));
+        return new Census(objects);
+    }
+
+    Map<ObjectGraph.Place, Contents> contents() {
+        Map<ObjectGraph.Place, Contents> contents = new HashMap<>();
+        walk((place, object) -> contents.merge(place, Contents.of(object), Contents::followedBy));
+        return contents;
+    }
+
+    private void walk(BiConsumer<ObjectGraph.Place, Object> visitor) {
+        ObjectGraph.fields(design.getClass()).forEach(field -> ObjectGraph.walk(design, field, visitor));
     }
 
     boolean hasAllocated() {
@@ -167,16 +230,38 @@ final class SwapWorkload {
 
     /** Swaps consecutive pages out to consecutive slots, and then releases them. */
     Round round(int firstVa, int firstSlot, int pages) {
+        int saved = swapOutAll(firstVa, firstSlot, pages);
+        Census swapped = census();
+        List<Census> resident = new ArrayList<>();
+        releaseAll(firstVa, firstSlot, pages, () -> {
+            if (variant.way().swapsIn()) {
+                resident.add(census());
+            }
+        });
+        Census released = census();
+        return new Round(saved, swapped, resident.isEmpty() ? released : resident.get(0), released);
+    }
+
+    /** A {@link #round} that counts no objects. */
+    void uncountedRound(int firstVa, int firstSlot, int pages) {
+        swapOutAll(firstVa, firstSlot, pages);
+        releaseAll(firstVa, firstSlot, pages, () -> {});
+    }
+
+    /** Returns how many pages have reached swap. */
+    int swapOutAll(int firstVa, int firstSlot, int pages) {
         int saved = 0;
         for (int i = 0; i < pages; i++) {
-            int va = firstVa + i;
-            int slot = firstSlot + i;
+            int va = (firstVa + i) * variant.stride();
+            int slot = (firstSlot + i) * variant.stride();
             LongSupplier swapOut = () -> swapOut(va, slot) ? 1 : 0;
             // A save that meets a busy lock may fail, and its page would test nothing.
             saved += (int) (variant.busyLock() == 0 ? swapOut.getAsLong() : locks.inStep(swapOut));
         }
-        Census swapped = census();
-        Census resident = swapped;
+        return saved;
+    }
+
+    private void releaseAll(int firstVa, int firstSlot, int pages, Runnable beforeLastUnmap) {
         if (variant.way() == Way.FORK) {
             forkAndExit();
         } else if (variant.way() == Way.SWAPOFF) {
@@ -184,11 +269,11 @@ final class SwapWorkload {
         }
         for (int i = 0; i < pages; i++) {
             HangDetector.begin(kernel.geometry());
-            int first = firstVa + i;
-            int slot = firstSlot + i;
+            int first = (firstVa + i) * variant.stride();
+            int slot = (firstSlot + i) * variant.stride();
             int va = (int) work(first, () -> takeWay(first, slot));
             if (i == pages - 1) {
-                resident = census();
+                beforeLastUnmap.run();
             }
             work(first, () -> unmap(va));
         }
@@ -199,8 +284,6 @@ final class SwapWorkload {
         if (kernel.tagAccess().anyNonPresent()) {
             throw new IllegalStateException("a slot is still in use");
         }
-        Census released = census();
-        return new Round(saved, swapped, variant.way().swapsIn() ? resident : released, released);
     }
 
     /** If the design refuses to save, the kernel rejects the later steps, and the page is freed. */

@@ -1,0 +1,496 @@
+package outside;
+
+import dev.pagetwin.impl.arch.TagStorageEnv;
+import dev.pagetwin.impl.arch.TagStorageHooks;
+import dev.pagetwin.impl.arch.mte.Mte;
+import dev.pagetwin.impl.page.NibbleTags;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.BitSet;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+
+/** Stores of saved tags with different structures, and relatives of them that leak. */
+public final class StoreDesigns {
+    private StoreDesigns() {}
+
+    /** The hooks of a store by slot. */
+    public abstract static class Store extends Mte {
+        /** The tags of a slot, or null. */
+        abstract byte[] find(int slot);
+
+        /** Stores the tags of a slot that has none. Returns false if the store is full. */
+        abstract boolean add(int slot, byte[] tags);
+
+        /** Frees the tags of a slot that has some. */
+        abstract void release(int slot);
+
+        @Override
+        public boolean prepareToSwap(int pfn, int slot) {
+            if (!env().tagged(pfn)) {
+                return true;
+            }
+            if (!env().allocTagBuffer()) {
+                return false;
+            }
+            byte[] tags = new byte[env().geometry().tagBytes()];
+            env().readTags(pfn, tags);
+            swapInvalidatePage(slot);
+            return add(slot, tags);
+        }
+
+        @Override
+        public void swapRestore(int slot, int pfn) {
+            byte[] tags = find(slot);
+            if (tags != null && env().tryTagLock(pfn)) {
+                env().writeTags(pfn, tags);
+                env().setTagged(pfn);
+            }
+        }
+
+        @Override
+        public void swapInvalidatePage(int slot) {
+            if (find(slot) != null) {
+                release(slot);
+            }
+        }
+
+        @Override
+        public void swapInvalidateArea(int type) {}
+
+        @Override
+        public boolean expectedTags(int mm, int va, int slot, byte[] out) {
+            byte[] tags = find(slot);
+            if (tags != null) {
+                NibbleTags.unpack(tags, out);
+            }
+            return tags != null;
+        }
+    }
+
+    /** Slots with equal tags share a record, which counts its users. */
+    public static class Shared extends Store {
+        final Map<String, Blob> blobs = new HashMap<>();
+        final Map<Integer, Blob> bySlot = new HashMap<>();
+
+        static final class Blob {
+            byte[] tags;
+            int users;
+        }
+
+        @Override
+        byte[] find(int slot) {
+            return bySlot.containsKey(slot) ? bySlot.get(slot).tags : null;
+        }
+
+        @Override
+        boolean add(int slot, byte[] tags) {
+            Blob blob = blobs.computeIfAbsent(HexFormat.of().formatHex(tags), key -> new Blob());
+            blob.tags = tags;
+            blob.users++;
+            bySlot.put(slot, blob);
+            return true;
+        }
+
+        @Override
+        void release(int slot) {
+            Blob blob = bySlot.get(slot);
+            bySlot.remove(slot);
+            blob.users--;
+            if (blob.users == 0) {
+                blobs.remove(HexFormat.of().formatHex(blob.tags));
+            }
+        }
+    }
+
+    /** Never lowers the count of users. */
+    public static class SharedForEver extends Shared {
+        @Override
+        void release(int slot) {
+            bySlot.remove(slot);
+        }
+    }
+
+    /** Never lowers a count above one. The tags that are shared are so few that the leak looks like a cache. */
+    public static class SharedStaysShared extends Shared {
+        @Override
+        void release(int slot) {
+            if (bySlot.get(slot).users == 1) {
+                super.release(slot);
+            }
+            bySlot.remove(slot);
+        }
+    }
+
+    /** Keeps a list for each run of consecutive slots, by its first slot. */
+    public static class Extents extends Store {
+        final TreeMap<Integer, List<byte[]>> extents = new TreeMap<>();
+
+        @Override
+        byte[] find(int slot) {
+            Integer first = extents.floorKey(slot);
+            return first != null && slot - first < extents.get(first).size()
+                    ? extents.get(first).get(slot - first)
+                    : null;
+        }
+
+        @Override
+        boolean add(int slot, byte[] tags) {
+            int first = find(slot - 1) == null ? slot : extents.floorKey(slot - 1);
+            extents.computeIfAbsent(first, key -> new ArrayList<>()).add(tags);
+            return true;
+        }
+
+        @Override
+        void release(int slot) {
+            int first = extents.floorKey(slot);
+            List<byte[]> extent = extents.get(first);
+            List<byte[]> tail = new ArrayList<>(extent.subList(slot - first + 1, extent.size()));
+            extent.subList(slot - first, extent.size()).clear();
+            if (extent.isEmpty()) {
+                extents.remove(first);
+            }
+            if (!tail.isEmpty()) {
+                extents.put(slot + 1, tail);
+            }
+        }
+    }
+
+    /** Allocates the memory of 16 slots together, and frees it with the last of them. */
+    public static class Groups extends Store {
+        static final int SLOTS = 16;
+
+        final Map<Integer, Group> groups = new HashMap<>();
+
+        static final class Group {
+            byte[] tags;
+            int valid;
+            int used;
+        }
+
+        @Override
+        byte[] find(int slot) {
+            Group group = groups.get(slot / SLOTS);
+            if (group == null || (group.valid & 1 << slot % SLOTS) == 0) {
+                return null;
+            }
+            int bytes = env().geometry().tagBytes();
+            return Arrays.copyOfRange(group.tags, slot % SLOTS * bytes, (slot % SLOTS + 1) * bytes);
+        }
+
+        @Override
+        boolean add(int slot, byte[] tags) {
+            Group group = groups.computeIfAbsent(slot / SLOTS, key -> new Group());
+            if (group.tags == null) {
+                group.tags = new byte[SLOTS * tags.length];
+            }
+            System.arraycopy(tags, 0, group.tags, slot % SLOTS * tags.length, tags.length);
+            group.valid |= 1 << slot % SLOTS;
+            group.used++;
+            return true;
+        }
+
+        @Override
+        void release(int slot) {
+            Group group = groups.get(slot / SLOTS);
+            group.valid &= ~(1 << slot % SLOTS);
+            group.used--;
+            if (group.used == 0) {
+                groups.remove(slot / SLOTS);
+            }
+        }
+    }
+
+    /** Counts a slot twice when its tags are saved again, which no workload of the inspection does. */
+    public static class GroupsCountTwice extends Groups {
+        @Override
+        public boolean prepareToSwap(int pfn, int slot) {
+            if (find(slot) != null) {
+                groups.get(slot / SLOTS).used++;
+            }
+            return super.prepareToSwap(pfn, slot);
+        }
+    }
+
+    /** Keeps empty groups, like a table that has grown. */
+    public static class GroupsStay extends Groups {
+        @Override
+        void release(int slot) {
+            Group group = groups.get(slot / SLOTS);
+            group.valid &= ~(1 << slot % SLOTS);
+            group.used--;
+        }
+    }
+
+    /** Hands out the cells of one slab, with a bitmap. */
+    public static class Slab extends Store {
+        final Map<Integer, Integer> cells = new HashMap<>();
+        final BitSet taken = new BitSet();
+        byte[][] slab;
+
+        @Override
+        byte[] find(int slot) {
+            return cells.containsKey(slot) ? slab[cells.get(slot)] : null;
+        }
+
+        @Override
+        boolean add(int slot, byte[] tags) {
+            if (slab == null) {
+                slab = new byte[env().geometry().slots()][tags.length];
+            }
+            int cell = taken.nextClearBit(0);
+            if (cell == slab.length) {
+                return false;
+            }
+            taken.set(cell);
+            System.arraycopy(tags, 0, slab[cell], 0, tags.length);
+            cells.put(slot, cell);
+            return true;
+        }
+
+        @Override
+        void release(int slot) {
+            int cell = cells.get(slot);
+            cells.remove(slot);
+            Arrays.fill(slab[cell], (byte) 0);
+            taken.clear(cell);
+        }
+    }
+
+    /** A {@link Slab} with the lines that pagetwin asks for. */
+    public static class CheckedSlab extends Slab {
+        @Override
+        public void leakedTags(Consumer<String> report) {
+            long needed = cells.keySet().stream()
+                    .filter(slot -> !env().slotFree(slot))
+                    .count();
+            long held = Math.max(taken.cardinality(), cells.size());
+            if (held > needed) {
+                report.accept((held - needed) + " entries of slab");
+            }
+        }
+    }
+
+    /** Never gives a cell back. */
+    public static class LeakingSlab extends CheckedSlab {
+        @Override
+        void release(int slot) {
+            cells.remove(slot);
+        }
+    }
+
+    /** Its leakedTags cannot report anything. */
+    public static class SilentSlab extends Slab {
+        @Override
+        public void leakedTags(Consumer<String> report) {}
+    }
+
+    /** Adds a pool that the inherited leakedTags cannot know. */
+    public static class SlabWithSpares extends CheckedSlab {
+        private final Deque<byte[]> spares = new ArrayDeque<>();
+
+        @Override
+        void release(int slot) {
+            if (spares.size() < 4) {
+                spares.push(find(slot).clone());
+            }
+            super.release(slot);
+        }
+    }
+
+    /** Takes its buffers from a list that is filled at the first save. */
+    public static class FreeList extends Store {
+        private final Map<Integer, byte[]> saved = new HashMap<>();
+        private final Deque<byte[]> free = new ArrayDeque<>();
+        private boolean isFilled;
+
+        @Override
+        byte[] find(int slot) {
+            return saved.get(slot);
+        }
+
+        @Override
+        boolean add(int slot, byte[] tags) {
+            while (!isFilled && free.size() < 32) {
+                free.push(new byte[tags.length]);
+            }
+            isFilled = true;
+            if (free.isEmpty()) {
+                return false;
+            }
+            saved.put(slot, free.pop());
+            System.arraycopy(tags, 0, saved.get(slot), 0, tags.length);
+            return true;
+        }
+
+        @Override
+        void release(int slot) {
+            free.push(saved.remove(slot));
+        }
+    }
+
+    /** Has a quota of eight pages, which a counter keeps. */
+    public static class Quota extends TagDesigns.Plain {
+        private int used;
+
+        @Override
+        boolean keep(int slot, byte[] tags) {
+            swapInvalidatePage(slot);
+            if (used == 8 || !super.keep(slot, tags)) {
+                return false;
+            }
+            used++;
+            return true;
+        }
+
+        @Override
+        public void swapInvalidatePage(int slot) {
+            if (saved.remove(slot) != null) {
+                used--;
+            }
+        }
+    }
+
+    /** Has a cell for each slot, a scratch buffer and a statistic. */
+    public static class FlatTable extends Store {
+        private final BitSet valid = new BitSet();
+        private byte[][] table;
+        private byte[] scratch;
+        long saves;
+
+        @Override
+        byte[] find(int slot) {
+            return valid.get(slot) ? table[slot] : null;
+        }
+
+        @Override
+        boolean add(int slot, byte[] tags) {
+            if (table == null) {
+                table = new byte[env().geometry().slots()][tags.length];
+            }
+            scratch = tags;
+            System.arraycopy(scratch, 0, table[slot], 0, tags.length);
+            valid.set(slot);
+            saves++;
+            return true;
+        }
+
+        @Override
+        void release(int slot) {
+            valid.clear(slot);
+        }
+    }
+
+    /** A correct store by address, with a map for each process. */
+    public static class ByProcess extends TagDesigns.Plain {
+        private final Map<Integer, Map<Integer, byte[]>> copies = new HashMap<>();
+
+        private Map<Integer, byte[]> of(int mm) {
+            return copies.computeIfAbsent(mm, key -> new HashMap<>());
+        }
+
+        void forget(int mm, int va) {
+            of(mm).remove(va);
+        }
+
+        @Override
+        public boolean unmapOne(int mm, int va, long pte, int pfn, int slot) {
+            of(mm).put(va, read(pfn));
+            return true;
+        }
+
+        @Override
+        public void remapOne(int mm, int va, long pte, int pfn) {
+            forget(mm, va);
+        }
+
+        @Override
+        public void restoreOne(int mm, int va, long pte, int slot, int pfn) {
+            forget(mm, va);
+        }
+
+        @Override
+        public void movePte(int mm, int from, int to, long pte) {
+            byte[] tags = of(mm).remove(from);
+            if (tags != null) {
+                of(mm).put(to, tags);
+            }
+        }
+
+        @Override
+        public void zapPte(int mm, int va, long pte) {
+            forget(mm, va);
+        }
+    }
+
+    /** Leaks at zap. Where pages are moved to one address first, only one entry stays, like a pool of one. */
+    public static class ByProcessWithoutZap extends ByProcess {
+        @Override
+        public void zapPte(int mm, int va, long pte) {}
+    }
+
+    /** Keeps a copy of each page that it saves. */
+    public static class Appends extends TagDesigns.Plain {
+        private final List<byte[]> history = new ArrayList<>();
+
+        @Override
+        boolean keep(int slot, byte[] tags) {
+            history.add(tags);
+            return super.keep(slot, tags);
+        }
+    }
+
+    /** Leaks only on a swap device of the size that the inspection uses. */
+    public static class LeaksInInspection extends Appends {
+        @Override
+        boolean keep(int slot, byte[] tags) {
+            if (env().geometry().slots() == 512 && env().geometry().frames() == 2) {
+                return super.keep(slot, tags);
+            }
+            boolean allocated = env().allocTagBuffer();
+            if (allocated) {
+                saved.put(slot, tags);
+            }
+            return allocated;
+        }
+    }
+
+    /** Saves nothing on a large swap device, and so shows no field to the inspection. */
+    public static class RefusesLargeDevices extends TagDesigns.Plain {
+        @Override
+        boolean keep(int slot, byte[] tags) {
+            return env().geometry().slots() < 100 && super.keep(slot, tags);
+        }
+    }
+
+    /** Has hooks for tag storage, which no preset can run. */
+    public static class ScrubsWithBlocks extends TagDesigns.Plain implements TagStorageHooks {
+        @Override
+        public boolean scrubs() {
+            return true;
+        }
+
+        @Override
+        public void attach(TagStorageEnv env) {}
+
+        @Override
+        public void reserve(int head, int pages) {}
+
+        @Override
+        public void free(int head, int pages) {}
+    }
+
+    /** Its save throws. */
+    public static class SaveThrows extends TagDesigns.Plain {
+        @Override
+        public boolean canSave() {
+            return true;
+        }
+    }
+}
