@@ -8,6 +8,7 @@ import dev.pagetwin.checker.model.check.FileCheck;
 import dev.pagetwin.checker.model.check.Rehearsal;
 import dev.pagetwin.checker.model.design.UserDesign;
 import dev.pagetwin.checker.model.random.PlannedRun;
+import dev.pagetwin.checker.model.random.RunBatch;
 import dev.pagetwin.checker.model.random.RunSchedule;
 import dev.pagetwin.checker.model.script.steps.StepFile;
 import dev.pagetwin.checker.model.twin.Design;
@@ -17,7 +18,6 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Random;
 import java.util.stream.IntStream;
 import net.jqwik.api.Arbitrary;
 import net.jqwik.api.Example;
@@ -142,9 +142,8 @@ public abstract class LockstepContract {
     }
 
     private static List<PlannedRun> runs(RunSchedule schedule, int count, long seed) {
-        Random seeds = new Random(seed);
         return IntStream.range(0, count)
-                .mapToObj(number -> schedule.run(number, seeds.nextLong()))
+                .mapToObj(number -> schedule.run(number, RunBatch.seedOfRun(seed, number)))
                 .toList();
     }
 

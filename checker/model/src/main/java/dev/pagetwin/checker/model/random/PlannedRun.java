@@ -25,6 +25,7 @@ public record PlannedRun(
         REPLAY,
         FRESH,
         CONTINUED,
+        MUTATED,
         SWEEP,
         EXHAUSTIVE,
         STRESS

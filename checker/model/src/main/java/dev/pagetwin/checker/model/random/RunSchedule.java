@@ -7,14 +7,15 @@ import dev.pagetwin.checker.model.random.generate.ActivityRun;
 import dev.pagetwin.checker.model.random.generate.CleanFolioRun;
 import dev.pagetwin.checker.model.random.generate.ExhaustiveRun;
 import dev.pagetwin.checker.model.random.generate.Generator;
+import dev.pagetwin.checker.model.random.generate.PartialFolio;
 import dev.pagetwin.checker.model.random.generate.RandomNumbers;
-import dev.pagetwin.checker.model.random.generate.ShortRun;
 import dev.pagetwin.checker.model.random.generate.StressRun;
 import dev.pagetwin.checker.model.random.generate.StressSize;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.LiveRun;
 import dev.pagetwin.checker.model.twin.ModelSize;
+import dev.pagetwin.checker.model.twin.Observer;
 import dev.pagetwin.checker.model.twin.RaceSweep;
 import dev.pagetwin.checker.model.twin.cleanup.Cleanup;
 import dev.pagetwin.spec.id.Cpu;
@@ -40,7 +41,7 @@ import java.util.stream.IntStream;
  * depends only on the design, its number and its seed. Thread-safe.
  *
  * <p>The first runs replay the steps of each seeded bug once. Then short runs from boot alternate with runs that continue such steps,
- * and now and then there is a {@link StressRun} or an {@link ExhaustiveRun}. Every run ends by reading back and freeing all.
+ * and with mutants of earlier short runs. Now and then there is a {@link StressRun} or an {@link ExhaustiveRun}. Every run ends by reading back and freeing all.
  */
 public final class RunSchedule {
     /** One in so many short runs starts from boot. */
@@ -48,6 +49,15 @@ public final class RunSchedule {
 
     /** One in so many short runs is a history of whole calls. */
     private static final int WHOLE_CALLS_ONE_IN = 5;
+
+    /** One in so many runs that continue given steps starts from a {@link PartialFolio}. */
+    private static final int PARTIAL_FOLIO_ONE_IN = 8;
+
+    /** One in so many short runs mutates an earlier one. */
+    private static final int MUTATED_ONE_IN = 4;
+
+    /** One in so many mutants may use every operation, whatever the preset of its parent allows. */
+    private static final int WIDENED_ONE_IN = 2;
 
     private static final int MAX_SHORT_STEPS = 600;
     private static final int MAX_STRESS_STEPS = 48_000;
@@ -80,6 +90,7 @@ public final class RunSchedule {
     private final List<Start> fresh;
     private final List<Start> replayed;
     private final List<Start> continued;
+    private final List<Start> partialFolios;
 
     /** For a design with page tables of its own. These take the first turns of {@link #continued}. */
     private final List<CleanFolioRun> sweeps;
@@ -95,6 +106,9 @@ public final class RunSchedule {
     private final List<Preset> wholeCalls;
 
     private final boolean variesCpu;
+
+    /** A mutant may leave its preset, so there are none if presets were named. */
+    private final boolean mutates;
 
     /**
      * Runs from boot in one preset, exactly as it is given.
@@ -145,6 +159,7 @@ public final class RunSchedule {
         Function<Preset, List<Preset>> variants =
                 preset -> exact ? List.of(preset) : DesignPresets.forRandomRuns(preset, design);
         this.variesCpu = !exact;
+        this.mutates = whole;
 
         this.design = design;
         this.compare = compare;
@@ -164,6 +179,10 @@ public final class RunSchedule {
                         .filter(start -> !ModelSize.isLarge(start.preset.bounds()))
                         .toList()
                 : List.of();
+        this.partialFolios = PartialFolio.all().stream()
+                .filter(start -> design.skipReason(start.preset().bounds()) == null)
+                .map(start -> new Start(start.preset(), start.ops(), variants.apply(start.preset())))
+                .toList();
         this.sweeps = !continued.isEmpty() && design.cpus().size() > 1 && compare != Compare.RESULTS
                 ? CleanFolioRun.all(design.cpus())
                 : List.of();
@@ -233,7 +252,11 @@ public final class RunSchedule {
         return Phrases.count(stressRuns, "run") + " on " + stressSizes + " machines, " + StressSize.describe(lap(0));
     }
 
-    /** The run with this number, from 0. */
+    /**
+     * The run with this number, from 0.
+     *
+     * @param seed of this run. The runs of one search have consecutive seeds, as {@link RunBatch#seedOfRun} gives them
+     */
     public PlannedRun run(long number, long seed) {
         if (number < replays()) {
             return replay(replayed.get((int) number));
@@ -248,6 +271,15 @@ public final class RunSchedule {
             return exhaustiveRun(exhausted);
         }
         long shortRuns = turn - stressRuns - exhausted;
+        if (!mutates) {
+            return newShortRun(shortRuns, seed);
+        }
+        return shortRuns % MUTATED_ONE_IN == MUTATED_ONE_IN - 1
+                ? mutant(number, seed)
+                : newShortRun(shortRuns - shortRuns / MUTATED_ONE_IN, seed);
+    }
+
+    private PlannedRun newShortRun(long shortRuns, long seed) {
         if (wholeCalls.isEmpty()) {
             return shortRun(shortRuns, seed);
         }
@@ -319,8 +351,8 @@ public final class RunSchedule {
         long turns = Math.max(0, runs - replays());
         long others = turns - stressRunsBefore(turns);
         long done = exhaustiveBefore(others);
-        // Every second short run is a sweep, at least, until they are over.
-        return done >= exhaustive.size() && others - done >= 2L * sweeps.size();
+        // Every third short run is a sweep, at least, until they are over.
+        return done >= exhaustive.size() && others - done >= 3L * sweeps.size();
     }
 
     /** What the first runs leave out of a default search, and why; empty if nothing. */
@@ -342,9 +374,16 @@ public final class RunSchedule {
             return shortRun(PlannedRun.Origin.FRESH, fresh, freshRuns, seed);
         }
         long continuedRuns = shortRuns - freshRuns - 1;
-        return continuedRuns < sweeps.size()
-                ? sweep(sweeps.get((int) continuedRuns), seed)
-                : shortRun(PlannedRun.Origin.CONTINUED, continued, continuedRuns, seed);
+        if (continuedRuns < sweeps.size()) {
+            return sweep(sweeps.get((int) continuedRuns), seed);
+        }
+        if (partialFolios.isEmpty()) {
+            return shortRun(PlannedRun.Origin.CONTINUED, continued, continuedRuns, seed);
+        }
+        long partialRuns = continuedRuns / PARTIAL_FOLIO_ONE_IN;
+        return continuedRuns % PARTIAL_FOLIO_ONE_IN == PARTIAL_FOLIO_ONE_IN - 1
+                ? shortRun(PlannedRun.Origin.CONTINUED, partialFolios, partialRuns, seed)
+                : shortRun(PlannedRun.Origin.CONTINUED, continued, continuedRuns - partialRuns, seed);
     }
 
     private PlannedRun sweep(CleanFolioRun calls, long seed) {
@@ -391,15 +430,41 @@ public final class RunSchedule {
         Start start = choose(starts, turn, choices);
         int variant = choices.nextInt(start.variants.size());
         Preset preset = onSomeCpu(start.variants.get(variant), choices);
-        return new PlannedRun(origin, design, compare, preset, start.ops.size() + MAX_SHORT_STEPS, run -> {
-            ShortRun shortRun =
-                    new ShortRun(start.generator(variant), run, seed, /* testsRejections= */ !design.hasOnlyHooks());
-            if (origin == PlannedRun.Origin.FRESH) {
-                shortRun.fromBoot();
-            } else {
-                shortRun.around(start.ops);
+        ShortScript script = new ShortScript(() -> start.generator(variant), () -> start.ops, seed, testsRejections());
+        return new PlannedRun(origin, design, compare, preset, start.ops.size() + MAX_SHORT_STEPS, script);
+    }
+
+    /**
+     * Mutates an earlier short run, which may itself be a mutant. Another worker may have had that run, so the mutant
+     * repeats it to learn its steps.
+     */
+    private PlannedRun mutant(long number, long seed) {
+        RandomNumbers choices = RandomNumbers.of(~seed);
+        while (true) {
+            long earlier = choices.nextLong(replays(), number);
+            PlannedRun parent = run(earlier, seed - (number - earlier));
+            if (parent.script() instanceof ShortScript script) {
+                return mutantOf(parent, script, choices.oneIn(WIDENED_ONE_IN), seed);
             }
-        });
+        }
+    }
+
+    private PlannedRun mutantOf(PlannedRun parent, ShortScript parentScript, boolean widens, long seed) {
+        Preset preset = widens && !ModelSize.isLarge(parent.preset().bounds())
+                ? DesignPresets.widened(parent.preset())
+                : parent.preset();
+        ShortScript script = new ShortScript(
+                () -> new Generator(preset),
+                () -> parentScript.repeatOn(new LiveRun(parent.boot(Observer.NONE)).limitedTo(parent.maxSteps())),
+                seed,
+                testsRejections());
+        return new PlannedRun(
+                PlannedRun.Origin.MUTATED, design, compare, preset, parent.maxSteps() + MAX_SHORT_STEPS, script);
+    }
+
+    /** Hooks cannot change which steps are rejected. */
+    private boolean testsRejections() {
+        return !design.hasOnlyHooks();
     }
 
     /** Most races need a CPU that manages the dirty bit, so those get three runs in four. The reference meets the others here. */

@@ -77,16 +77,17 @@ class UnkindMachineTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"GivesUpFree", "TakesNeighboursTags", "OverlooksSecondFrame", "OverlooksStoreAfterFree"})
+    @ValueSource(strings = {"TakesNeighboursTags", "OverlooksSecondFrame", "OverlooksStoreAfterFree"})
     void theExhaustiveRunsFindItWithoutASeed(String name) throws Exception {
         assertThat(firstFailure(
                         runs(design(name), List.of(), 0).filter(run -> run.origin() == PlannedRun.Origin.EXHAUSTIVE)))
                 .isPresent();
     }
 
-    @Test
-    void eachBugRunAlsoMeetsBusyLocks() throws Exception {
-        assertThat(firstFailure(runs(design("GivesUpRestore"), SeededBugRun.committed(), 0)
+    @ParameterizedTest
+    @ValueSource(strings = {"GivesUpRestore", "GivesUpFree"})
+    void eachBugRunAlsoMeetsBusyLocks(String name) throws Exception {
+        assertThat(firstFailure(runs(design(name), SeededBugRun.committed(), 0)
                         .filter(run -> run.origin() == PlannedRun.Origin.REPLAY)))
                 .isPresent();
     }

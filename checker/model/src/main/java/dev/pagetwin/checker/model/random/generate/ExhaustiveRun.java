@@ -7,11 +7,10 @@ import java.util.ArrayList;
 import java.util.List;
 
 /** A run that tries every case of some kind, and so needs no seed. */
-public sealed interface ExhaustiveRun permits InterruptedRun, FailingSaves, PageHistories {
+public sealed interface ExhaustiveRun permits InterruptedRun, FailingSaves {
     /** The runs for a design. There are none if it needs contpte. */
     static List<ExhaustiveRun> all(Design design) {
         List<ExhaustiveRun> runs = new ArrayList<>(FailingSaves.all(design));
-        runs.addAll(PageHistories.all(design));
         runs.addAll(InterruptedRun.all(design));
         return runs;
     }
@@ -20,8 +19,7 @@ public sealed interface ExhaustiveRun permits InterruptedRun, FailingSaves, Page
     static String describe(List<ExhaustiveRun> runs) {
         long calls = runs.stream().filter(InterruptedRun.class::isInstance).count();
         boolean inPairs = runs.stream().anyMatch(run -> run instanceof InterruptedRun races && races.inPairs());
-        return "each failing allocation of a save; every sequence of " + PageHistories.CALLS
-                + " calls on a page; every interruption of " + calls
+        return "each failing allocation of a save; every interruption of " + calls
                 + " calls, between any two steps, by one other call"
                 + (inPairs ? " (by two, for a plain private page)" : "");
     }

@@ -13,6 +13,7 @@ import dev.pagetwin.checker.model.twin.Goal;
 import dev.pagetwin.checker.model.twin.LiveRun;
 import dev.pagetwin.checker.model.twin.cleanup.Cleanup;
 import dev.pagetwin.checker.model.twin.cleanup.KernelGoals;
+import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.Profile.Device;
 import dev.pagetwin.spec.op.Op;
@@ -23,6 +24,7 @@ import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.function.Predicate;
 
 /**
  * A run that tries every short interruption of one activity on one folio, as CHESS does with a bound of one preemption. A race window
@@ -43,29 +45,55 @@ record InterruptedRun(Preset preset, Situation situation, Start start, Activity 
     /** The second of two interruptions reuses or changes what the first has freed or mapped. */
     private static final Set<Kind> SECOND = Set.of(Kind.WRITE, Kind.GUP_WRITE, Kind.SWAP_OUT, Kind.DISCARD);
 
+    private static final Set<Kind> FAULTS =
+            Set.of(Kind.READ, Kind.READ_BYPASSING_SWAP_CACHE, Kind.READ_FREEING_SLOT, Kind.WRITE);
+
     /** The steps of one interleaving, after the set-up. The first {@code window} of them are the victim's alone. */
     private record Case(List<Op> steps, int window) {}
 
     /**
      * The runs for a design. They have each pair of values of the {@link Situation}, and of two further dimensions: the history of the folio, and
-     * the victim, an activity that has a race window.
+     * the victim, an activity that has a race window. A swap fault also meets each combination of tagging, neighbour and
+     * device.
      */
     static List<InterruptedRun> all(Design design) {
-        List<InterruptedRun> candidates = Situation.covering(bounds -> design.skipReason(bounds) == null).stream()
-                .flatMap(row -> in(row, design).stream())
+        Predicate<Bounds> applies = bounds -> design.skipReason(bounds) == null;
+        List<InterruptedRun> swapFaults = Situation.ofPrivatePages(applies).stream()
+                .filter(row -> savesTags(design, row))
+                .flatMap(row -> in(row, design, /* historyLength= */ 1).stream())
+                .filter(InterruptedRun::suspendsSwapFault)
                 .toList();
-        return Pairs.choose(candidates, InterruptedRun::pairs);
+        Set<List<Object>> covered = new HashSet<>();
+        swapFaults.forEach(run -> covered.addAll(run.pairsFor(design)));
+
+        List<InterruptedRun> candidates = Situation.covering(applies).stream()
+                .flatMap(row -> in(row, design, savesTags(design, row) ? HISTORY : 1).stream())
+                .toList();
+        List<InterruptedRun> runs = new ArrayList<>(swapFaults);
+        runs.addAll(Pairs.choose(
+                candidates,
+                run -> run.pairsFor(design).stream()
+                        .filter(pair -> !covered.contains(pair))
+                        .toList()));
+        return runs;
     }
 
-    private static List<InterruptedRun> in(Situation row, Design design) {
+    /** A design that has only hooks for tag storage cannot see what a page has done in swap. */
+    private static boolean savesTags(Design design, Situation row) {
+        return design.skipReason(row.bounds().withRegions(List.of())) == null;
+    }
+
+    boolean suspendsSwapFault() {
+        return start.history().equals(List.of(Kind.SWAP_OUT)) && FAULTS.contains(victim.kind());
+    }
+
+    private static List<InterruptedRun> in(Situation row, Design design, int historyLength) {
         String name = "races-" + Output.lower(row.memory()).replace('_', '-');
         Preset preset = DesignPresets.fitting(
                 new Preset(name, "short interruptions", row.bounds(), Preset.MORE, Set.of()), design);
         Activities activities = new Activities(preset.bounds());
-        // A design that has only hooks for tag storage cannot see what a page has done in swap.
-        boolean savesTags = design.skipReason(row.bounds().withRegions(List.of())) == null;
         List<InterruptedRun> runs = new ArrayList<>();
-        for (Start start : row.starts(preset.bounds(), activities, savesTags ? HISTORY : 1)) {
+        for (Start start : row.starts(preset.bounds(), activities, historyLength)) {
             Set<List<Op>> known = new HashSet<>();
             for (Activity victim : activities.in(start.state())) {
                 List<Op> alone = new ArrayList<>();
@@ -87,12 +115,20 @@ record InterruptedRun(Preset preset, Situation situation, Start start, Activity 
                 && (row.device() == Device.SYNC || victim.kind() == Kind.SWAP_OUT);
     }
 
-    /** The pairs of values that this run tests. The history and the victim together also count as one value, with those that change its steps. */
+    /** The pairs of values that this run tests. */
     List<List<Object>> pairs() {
         List<List<Object>> pairs = new ArrayList<>(situation.pairs(List.of(start.history(), victim)));
-        situation.paths().forEach(value -> pairs.add(List.of(start.history(), victim, value)));
         if (inPairs) {
             pairs.add(List.of(start.history(), victim, situation.device(), "two interruptions"));
+        }
+        return pairs;
+    }
+
+    /** For a change to core mm, the history and the victim together also count as one value, with those that change its steps. */
+    private List<List<Object>> pairsFor(Design design) {
+        List<List<Object>> pairs = pairs();
+        if (!design.hasOnlyHooks()) {
+            situation.paths().forEach(value -> pairs.add(List.of(start.history(), victim, value)));
         }
         return pairs;
     }

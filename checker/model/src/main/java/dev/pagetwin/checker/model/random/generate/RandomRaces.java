@@ -99,10 +99,7 @@ record RandomRaces(RandomNumbers random) {
     /** From now on, another CPU may race with the steps of a run, if its machine has contpte or its design tries locks. */
     static void enableIn(LiveRun run, RandomNumbers random) {
         // After a busy lock, a design may have put frees off. So half of the runs have none, and judge every leak.
-        enableIn(run, random, run.triesLocks() && random.nextBoolean());
-    }
-
-    static void enableIn(LiveRun run, RandomNumbers random, boolean hasBusyLocks) {
+        boolean hasBusyLocks = run.triesLocks() && random.nextBoolean();
         if (run.twin().comparison() == Compare.RESULTS) {
             return;
         }

@@ -11,9 +11,9 @@ import dev.pagetwin.spec.op.large.Large;
 import dev.pagetwin.spec.state.MmId;
 import java.util.List;
 
-/** A run of some dozen steps in a small preset: from boot, or around the steps of a seeded bug. */
+/** A run of some dozen steps in a small preset: from boot, or around the steps of a seeded bug or of an earlier run. */
 public final class ShortRun {
-    private static final int STEPS_AFTER_BUG_RUN = 24;
+    private static final int STEPS_AFTER_ORIGINAL = 24;
     private static final int MOST_STEPS_INSERTED = 6;
 
     private final LiveRun run;
@@ -32,32 +32,35 @@ public final class ShortRun {
         RandomRaces.enableIn(run, random);
     }
 
-    /** Takes random steps from boot, and ends the run. */
+    /** Takes random steps from boot. */
     public void fromBoot() {
         draws.take(run, draws.length(), testsRejections);
-        new Cleanup(run, goals).append();
     }
 
     /**
-     * Leaves a seeded bug's run in its second half, since another bug tends to lie near the known one. Or asks the reviewer's
-     * question, "and if this happens just here?": inserts a few steps anywhere, and goes on with the seeded bug's run.
+     * Leaves another run in its second half, since a bug tends to lie near a state that was hard to reach. Or asks the reviewer's
+     * question, "and if this happens just here?": inserts a few steps anywhere, and goes on with the other run.
      */
-    public void around(List<Op> bugRun) {
-        int size = bugRun.size();
+    public void around(List<Op> original) {
+        int size = original.size();
         if (random.nextBoolean()) {
-            follow(bugRun.subList(0, size - random.nextInt(1 + size / 2)));
-            draws.take(run, STEPS_AFTER_BUG_RUN, testsRejections);
+            follow(original.subList(0, size - random.nextInt(1 + size / 2)));
+            draws.take(run, STEPS_AFTER_ORIGINAL, testsRejections);
         } else {
             int cut = 1 + random.nextInt(size);
-            follow(bugRun.subList(0, cut));
+            follow(original.subList(0, cut));
             insertSteps();
-            follow(bugRun.subList(cut, size));
-            draws.take(run, STEPS_AFTER_BUG_RUN / 2, testsRejections);
+            follow(original.subList(cut, size));
+            draws.take(run, STEPS_AFTER_ORIGINAL / 2, testsRejections);
         }
+    }
+
+    /** Takes the steps of the cleanup. */
+    public void end() {
         new Cleanup(run, goals).append();
     }
 
-    /** A call that begins here also ends here, or its process could not go on with the seeded bug's run. */
+    /** A call that begins here also ends here, or its process could not go on with the other run. */
     private void insertSteps() {
         Machine before = run.machine();
         draws.take(run, random.ofAnyScale(MOST_STEPS_INSERTED), testsRejections);

@@ -115,6 +115,21 @@ record Situation(
         return Pairs.choose(rows, row -> row.pairs(List.of()));
     }
 
+    /** Each combination of tagging, neighbour and device for a private page, with the simplest tag storage that applies. */
+    static List<Situation> ofPrivatePages(Predicate<Bounds> applies) {
+        for (TagStorage storage : TagStorage.values()) {
+            List<Situation> rows = Stream.of(Device.values())
+                    .flatMap(device -> rowsOf(Memory.PRIVATE, device, storage).stream())
+                    .filter(row -> row.obstacle == Obstacle.NONE && applies.test(row.bounds()))
+                    .filter(row -> row.tagging.hasNeighbour() || row.neighbour == Place.RESIDENT)
+                    .toList();
+            if (!rows.isEmpty()) {
+                return rows;
+            }
+        }
+        return List.of();
+    }
+
     private static List<Situation> rowsOf(Memory memory, Device device, TagStorage storage) {
         List<Situation> rows = new ArrayList<>();
         for (Tagging tagging : Tagging.values()) {

@@ -79,6 +79,23 @@ class InterruptedRunTest {
         }
     }
 
+    @Test
+    void aSwapFaultMeetsEachCombinationOfTaggingNeighbourAndDevice() {
+        List<Situation> rows = RUNS.stream()
+                .filter(run -> run.suspendsSwapFault() && run.victim().kind() == Kind.READ)
+                .map(InterruptedRun::situation)
+                .toList();
+        for (Tagging tagging : Tagging.values()) {
+            for (Place place : tagging.hasNeighbour() ? List.of(Place.values()) : List.of(Place.RESIDENT)) {
+                for (Device device : Device.values()) {
+                    assertThat(rows)
+                            .contains(new Situation(
+                                    Memory.PRIVATE, device, TagStorage.STATIC, tagging, place, Obstacle.NONE));
+                }
+            }
+        }
+    }
+
     @ParameterizedTest
     @EnumSource(names = {"MOVE", "MIGRATE_AND_UNDO", "READ", "SWAP_OUT"})
     void aCallMeetsEachTagging(Kind kind) {

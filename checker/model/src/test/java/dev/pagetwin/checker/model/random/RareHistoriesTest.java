@@ -1,0 +1,116 @@
+package dev.pagetwin.checker.model.random;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.pagetwin.checker.model.design.Designs;
+import dev.pagetwin.checker.model.design.UserDesign;
+import dev.pagetwin.checker.model.random.PlannedRun.Origin;
+import dev.pagetwin.checker.model.twin.Design;
+import dev.pagetwin.checker.model.twin.LiveRun;
+import dev.pagetwin.checker.model.twin.Observer;
+import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.preset.Preset;
+import dev.pagetwin.spec.preset.Presets;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.stream.LongStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import outside.RareDesigns;
+import outside.TagDesigns;
+
+/** The search reaches bugs that need a rare history, and shows them in few steps. */
+class RareHistoriesTest {
+    private static RunSchedule schedule(Class<?> type) throws Exception {
+        Design design = UserDesign.of(type);
+        return new RunSchedule(design, Designs.compare(design), Presets.forRandomTests(), SeededBugRun.committed());
+    }
+
+    private static Stream<PlannedRun> runs(RunSchedule schedule, long seed, int count, Origin... origins) {
+        return LongStream.range(0, count)
+                .mapToObj(number -> schedule.run(number, RunBatch.seedOfRun(seed, number)))
+                .filter(run -> List.of(origins).contains(run.origin()));
+    }
+
+    private static List<Op> steps(PlannedRun planned) {
+        LiveRun run = new LiveRun(planned.boot(Observer.NONE)).limitedTo(planned.maxSteps());
+        assertThat(planned.execute(run)).isNull();
+        return run.ops();
+    }
+
+    @Test
+    void aMutantStartsFromTheStepsOfAnEarlierRun() throws Exception {
+        List<List<Op>> earlier = new ArrayList<>();
+        int mutants = 0;
+        for (PlannedRun planned : runs(
+                        schedule(TagDesigns.Plain.class), 1, 400, Origin.FRESH, Origin.CONTINUED, Origin.MUTATED)
+                .toList()) {
+            List<Op> steps = steps(planned);
+            if (planned.origin() == Origin.MUTATED) {
+                mutants++;
+                List<Op> original = ((ShortScript) planned.script()).original().get();
+                assertThat(steps.get(0)).isEqualTo(original.get(0));
+                assertThat(earlier)
+                        .anyMatch(run -> run.size() >= original.size()
+                                && run.subList(0, original.size()).equals(original));
+            }
+            earlier.add(steps);
+        }
+        assertThat(mutants).isGreaterThan(10);
+    }
+
+    @Test
+    void aMutantIsTheSameOnAWorkerThatHasHadNoOtherRun() throws Exception {
+        RunSchedule schedule = schedule(TagDesigns.Plain.class);
+        List<List<Op>> afterTheOthers = new ArrayList<>();
+        for (PlannedRun planned : runs(schedule, 2, 400, Origin.FRESH, Origin.CONTINUED, Origin.MUTATED)
+                .toList()) {
+            List<Op> steps = steps(planned);
+            if (planned.origin() == Origin.MUTATED) {
+                afterTheOthers.add(steps);
+            }
+        }
+
+        assertThat(runs(schedule(TagDesigns.Plain.class), 2, 400, Origin.MUTATED)
+                        .map(RareHistoriesTest::steps))
+                .isNotEmpty()
+                .isEqualTo(afterTheOthers);
+    }
+
+    @Test
+    void someMutantsMayUseEveryOperation() throws Exception {
+        assertThat(runs(schedule(TagDesigns.Plain.class), 1, 600, Origin.MUTATED)
+                        .map(PlannedRun::preset))
+                .filteredOn(preset -> !preset.features().isEmpty())
+                .anyMatch(preset ->
+                        preset.paths().equals(Preset.MORE) && preset.frozen().isEmpty())
+                .anyMatch(preset -> !preset.paths().equals(Preset.MORE));
+    }
+
+    @Test
+    @Tag("slow")
+    void aCopyThatNeedsTheHeadFailsWithThreeSeedsOfFour() throws Exception {
+        RunSchedule schedule = schedule(RareDesigns.CopiesAtHead.class);
+
+        // A default check has more runs. Those that are left out here take most of its time.
+        assertThat(List.of(1, 2, 3, 4))
+                .filteredOn(seed -> runs(schedule, seed, 3_000, Origin.CONTINUED, Origin.MUTATED)
+                        .anyMatch(planned -> planned.execute() != null))
+                .hasSizeGreaterThanOrEqualTo(3);
+    }
+
+    @Test
+    @Tag("slow")
+    void aSwapFaultThatTakesItsNeighboursTagsFailsWithoutASeed() throws Exception {
+        assertThat(runs(schedule(RareDesigns.RestoresAgainAtSetPte.class), 0, 1_000, Origin.EXHAUSTIVE)
+                        .map(PlannedRun::execute)
+                        .filter(Objects::nonNull)
+                        .findFirst()
+                        .orElseThrow()
+                        .divergence()
+                        .broken())
+                .contains("NoStaleTags");
+    }
+}
