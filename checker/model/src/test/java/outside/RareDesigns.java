@@ -38,4 +38,24 @@ public final class RareDesigns {
             super.setPte(mm, va, newPte);
         }
     }
+
+    /** Finishes its frees in batches, and then drops the tags of slots that are in use again. */
+    public static class FreesInBatches extends TagDesigns.Plain {
+        private static final int BATCH = 64;
+
+        private final int[] deferred = new int[BATCH];
+        private int count;
+
+        @Override
+        public void swapInvalidatePage(int slot) {
+            super.swapInvalidatePage(slot);
+            deferred[count++] = slot;
+            if (count == BATCH) {
+                for (int freed : deferred) {
+                    saved.remove(freed);
+                }
+                count = 0;
+            }
+        }
+    }
 }

@@ -47,6 +47,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
@@ -130,7 +131,13 @@ public final class RandomCheck {
         BudgetedSearch budgeted =
                 new BudgetedSearch(schedule, search, /* ofDesign= */ given != null, isKnown, searching);
         RandomSearch.Found found = budgeted.run();
-        CheckReport.Failure diverged = found == null ? null : shrink(design, compare, found);
+        CheckReport.Failure diverged = found == null
+                ? null
+                : shrink(
+                        design,
+                        compare,
+                        found,
+                        hunt -> hunt.searchingAgainIfLong(schedule, found, budgeted::isNew, context.progress()));
         SuiteCheck suite = null;
         if (hasSuite && found == null) {
             suite = SuiteCheck.run(budgeted, threads(), part(PERCENT_BEFORE_SUITE, PERCENT_BEFORE_CORE));
@@ -282,10 +289,15 @@ public final class RandomCheck {
     }
 
     private CheckReport.Failure shrink(Design failing, Compare comparison, RandomSearch.Found found) {
+        return shrink(failing, comparison, found, hunt -> hunt.design(failing, comparison, found));
+    }
+
+    private CheckReport.Failure shrink(
+            Design failing, Compare comparison, RandomSearch.Found found, Function<Hunt, Counterexample> shrinking) {
         context.progress()
                 .at("shrinking a failure of " + Phrases.count(found.ops().size(), "step"), 0, 0);
         try {
-            Counterexample cex = new Hunt(context.seed(), context.stop()).design(failing, comparison, found);
+            Counterexample cex = shrinking.apply(new Hunt(context.seed(), context.stop()));
             String signature = Failures.signature(found.divergence());
             tests.add(0, Failures.writer(context).write(cex, failing, List.of()).withSignature(signature));
             return new CheckReport.Failure(found.preset().name(), cex.id() + Counterexamples.EXTENSION, cex);

@@ -21,6 +21,8 @@ import dev.pagetwin.checker.model.cex.shrink.SizedRun;
 import dev.pagetwin.checker.model.design.ReferenceBug;
 import dev.pagetwin.checker.model.random.Limit;
 import dev.pagetwin.checker.model.random.RandomSearch;
+import dev.pagetwin.checker.model.random.RunSchedule;
+import dev.pagetwin.checker.model.random.ShorterFailure;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.Divergence;
@@ -49,6 +51,12 @@ public final class Hunt {
 
     /** Minimum step budget for finding a user-visible effect: one or two seconds. */
     private static final long MIN = 20_000;
+
+    /** A shrunk run of more steps is hard to read, so a shorter failure is worth a search. */
+    private static final int READABLE_STEPS = 40;
+
+    /** The budget of that search, in steps of Java: a few seconds. */
+    private static final long STEPS_FOR_SHORTER_FAILURE = 120_000;
 
     private final long seed;
     private final Stop stop;
@@ -173,6 +181,35 @@ public final class Hunt {
      */
     public Counterexample design(Design design, Compare compare, RandomSearch.Found found) {
         return shrunkAndDescribed(design, compare, found, op -> true).withSource("seed " + seed);
+    }
+
+    /**
+     * Like {@link #design}, for a failure in a run of this schedule. If the shrunk run is long, searches for a shorter
+     * failure with the same identity, and returns the one that shrinks further.
+     *
+     * @param wanted selects the failures that may be reported
+     * @throws ReferenceBug if the reference implementation fails the same steps
+     */
+    public Counterexample searchingAgainIfLong(
+            RunSchedule schedule, RandomSearch.Found found, Predicate<RandomSearch.Found> wanted, Progress progress) {
+        Design design = schedule.design();
+        Counterexample first = design(design, schedule.compare(), found);
+        if (first.steps().size() <= READABLE_STEPS) {
+            return first;
+        }
+        progress.at("searching for a failure of fewer than " + first.steps().size() + " steps", 0, 0);
+        FailureIdentity identity = FailureIdentity.of(found.divergence());
+        RandomSearch.Found shorter = ShorterFailure.search(
+                schedule,
+                seed,
+                found.ops().size(),
+                other -> identity.keeps(other.divergence()) && wanted.test(other),
+                Limit.ofSteps(STEPS_FOR_SHORTER_FAILURE / design.stepCost()).or(stop));
+        if (shorter == null) {
+            return first;
+        }
+        Counterexample second = design(design, schedule.compare(), shorter);
+        return second.steps().size() < first.steps().size() ? second : first;
     }
 
     /**

@@ -71,6 +71,8 @@ public final class RunSchedule {
     /** Later stress runs are rarer, since each costs as much as dozens of short runs. */
     private static final int RUNS_PER_LATER_STRESS_RUN = 600;
 
+    private static final int RETRIES_PER_STRESS_RUN = 8;
+
     /** The exhaustive runs lie among so many of the runs that are neither replays nor stress runs, and so within the first lap. */
     private static final int TURNS_WITH_EXHAUSTIVE_RUNS = 600;
 
@@ -223,6 +225,10 @@ public final class RunSchedule {
         return design;
     }
 
+    public Compare compare() {
+        return compare;
+    }
+
     /** The presets of the runs from boot. */
     public List<Preset> presets() {
         return fresh.stream().map(start -> start.preset).toList();
@@ -287,6 +293,13 @@ public final class RunSchedule {
         return shortRuns % WHOLE_CALLS_ONE_IN == WHOLE_CALLS_ONE_IN - 1
                 ? wholeCallsRun(histories, seed)
                 : shortRun(shortRuns - histories, seed);
+    }
+
+    /** The run with this number in the search for a {@link ShorterFailure}: only random runs, and many stress runs. */
+    PlannedRun retry(long number, long seed) {
+        return stressSizes > 0 && number % RETRIES_PER_STRESS_RUN == 0
+                ? stressRun(number / RETRIES_PER_STRESS_RUN, seed)
+                : newShortRun(number - number / RETRIES_PER_STRESS_RUN, seed);
     }
 
     private PlannedRun wholeCallsRun(long number, long seed) {

@@ -2,8 +2,12 @@ package dev.pagetwin.checker.model.random;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.pagetwin.checker.common.result.Progress;
+import dev.pagetwin.checker.common.stop.Stop;
+import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.design.Designs;
 import dev.pagetwin.checker.model.design.UserDesign;
+import dev.pagetwin.checker.model.explain.Hunt;
 import dev.pagetwin.checker.model.random.PlannedRun.Origin;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.LiveRun;
@@ -38,6 +42,11 @@ class RareHistoriesTest {
         LiveRun run = new LiveRun(planned.boot(Observer.NONE)).limitedTo(planned.maxSteps());
         assertThat(planned.execute(run)).isNull();
         return run.ops();
+    }
+
+    private static RandomSearch.Found defaultSearch(RunSchedule schedule, long seed) {
+        return new RandomSearch(schedule, BatchWorkers.threads(1))
+                .run(seed, Limit.ofSteps(schedule.defaultSteps()), Progress.NONE);
     }
 
     @Test
@@ -112,5 +121,33 @@ class RareHistoriesTest {
                         .divergence()
                         .broken())
                 .contains("NoStaleTags");
+    }
+
+    @Test
+    @Tag("slow")
+    void aShorterFailureIsFoundOnAnotherMachine() throws Exception {
+        RunSchedule schedule = schedule(RareDesigns.FreesInBatches.class);
+
+        RandomSearch.Found shorter = ShorterFailure.search(schedule, 1, 1_000, found -> true, Limit.ofSteps(60_000));
+
+        assertThat(shorter.ops()).hasSizeLessThan(150);
+        assertThat(ShorterFailure.search(schedule, 1, 1_000, found -> false, Limit.ofSteps(20_000)))
+                .isNull();
+    }
+
+    @Test
+    @Tag("nightly")
+    void aFailureThatStaysLongIsSearchedAgain() throws Exception {
+        RunSchedule schedule = schedule(RareDesigns.FreesInBatches.class);
+        RandomSearch.Found found = defaultSearch(schedule, 1);
+        Hunt hunt = new Hunt(1, Stop.NEVER);
+        Counterexample shrunk = hunt.design(schedule.design(), schedule.compare(), found);
+        assertThat(shrunk.steps()).hasSizeGreaterThan(150);
+
+        Counterexample shorter = hunt.searchingAgainIfLong(schedule, found, other -> true, Progress.NONE);
+
+        assertThat(shorter.steps()).hasSizeLessThan(60);
+        assertThat(shorter.divergence().broken())
+                .startsWith(shrunk.divergence().broken().get(0));
     }
 }

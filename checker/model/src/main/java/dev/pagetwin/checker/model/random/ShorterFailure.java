@@ -1,0 +1,44 @@
+package dev.pagetwin.checker.model.random;
+
+import dev.pagetwin.checker.common.result.BadInput;
+import dev.pagetwin.checker.common.stop.Unsupported;
+import dev.pagetwin.checker.model.twin.LiveRun;
+import dev.pagetwin.checker.model.twin.Observer;
+import java.util.function.Predicate;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * Searches for a shorter run with a failure that is known already. Shrinking cannot leave the machine on which a run
+ * began, and another may need far fewer steps: a folio of 16 pages fills a table 16 times as fast as single pages do.
+ */
+public final class ShorterFailure {
+    private ShorterFailure() {}
+
+    /**
+     * The shortest wanted failure of fewer than {@code steps} steps that is found within the limit, or null. Each run is
+     * cut off below the shortest failure so far, so later runs cost less.
+     */
+    public static RandomSearch.@Nullable Found search(
+            RunSchedule schedule, long seed, int steps, Predicate<RandomSearch.Found> wanted, Limit limit) {
+        RandomSearch.Found shortest = null;
+        int mostSteps = steps - 1;
+        long stepsDone = 0;
+        for (long number = 0; mostSteps > 0 && !limit.reached(stepsDone); number++) {
+            PlannedRun planned = schedule.retry(number, RunBatch.seedOfRun(~seed, number));
+            int cutOff = Math.min(mostSteps, planned.maxSteps());
+            try {
+                LiveRun run = new LiveRun(planned.boot(Observer.NONE)).limitedTo(cutOff);
+                RandomSearch.Found found = planned.execute(run);
+                stepsDone += Math.max(1, run.ops().size());
+                if (found != null && found.ops().size() <= mostSteps && wanted.test(found)) {
+                    shortest = found;
+                    mostSteps = found.ops().size() - 1;
+                }
+            } catch (BadInput | Unsupported e) {
+                // The design cannot be judged on this machine. That must not cost the user the failure that is known.
+                stepsDone += cutOff;
+            }
+        }
+        return shortest;
+    }
+}
