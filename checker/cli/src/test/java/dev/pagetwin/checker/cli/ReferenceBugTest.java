@@ -194,7 +194,10 @@ class ReferenceBugTest {
         String file = assertFailsWithAFile(withBrokenReference("check"), "Kernel.java:", "while it boots");
         assertThat(withBrokenReference("replay", file).code()).isEqualTo(ExitCode.FAIL);
         assertThat(CliRun.of("replay", file).code()).isEqualTo(ExitCode.PASS);
-        assertThat(propertyWithBrokenReference().words()).contains("FAIL: mte crashes", "to replay:");
+        // jqwik draws the tag store.
+        assertThat(propertyWithBrokenReference().words())
+                .containsPattern("FAIL: mte(-slab|-compressed)? crashes")
+                .contains("to replay:");
     }
 
     @Test
