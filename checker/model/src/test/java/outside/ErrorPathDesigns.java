@@ -228,16 +228,21 @@ public final class ErrorPathDesigns {
         }
     }
 
-    /** Correct. */
+    /** Correct: takes the locks in the other order only with a trylock, and backs off if that fails. */
     public static class TriesInnerLock extends OneOrder {
         @Override
         void aroundFree(Runnable work) {
+            boolean[] isDone = new boolean[1];
             under(tableLock, () -> {
                 if (poolLock.tryLock()) {
                     work.run();
                     poolLock.unlock();
+                    isDone[0] = true;
                 }
             });
+            if (!isDone[0]) {
+                super.aroundFree(work);
+            }
         }
     }
 

@@ -285,7 +285,7 @@ public final class StoreDesigns {
         }
     }
 
-    /** Its leakedTags cannot report anything. */
+    /** Has a leakedTags that cannot report anything. */
     public static class SilentSlab extends Slab {
         @Override
         public void leakedTags(Consumer<String> report) {}
@@ -486,7 +486,7 @@ public final class StoreDesigns {
         public void free(int head, int pages) {}
     }
 
-    /** Its save throws. */
+    /** Throws when its state is saved. */
     public static class SaveThrows extends TagDesigns.Plain {
         @Override
         public boolean canSave() {
