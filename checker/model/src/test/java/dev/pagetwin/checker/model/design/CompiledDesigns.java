@@ -15,6 +15,8 @@ import dev.pagetwin.checker.model.twin.Twin;
 import dev.pagetwin.spec.Bounds;
 import java.io.File;
 import java.io.IOException;
+import java.net.URL;
+import java.net.URLClassLoader;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -86,5 +88,19 @@ public final class CompiledDesigns {
         LiveRun run = new LiveRun(new Twin(file.bounds(design), design, compare, Observer.NONE));
         file.runIn(run);
         return run;
+    }
+
+    /** Calls a test's static {@code search(String)} in a new class loader, where the classes of a directory come first. */
+    public static String searchAmong(Path classes, Class<?> test, String argument) throws Exception {
+        List<URL> classPath = new ArrayList<>(List.of(classes.toUri().toURL()));
+        for (String entry : System.getProperty("java.class.path").split(File.pathSeparator)) {
+            classPath.add(Path.of(entry).toUri().toURL());
+        }
+        try (URLClassLoader loader =
+                new URLClassLoader(classPath.toArray(URL[]::new), ClassLoader.getPlatformClassLoader())) {
+            return (String) loader.loadClass(test.getName())
+                    .getMethod("search", String.class)
+                    .invoke(null, argument);
+        }
     }
 }

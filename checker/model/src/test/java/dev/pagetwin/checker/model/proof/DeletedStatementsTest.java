@@ -15,10 +15,7 @@ import dev.pagetwin.checker.model.design.CompiledDesigns;
 import dev.pagetwin.checker.model.explore.core.CoreExplorer;
 import dev.pagetwin.checker.model.explore.core.SizedCore;
 import dev.pagetwin.checker.model.fixture.Needs;
-import java.io.File;
 import java.io.IOException;
-import java.net.URL;
-import java.net.URLClassLoader;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -137,16 +134,7 @@ public class DeletedStatementsTest {
 
     private String searchEdited(String core, String text) throws Exception {
         CompiledDesigns.compile(temp, Map.of(core, text), "-parameters");
-        List<URL> classPath = new ArrayList<>(List.of(temp.toUri().toURL()));
-        for (String entry : System.getProperty("java.class.path").split(File.pathSeparator)) {
-            classPath.add(Path.of(entry).toUri().toURL());
-        }
-        try (URLClassLoader loader =
-                new URLClassLoader(classPath.toArray(URL[]::new), ClassLoader.getPlatformClassLoader())) {
-            return (String) loader.loadClass(getClass().getName())
-                    .getMethod("search", String.class)
-                    .invoke(null, core);
-        }
+        return CompiledDesigns.searchAmong(temp, getClass(), core);
     }
 
     /** Runs among the classes that have the edit. Returns the failure, or "" if each size is exhausted without one. */

@@ -12,13 +12,8 @@ import dev.pagetwin.checker.model.explore.engine.Options;
 import dev.pagetwin.checker.model.explore.engine.Search;
 import dev.pagetwin.spec.preset.Preset;
 import dev.pagetwin.spec.preset.Presets;
-import java.io.File;
-import java.net.URL;
-import java.net.URLClassLoader;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Map;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -130,16 +125,7 @@ public class CoreMistakesTest {
         assertThat(text).containsPattern(regex);
         CompiledDesigns.compile(
                 temp, Map.of(file.replaceFirst(".*/", ""), text.replaceFirst(regex, mistake)), "-parameters");
-        List<URL> classPath = new ArrayList<>(List.of(temp.toUri().toURL()));
-        for (String entry : System.getProperty("java.class.path").split(File.pathSeparator)) {
-            classPath.add(Path.of(entry).toUri().toURL());
-        }
-        try (URLClassLoader loader =
-                new URLClassLoader(classPath.toArray(URL[]::new), ClassLoader.getPlatformClassLoader())) {
-            return (String) loader.loadClass(getClass().getName())
-                    .getMethod("search", String.class)
-                    .invoke(null, preset);
-        }
+        return CompiledDesigns.searchAmong(temp, getClass(), preset);
     }
 
     /** Runs among the classes that have the mistake. The name is that of a core, or of a preset that is tied to one. */
