@@ -493,4 +493,129 @@ public final class StoreDesigns {
             return true;
         }
     }
+
+    /** An array by slot, whose empty cells hold a constant. */
+    public static class FilledArray extends Store {
+        static final byte[] NO_TAGS = {};
+        byte[][] saved;
+
+        @Override
+        byte[] find(int slot) {
+            return saved == null || slot < 0 || saved[slot] == NO_TAGS ? null : saved[slot];
+        }
+
+        @Override
+        boolean add(int slot, byte[] tags) {
+            if (saved == null) {
+                saved = new byte[env().geometry().slots()][];
+                Arrays.fill(saved, NO_TAGS);
+            }
+            saved[slot] = tags;
+            return true;
+        }
+
+        @Override
+        void release(int slot) {
+            saved[slot] = NO_TAGS;
+        }
+    }
+
+    /** Marks a slot as free, and keeps its buffer. */
+    public static class FilledArrayKeeps extends FilledArray {
+        final BitSet valid = new BitSet();
+
+        @Override
+        byte[] find(int slot) {
+            return slot >= 0 && valid.get(slot) ? saved[slot] : null;
+        }
+
+        @Override
+        boolean add(int slot, byte[] tags) {
+            valid.set(slot);
+            return super.add(slot, tags);
+        }
+
+        @Override
+        void release(int slot) {
+            valid.clear(slot);
+        }
+    }
+
+    /** A map by slot. */
+    public static class Mapped extends Store {
+        final Map<Integer, byte[]> saved = table();
+
+        Map<Integer, byte[]> table() {
+            return new HashMap<>();
+        }
+
+        @Override
+        byte[] find(int slot) {
+            return saved.get(slot);
+        }
+
+        @Override
+        boolean add(int slot, byte[] tags) {
+            saved.put(slot, tags);
+            return true;
+        }
+
+        @Override
+        void release(int slot) {
+            saved.remove(slot);
+        }
+    }
+
+    /** Its subclass of a map keeps every buffer that is removed. */
+    public static class MapKeeps extends Mapped {
+        @SuppressWarnings("serial") // it is never serialised
+        static final class Table extends HashMap<Integer, byte[]> {
+            final List<byte[]> deferred = new ArrayList<>();
+
+            @Override
+            public byte[] remove(Object slot) {
+                deferred.add(get(slot));
+                return super.remove(slot);
+            }
+        }
+
+        @Override
+        Map<Integer, byte[]> table() {
+            return new Table();
+        }
+    }
+
+    /** Forgets a buffer in a list if its second allocation fails, which no workload makes it do. */
+    public static class LeaksOnErrorPath extends Mapped {
+        final List<byte[]> inFlight = new ArrayList<>();
+
+        @Override
+        boolean add(int slot, byte[] tags) {
+            inFlight.add(tags);
+            if (!env().allocTagBuffer()) {
+                return false;
+            }
+            inFlight.remove(tags);
+            return super.add(slot, tags);
+        }
+    }
+
+    /** Appends all tags to a text, and never takes any out. */
+    public static class AppendsText extends Mapped {
+        final StringBuilder log = new StringBuilder();
+
+        @Override
+        boolean add(int slot, byte[] tags) {
+            log.append(HexFormat.of().formatHex(tags));
+            return super.add(slot, tags);
+        }
+    }
+
+    /** Has the {@code leakedTags} that an editor generates. */
+    public static class SlabWithStub extends Slab {
+        @Override
+        public void leakedTags(Consumer<String> report) {
+            super.leakedTags(report);
+        }
+    }
 }

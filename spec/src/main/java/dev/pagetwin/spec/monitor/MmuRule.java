@@ -10,7 +10,7 @@ public enum MmuRule {
             "A PTE is cleared and flushed before its page or mapping size changes.",
             "Arm ARM rule RNGLXZ, for PTE_CONT; the comments in contpte_convert(),"
                     + " pgattr_change_is_safe() and wp_page_copy()",
-            "an access to {0} may reach the old or the new page, or abort"),
+            "a TLB may hold two conflicting translations of {0}"),
     /** Only asks for review. A stale entry that allows more than the new PTE breaks {@link #NO_STALE_TRANSLATION}. */
     BLOCK_FLUSHED_BEFORE_SET(
             "BlockFlushedBeforeSet",

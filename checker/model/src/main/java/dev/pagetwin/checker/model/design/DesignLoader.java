@@ -129,7 +129,8 @@ final class DesignLoader extends URLClassLoader implements LineCoverage.Loader {
     }
 
     /** The file of a class; null if the class is missing or the JDK's. */
-    private @Nullable URL classFile(String name) {
+    @Nullable
+    URL classFile(String name) {
         String path = name.replace('.', '/') + ".class";
         URL inherited = parent.getResource(path);
         if (inherited != null && inherited.getProtocol().equals("jrt")) {

@@ -6,6 +6,7 @@ import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.model.design.inspect.Inspector;
 import dev.pagetwin.checker.model.design.inspect.TestStatics;
 import dev.pagetwin.checker.model.design.inspect.Wiring;
+import dev.pagetwin.checker.model.design.lines.LeakCheckCode;
 import dev.pagetwin.checker.model.design.lines.LineCoverage;
 import dev.pagetwin.checker.model.design.lines.StaticReads;
 import dev.pagetwin.checker.model.design.trace.HookRecorder;
@@ -35,6 +36,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.CodeSource;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
@@ -72,7 +74,8 @@ public final class UserDesign implements Design {
         this.scrubs = sample instanceof ArchHooks hooks && hooks.scrubs();
         this.triesLocks = loader.lineCoverage().mayCall("try(Read|Write)?Lock\\(.*");
         this.asksForBbmLevel = loader.lineCoverage().mayCall("bbmLevel\\(\\)I");
-        this.inspector = new Inspector(() -> makeAgain(call), loader.loaded, learnsLeaks, triesLocks);
+        this.inspector = new Inspector(
+                () -> makeAgain(call), loader.loaded, learnsLeaks, triesLocks, leakCheckOf(sample.getClass(), loader));
         this.testStatics = test == null
                 ? TestStatics.NONE
                 : TestStatics.of(
@@ -150,6 +153,17 @@ public final class UserDesign implements Design {
         } catch (Throwable e) {
             throw unloadable(name, e);
         }
+    }
+
+    /** A design may inherit its {@code leakedTags} from one of pagetwin's classes. */
+    private static LeakCheckCode leakCheckOf(Class<?> design, DesignLoader loader) {
+        Set<String> superclasses = new HashSet<>();
+        for (Class<?> type = design; type != null; type = type.getSuperclass()) {
+            superclasses.add(type.getName());
+        }
+        return LeakCheckCode.of(
+                design.getName(),
+                name -> superclasses.contains(name) ? loader.classFile(name) : loader.ownClassFile(name));
     }
 
     private static ClassLoader loaderOf(Class<?> type) {
@@ -232,6 +246,11 @@ public final class UserDesign implements Design {
     /** The lines of the design that have run since it was loaded. */
     public LineCoverage lineCoverage() {
         return lineCoverage;
+    }
+
+    /** The names of the fields in which runs have left objects behind. A cluster's driver adds those of its workers. */
+    public Set<String> fieldsWithLeftovers() {
+        return inspector.fieldsWithLeftovers();
     }
 
     private static URL[] urls(List<Path> classpath) throws DesignException {

@@ -35,7 +35,7 @@ class LeakVerdictTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"Shared", "Extents", "Groups", "CheckedSlab", "FlatTable", "ByProcess"})
+    @ValueSource(strings = {"Shared", "Extents", "Groups", "CheckedSlab", "FlatTable", "ByProcess", "FilledArray"})
     void aCorrectStorePasses(String name) throws Exception {
         Design design = design(name);
         assertThat(search(design)).isNull();
@@ -55,7 +55,16 @@ class LeakVerdictTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"ByProcessWithoutZap", "SharedForEver", "GroupsCountTwice", "LeakingSlab", "Appends"})
+    @ValueSource(
+            strings = {
+                "ByProcessWithoutZap",
+                "SharedForEver",
+                "GroupsCountTwice",
+                "LeakingSlab",
+                "Appends",
+                "FilledArrayKeeps",
+                "MapKeeps"
+            })
     void aLeakThatCanBeShownFails(String name) throws Exception {
         assertThat(search(design(name)).divergence().broken()).contains("NoLeakedTagStorage");
     }
@@ -64,6 +73,8 @@ class LeakVerdictTest {
     @CsvSource(delimiter = '|', textBlock = """
             Slab                   | slab, taken
             SilentSlab             | slab, taken
+            SlabWithStub           | slab, taken
+            AppendsText            | log
             SlabWithSpares         | spares
             FreeList               | free
             Quota                  | used
@@ -78,6 +89,16 @@ class LeakVerdictTest {
             assertThat(gap.text()).startsWith("INCONCLUSIVE: leaks in " + fields + " cannot be judged");
             assertThat(gap.detail()).contains("public void leakedTags(", "entries of " + fields);
         });
+    }
+
+    @Test
+    void aFieldThatOnlyARarePathFillsIsNamedOnceARunHasFilledIt() throws Exception {
+        Design design = design("LeaksOnErrorPath");
+        assertThat(design.untested()).isEmpty();
+
+        assertThat(search(design)).isNull();
+
+        assertThat(design.untested()).singleElement().asString().startsWith("leaks in inFlight cannot be judged");
     }
 
     @Test

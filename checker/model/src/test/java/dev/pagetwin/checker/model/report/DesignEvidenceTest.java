@@ -63,6 +63,11 @@ class DesignEvidenceTest {
                 "Counts",
                 "saved.put(slot, tags);",
                 "saved.put(slot, new byte[tags.length]);\n uses[slot]++; return true; }\n final int[] uses = new int[9999]; boolean unused() {");
+        mutate(
+                "BySlot",
+                "ByAlias",
+                "saved.put(slot, tags);",
+                "var table = saved;\n if (slot < 0) saved.put(0, tags);\n table.put(slot + 1, tags);");
         mutate("ByAddress", "OddKey", "\":\"", "\": \"");
         mutate(
                 "BySlot",
@@ -141,6 +146,11 @@ class DesignEvidenceTest {
     void withTwoLinesThatCanHaveWrittenTheFieldItNamesTheirHook() throws Exception {
         assertThat(evidenceOf("TwoPuts", SWAP_OUT).get(0))
                 .contains("saved[1]: within prepareToSwap() at " + lineOf("TwoPuts", "env().tagged"));
+    }
+
+    @Test
+    void aWriteThroughAnAliasIsNotBlamedOnAnotherLine() throws Exception {
+        assertThat(evidenceOf("ByAlias", SWAP_OUT).get(0)).contains("saved[1]: within prepareToSwap()");
     }
 
     @Test

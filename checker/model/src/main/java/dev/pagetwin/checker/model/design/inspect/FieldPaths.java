@@ -52,7 +52,7 @@ final class FieldPaths {
     static String entriesAt(Object design, Field field, List<ObjectGraph.Place> places) {
         Set<Object> objects = ObjectGraph.identitySet();
         ObjectGraph.walk(design, field, (place, object) -> {
-            if (places.contains(place)) {
+            if (places.contains(place) && !ObjectGraph.holdsNothing(object)) {
                 objects.add(object);
             }
         });
@@ -87,6 +87,8 @@ final class FieldPaths {
             TableEntry.of(object)
                     .forEach(entry ->
                             visitor.accept(suffix(entry), entry.value() == null ? entry.key() : entry.value()));
+            ObjectGraph.addedFields(object)
+                    .forEach(field -> visitor.accept("." + field.getName(), ObjectGraph.read(field, object)));
         } else if (object instanceof BitSet bits) {
             bits.stream().forEach(bit -> visitor.accept("{" + bit + "}", bit));
         } else {

@@ -2,6 +2,7 @@ package dev.pagetwin.checker.model.design.inspect;
 
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.stop.Unsupported;
+import dev.pagetwin.checker.model.design.lines.LeakCheckCode;
 import dev.pagetwin.checker.model.twin.HangDetector;
 import dev.pagetwin.checker.model.twin.JavaLocks;
 import dev.pagetwin.checker.model.twin.LockOrderWords;
@@ -44,11 +45,10 @@ public final class Inspector {
     private final @Nullable LeakRule leaks;
     private final Class<?> type;
 
-    /** The fields that only the design's {@code leakedTags} judges. */
-    private final List<Field> judgedByDesign = new ArrayList<>();
+    private final OwnLeakCheck ownLeakCheck;
 
-    /** The fields in which nothing would notice a leak. */
-    private final List<Field> unjudged = new ArrayList<>();
+    /** The names of the fields in which a run has left objects that the workloads do not explain. */
+    private final Set<String> leftOver = new CopyOnWriteArraySet<>();
 
     /** How the design has failed where no step can replay it. */
     private final Set<String> failures = new CopyOnWriteArraySet<>();
@@ -63,6 +63,7 @@ public final class Inspector {
      * @param loadedClasses a live view of the user's classes that are loaded
      * @param learnsLeaks whether to run the workloads that show where the design keeps tags
      * @param triesLocks whether one of those needs trylocks that fail
+     * @param leakCheck what the design's {@code leakedTags} does
      * @throws Unsupported if the design has static state
      * @throws BadInput if one of its properties is malformed
      */
@@ -70,7 +71,8 @@ public final class Inspector {
             Supplier<DesignHooks> designs,
             Collection<Class<?>> loadedClasses,
             boolean learnsLeaks,
-            boolean triesLocks) {
+            boolean triesLocks,
+            LeakCheckCode leakCheck) {
         this.designs = designs;
         this.statics = new StaticState(loadedClasses);
         statics.check();
@@ -79,17 +81,10 @@ public final class Inspector {
         this.sometimes = new PropertyMethods(sample.getClass(), Sometimes.class);
         this.copiedFields = copiedFields(sample);
         this.type = sample.getClass();
-        LeakRule rule = learnsLeaks && sample instanceof ArchHooks
+        this.leaks = learnsLeaks && sample instanceof ArchHooks
                 ? LeakRule.learn(() -> (ArchHooks) designs.get(), triesLocks, failures::add)
                 : null;
-        this.leaks = rule;
-        for (Field field : rule == null ? Set.<Field>of() : rule.unjudged()) {
-            if (OwnLeakCheck.covers(type, field)) {
-                judgedByDesign.add(field);
-            } else {
-                unjudged.add(field);
-            }
-        }
+        this.ownLeakCheck = new OwnLeakCheck(leakCheck);
         statics.check();
         this.classes = loadedClasses.stream()
                 .sorted(Comparator.comparing(Class::getName))
@@ -129,9 +124,30 @@ public final class Inspector {
         return notes;
     }
 
+    /** The fields in which the {@link LeakRule} cannot tell a leak from a pool. */
+    private List<Field> suspects() {
+        Set<Field> known = leaks == null ? Set.of() : leaks.unjudged();
+        return ObjectGraph.fields(type).stream()
+                .filter(field -> known.contains(field) || leftOver.contains(field.getName()))
+                .sorted(Comparator.comparing(Field::getName))
+                .toList();
+    }
+
+    /** The fields in which nothing would notice a leak. */
+    private List<Field> unjudged() {
+        return ownLeakCheck.uncovered(type, suspects());
+    }
+
+    /** A live set of the fields in which runs have left objects behind. A cluster's driver adds those of its workers. */
+    public Set<String> fieldsWithLeftovers() {
+        return leftOver;
+    }
+
     /** What a PASS says on leaks. */
     public List<String> reservations() {
         List<String> reservations = new ArrayList<>();
+        List<Field> judgedByDesign = new ArrayList<>(suspects());
+        judgedByDesign.removeAll(unjudged());
         if (!judgedByDesign.isEmpty()) {
             reservations.add("leaks in " + LeakRule.names(judgedByDesign) + " that the design's leakedTags misses");
         }
@@ -151,6 +167,7 @@ public final class Inspector {
     /** Why no run can pass: each failure so far that no step replays, and the fields whose leaks nothing judges. */
     public List<String> untested() {
         List<String> untested = new ArrayList<>(failures);
+        List<Field> unjudged = unjudged();
         if (!unjudged.isEmpty()) {
             untested.add("leaks in " + LeakRule.names(unjudged) + " cannot be judged without a leakedTags in "
                     + type.getSimpleName());
@@ -160,6 +177,7 @@ public final class Inspector {
 
     /** The code that the design must add for its leaks to be judged; empty if it needs none. */
     public List<String> remedy() {
+        List<Field> unjudged = unjudged();
         return unjudged.isEmpty() ? List.of() : OwnLeakCheck.template(type, LeakRule.names(unjudged));
     }
 
@@ -249,7 +267,11 @@ public final class Inspector {
             statics.check();
             parts.forEach(part -> part.leakedTags(report));
             if (leaks != null) {
-                leaks.check(design, kernel, locks().rules().hasBeenBusy(), report);
+                boolean hasBeenBusy = locks().rules().hasBeenBusy();
+                leaks.check(design, kernel, hasBeenBusy, report);
+                if (!hasBeenBusy) {
+                    leaks.leftOver(design, kernel).forEach(field -> leftOver.add(field.getName()));
+                }
             }
         }
 

@@ -148,6 +148,12 @@ final class LeakRule {
                     .summaryStatistics();
         }
 
+        Stream<Census> censuses() {
+            Stream<Census> ofRounds = Stream.concat(singles.stream(), Stream.of(first, newSlots, oldSlots))
+                    .flatMap(round -> Stream.of(round.swapped(), round.resident(), round.released()));
+            return Stream.concat(Stream.of(boot), ofRounds);
+        }
+
         /** The objects at a place after each round. */
         IntStream left(Place place) {
             return Stream.concat(singles.stream(), Stream.of(first, newSlots, oldSlots))
@@ -160,6 +166,9 @@ final class LeakRule {
     private final Set<Field> unjudged = new TreeSet<>(BY_NAME);
     private final Set<Field> leaking = new TreeSet<>(BY_NAME);
     private final List<Field> containers = new ArrayList<>();
+
+    /** The places that have held an object in some workload. */
+    private final Set<Place> used = new HashSet<>();
 
     private LeakRule() {}
 
@@ -186,6 +195,8 @@ final class LeakRule {
                     .forEach(rule.containers::add);
             Set<Place> places = new HashSet<>();
             for (Trial trial : trials) {
+                trial.censuses()
+                        .forEach(census -> rule.used.addAll(census.objects().keySet()));
                 places.addAll(trial.oldSlots().swapped().objects().keySet());
                 // A place that is empty with many pages in swap has reused all that it kept. But a free list that was
                 // filled in advance can lose an entry.
@@ -342,8 +353,7 @@ final class LeakRule {
         int pools = kernel.geometry().mms() * kernel.geometry().devices();
         boolean anyResident = kernel.tagAccess().anyResident();
         for (Field field : judged) {
-            Map<Place, Integer> objects = new HashMap<>();
-            ObjectGraph.walk(design, field, (place, object) -> objects.merge(place, 1, Integer::sum));
+            Map<Place, Integer> objects = ObjectGraph.count(design, field);
             List<Place> exceeded = new ArrayList<>();
             limits.forEach((place, limit) -> {
                 if (objects.getOrDefault(place, 0) > pools * limit.objects()
@@ -356,6 +366,25 @@ final class LeakRule {
                 report.accept(FieldPaths.entriesAt(design, field, exceeded));
             }
         }
+    }
+
+    /**
+     * The fields that keep objects though all pages are gone, at a place that no workload has used. The workloads skip some
+     * paths, such as those for large folios, and so cannot tell whether such objects are ever reused.
+     */
+    List<Field> leftOver(Object design, Kernel kernel) {
+        if (kernel.tagAccess().anyNonPresent() || kernel.tagAccess().anyResident()) {
+            return List.of();
+        }
+        return containers.stream()
+                .filter(field -> ObjectGraph.count(design, field).entrySet().stream()
+                        .anyMatch(count -> isUnexplained(count.getKey(), count.getValue())))
+                .toList();
+    }
+
+    /** One object outside a container may be a buffer that was created at its first use. */
+    private boolean isUnexplained(Place place, int objects) {
+        return !used.contains(place) && (objects > 1 || place.isInContainer());
     }
 
     /** The fields in which a leak can hide from {@link #check}. */

@@ -11,6 +11,7 @@ import java.io.ObjectOutputStream;
 import java.io.OutputStream;
 import java.io.Serializable;
 import java.io.UncheckedIOException;
+import java.lang.reflect.Array;
 import java.lang.reflect.Field;
 import java.lang.reflect.Modifier;
 import java.nio.ByteBuffer;
@@ -22,6 +23,7 @@ import java.util.Collection;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.Deque;
+import java.util.HashMap;
 import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
@@ -69,7 +71,12 @@ final class ObjectGraph {
      * @param field the design's field that leads there
      * @param path the way on, such as {@code .value.tags}. All nodes of a list or tree have the path of the first
      */
-    record Place(Field field, String path) {}
+    record Place(Field field, String path) {
+        /** Whether the way leads through a map, a collection or an array. */
+        boolean isInContainer() {
+            return path.contains(".key") || path.contains(".value") || path.contains(".element");
+        }
+    }
 
     private record Node(
             Object object, String path, @Nullable Node parent) {}
@@ -125,6 +132,32 @@ final class ObjectGraph {
     /** Visits every reference below a field of the design. */
     static void walk(Object design, Field field, BiConsumer<Place, Object> visitor) {
         walkFrom(read(field, design), design, (path, object) -> visitor.accept(new Place(field, path), object));
+    }
+
+    /**
+     * Counts the objects at each place below a field of the design. A constant that fills the empty cells of an array
+     * counts once, so that the count still follows the cells in use. If it holds nothing, it counts as little as null.
+     */
+    static Map<Place, Integer> count(Object design, Field field) {
+        Map<Place, Integer> counts = new HashMap<>();
+        Map<Place, Set<Object>> elements = new HashMap<>();
+        walk(design, field, (place, object) -> {
+            // Equal numbers are often the same object, by chance.
+            boolean mayFillCells = place.path().endsWith(".element") && !(object instanceof Number);
+            if (mayFillCells
+                    && (holdsNothing(object)
+                            || !elements.computeIfAbsent(place, key -> identitySet())
+                                    .add(object))) {
+                return;
+            }
+            counts.merge(place, 1, Integer::sum);
+        });
+        return counts;
+    }
+
+    static boolean holdsNothing(Object object) {
+        return object instanceof Optional<?> optional && optional.isEmpty()
+                || object.getClass().isArray() && Array.getLength(object) == 0;
     }
 
     private static void walkFrom(@Nullable Object start, @Nullable Object design, BiConsumer<String, Object> visitor) {
@@ -197,6 +230,7 @@ final class ObjectGraph {
         } else {
             fields(object.getClass()).forEach(field -> visitor.accept(field.getName(), read(field, object)));
         }
+        addedFields(object).forEach(field -> visitor.accept(field.getName(), read(field, object)));
         if (object instanceof SortedMap<?, ?> map) {
             visitor.accept("comparator", map.comparator());
         } else if (object instanceof SortedSet<?> set) {
@@ -204,6 +238,17 @@ final class ObjectGraph {
         } else if (object instanceof PriorityQueue<?> queue) {
             visitor.accept("comparator", queue.comparator());
         }
+    }
+
+    /** The fields that a map or a collection of the user's has besides its entries; none for any other object. */
+    static List<Field> addedFields(Object object) {
+        boolean container = object instanceof Map || object instanceof Collection;
+        if (!container || !Thrown.isForeign(object.getClass())) {
+            return List.of();
+        }
+        return fields(object.getClass()).stream()
+                .filter(field -> Thrown.isForeign(field.getDeclaringClass()) && !field.isSynthetic())
+                .toList();
     }
 
     /** A hash of an object and all that it refers to, short of the design. It does not depend on addresses. */
@@ -232,6 +277,7 @@ final class ObjectGraph {
             return Arrays.hashCode(serialize(object, part -> {}));
         }
         boolean printsValue = object instanceof Number
+                || object instanceof ByteArrayOutputStream
                 || object instanceof CharSequence
                 || object instanceof Enum
                 || object instanceof AtomicBoolean;

@@ -13,7 +13,9 @@ import dev.pagetwin.impl.path.FailNth;
 import dev.pagetwin.spec.id.Prot;
 import dev.pagetwin.spec.id.TagSpan;
 import dev.pagetwin.spec.op.compound.LockRace;
+import java.io.ByteArrayOutputStream;
 import java.lang.reflect.Array;
+import java.lang.reflect.Field;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -24,7 +26,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.SplittableRandom;
-import java.util.function.BiConsumer;
 import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -137,6 +138,15 @@ final class SwapWorkload {
             if (object instanceof byte[] bytes) {
                 return BitSet.valueOf(bytes).cardinality();
             }
+            if (object instanceof StringBuilder || object instanceof StringBuffer) {
+                return ((CharSequence) object).length();
+            }
+            if (object instanceof ByteArrayOutputStream stream) {
+                return stream.size();
+            }
+            if (ObjectGraph.holdsNothing(object)) {
+                return 0;
+            }
             if (object instanceof ByteBuffer buffer) {
                 return BitSet.valueOf(buffer.duplicate().clear()).cardinality();
             }
@@ -210,18 +220,17 @@ final class SwapWorkload {
 
     Census census() {
         Map<ObjectGraph.Place, Integer> objects = new HashMap<>();
-        walk((place, object) -> objects.merge(place, 1, Integer::sum));
+        ObjectGraph.fields(design.getClass()).forEach(field -> objects.putAll(ObjectGraph.count(design, field)));
         return new Census(objects);
     }
 
     Map<ObjectGraph.Place, Contents> contents() {
         Map<ObjectGraph.Place, Contents> contents = new HashMap<>();
-        walk((place, object) -> contents.merge(place, Contents.of(object), Contents::followedBy));
+        for (Field field : ObjectGraph.fields(design.getClass())) {
+            ObjectGraph.walk(
+                    design, field, (place, object) -> contents.merge(place, Contents.of(object), Contents::followedBy));
+        }
         return contents;
-    }
-
-    private void walk(BiConsumer<ObjectGraph.Place, Object> visitor) {
-        ObjectGraph.fields(design.getClass()).forEach(field -> ObjectGraph.walk(design, field, visitor));
     }
 
     boolean hasAllocated() {

@@ -5,14 +5,17 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 import org.objectweb.asm.Opcodes;
+import org.objectweb.asm.Type;
 import org.objectweb.asm.tree.AbstractInsnNode;
 import org.objectweb.asm.tree.ClassNode;
 import org.objectweb.asm.tree.FieldInsnNode;
 import org.objectweb.asm.tree.LineNumberNode;
 import org.objectweb.asm.tree.MethodInsnNode;
 import org.objectweb.asm.tree.MethodNode;
+import org.objectweb.asm.tree.VarInsnNode;
 
 /** Finds the line at which a hook writes one of the design's fields. The recorder sees only the values before and after a hook. */
 public final class FieldWrites {
@@ -27,6 +30,9 @@ public final class FieldWrites {
     private final Set<String> fields;
     private final Set<String> visited = new HashSet<>();
     private final Set<Write> writes = new LinkedHashSet<>();
+
+    /** Whether the field is copied to a variable or passed to a helper, through which any line may write it. */
+    private boolean hasAlias;
 
     private FieldWrites(Class<?> design, Set<String> fields) {
         this.design = design;
@@ -45,13 +51,14 @@ public final class FieldWrites {
                 design, Set.copyOf(List.of(path.replaceAll("[\\[{].*?[]}]", "").split("\\."))));
         search.visit(design, hook);
         List<Write> candidates = List.copyOf(search.writes);
-        if (candidates.size() > 1) {
-            boolean isRemoval = change.endsWith("-> none");
+        boolean isRemoval = change.endsWith("-> none");
+        // A line that stores may store null, but a line that removes adds nothing.
+        if (candidates.size() > 1 || !isRemoval) {
             candidates = candidates.stream()
                     .filter(write -> write.removes == isRemoval)
                     .toList();
         }
-        return candidates.size() == 1 ? candidates.get(0).place : null;
+        return candidates.size() == 1 && !search.hasAlias ? candidates.get(0).place : null;
     }
 
     /** Visits the methods of this name in a class and its superclasses, as far as they are the user's. */
@@ -75,15 +82,20 @@ public final class FieldWrites {
     private void scan(Class<?> type, ClassNode code, MethodNode method) {
         String place = "";
         boolean hasLoadedField = false;
+        Set<Type> loadedTypes = new HashSet<>();
         for (AbstractInsnNode instruction : method.instructions) {
             int opcode = instruction.getOpcode();
             if (instruction instanceof LineNumberNode number) {
                 place = CodePlace.text(type, code.sourceFile, number.line);
                 hasLoadedField = false;
+                loadedTypes.clear();
             } else if (instruction instanceof FieldInsnNode field && fields.contains(field.name)) {
                 hasLoadedField = true;
                 if (opcode == Opcodes.PUTFIELD) {
                     writes.add(new Write(place, /* removes= */ false));
+                } else if (isContainer(field)) {
+                    loadedTypes.add(Type.getType(field.desc));
+                    hasAlias |= field.getNext() instanceof VarInsnNode store && store.getOpcode() == Opcodes.ASTORE;
                 }
             } else if (hasLoadedField && opcode >= Opcodes.IASTORE && opcode <= Opcodes.SASTORE) {
                 writes.add(new Write(place, /* removes= */ false));
@@ -91,12 +103,20 @@ public final class FieldWrites {
                 Class<?> callee = usersClass(call.owner);
                 boolean removes = REMOVES.matcher(call.name).matches();
                 if (callee != null) {
+                    hasAlias |= Stream.of(Type.getArgumentTypes(call.desc)).anyMatch(loadedTypes::contains);
                     visit(callee.isAssignableFrom(design) ? design : callee, call.name);
                 } else if (hasLoadedField && (removes || ADDS.matcher(call.name).matches())) {
                     writes.add(new Write(place, removes));
                 }
             }
         }
+    }
+
+    /** A write to an object of the user's names its field, so an alias of such an object hides nothing. */
+    private boolean isContainer(FieldInsnNode field) {
+        Type type = Type.getType(field.desc);
+        return type.getSort() == Type.ARRAY
+                || type.getSort() == Type.OBJECT && usersClass(type.getInternalName()) == null;
     }
 
     private @Nullable Class<?> usersClass(String internalName) {

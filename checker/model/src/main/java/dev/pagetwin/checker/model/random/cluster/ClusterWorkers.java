@@ -19,6 +19,7 @@ import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -39,7 +40,8 @@ public record ClusterWorkers(Cluster cluster, DesignName name, Design design, Li
     private static final Map<List<Object>, RunSchedule> SCHEDULES = new ConcurrentHashMap<>();
 
     /** @param passed the results of the job's batches, up to the first that did not pass */
-    private record Answer(List<RunBatch.Tested> passed, LineHits lines) implements Serializable {}
+    private record Answer(List<RunBatch.Tested> passed, LineHits lines, Set<String> fieldsWithLeftovers)
+            implements Serializable {}
 
     private record Job(DesignName name, List<String> presets, List<RunBatch> batches) implements Cluster.Job<Answer> {
         @Override
@@ -61,9 +63,9 @@ public record ClusterWorkers(Cluster cluster, DesignName name, Design design, Li
             } catch (BadInput | Unsupported e) {
                 // The driver runs this batch again, and reports the error.
             }
-            return new Answer(
-                    passed,
-                    design instanceof UserDesign own ? own.lineCoverage().hits() : LineHits.NONE);
+            return design instanceof UserDesign own
+                    ? new Answer(passed, own.lineCoverage().hits(), Set.copyOf(own.fieldsWithLeftovers()))
+                    : new Answer(passed, LineHits.NONE, Set.of());
         }
     }
 
@@ -92,7 +94,10 @@ public record ClusterWorkers(Cluster cluster, DesignName name, Design design, Li
             throw new UncheckedIOException(e);
         }
         if (design instanceof UserDesign own) {
-            answers.forEach(answer -> own.lineCoverage().merge(answer.lines()));
+            for (Answer answer : answers) {
+                own.lineCoverage().merge(answer.lines());
+                own.fieldsWithLeftovers().addAll(answer.fieldsWithLeftovers());
+            }
         }
         List<Supplier<RunBatch.Executed>> results = new ArrayList<>();
         for (int shard = 0; shard < shards; shard++) {
