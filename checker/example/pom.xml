@@ -50,9 +50,15 @@
         <artifactId>maven-surefire-plugin</artifactId>
         <version>3.6.1</version>
         <configuration>
-          <!-- A property ends before the optimising compiler has paid for itself. Without it, it takes half the CPU time. -->
+          <!-- With the -XX options, which are those of pagetwin's launcher, the JIT compiler skips work that a search does not repay. -->
           <!-- Java 24 and later would warn that Kryo, which copies a design's state, uses Unsafe. -->
-          <argLine>-XX:TieredStopAtLevel=1 -Dsun.misc.unsafe.memory.access=allow</argLine>
+          <argLine>
+            -XX:+UseParallelGC -Xmn200m
+            -XX:MaxInlineSize=20 -XX:FreqInlineSize=60 -XX:InlineSmallCode=500 -XX:MaxInlineLevel=6
+            -XX:LoopOptsCount=5 -XX:LoopUnrollLimit=0 -XX:-RangeCheckElimination -XX:-LoopUnswitching -XX:-PartialPeelLoop
+            -XX:-OmitStackTraceInFastThrow
+            -Dsun.misc.unsafe.memory.access=allow
+          </argLine>
           <!-- By default Maven leaves out a nested test class, and one without "Test" in its name, and still passes. -->
           <includes>
             <include>**/*</include>

@@ -11,12 +11,16 @@ import dev.pagetwin.checker.cli.options.SeedOptions;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.result.RunContext;
 import dev.pagetwin.checker.common.result.RunResult;
+import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.check.DesignTarget;
+import dev.pagetwin.checker.model.check.LastFailure;
 import dev.pagetwin.checker.model.check.RandomCheck;
+import dev.pagetwin.checker.model.design.PresetSelection;
 import dev.pagetwin.checker.model.random.cluster.SearchCluster;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
 import java.nio.file.Path;
+import java.util.function.Function;
 import org.checkerframework.checker.nullness.qual.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.ArgGroup;
@@ -35,6 +39,7 @@ import picocli.CommandLine.Option;
             "Examples:",
             "  pagetwin check",
             "  pagetwin check --steps 2000000 --seed 1",
+            "  pagetwin check --design MyTags.java --watch",
             "  pagetwin check --design org.example.MyTags --classpath mytags.jar"
         })
 final class CheckCommand extends Command {
@@ -56,6 +61,11 @@ final class CheckCommand extends Command {
 
     @Mixin
     private DesignOptions designs = new DesignOptions();
+
+    @Option(
+            names = "--watch",
+            description = "Check the design again at each save, until Ctrl-C. The last failure is replayed first.")
+    private boolean watch;
 
     @Mixin
     private CompareOptions comparison = new CompareOptions();
@@ -87,7 +97,33 @@ final class CheckCommand extends Command {
         if (threads != null) {
             reject("with --threads", "--engine", "--master", "--shards", "--conf");
         }
-        return reports.run(this, budgetOptions.budget(), seedOptions.seed(), threads, out, this::check);
+        if (watch) {
+            reject("with --watch", "--bisect", "--engine", "--master", "--shards", "--conf");
+            // No save can mend these.
+            PresetSelection.of("--preset", presets.names());
+            reports.checkWritable(out);
+            return new DesignWatch(this, designs, this::replayAndCheck, this::report).follow();
+        }
+        return report(context -> {
+            designs.compile(context.progress(), directory -> {});
+            return check(context);
+        });
+    }
+
+    private int report(Function<RunContext, RunResult> work) {
+        return reports.run(this, budgetOptions.budget(), seedOptions.seed(), threads, out, work);
+    }
+
+    /** The replay loads the design for itself. The lines and fields that it reaches must not count for the search. */
+    private RunResult replayAndCheck(@Nullable Counterexample lastFailure, RunContext context) {
+        if (lastFailure != null) {
+            Design design = designs.design();
+            RunResult stillFailing = LastFailure.replay(lastFailure, design, comparison.of(design), context);
+            if (stillFailing != null) {
+                return stillFailing;
+            }
+        }
+        return check(context);
     }
 
     private RunResult check(RunContext context) {

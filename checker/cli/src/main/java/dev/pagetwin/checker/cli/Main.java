@@ -8,6 +8,7 @@ import dev.pagetwin.checker.common.result.ExitCode;
 import dev.pagetwin.checker.common.result.Output;
 import dev.pagetwin.checker.common.stop.Unsupported;
 import dev.pagetwin.checker.common.text.Wrap;
+import dev.pagetwin.checker.model.design.CompileError;
 import java.io.FileDescriptor;
 import java.io.FileOutputStream;
 import java.io.OutputStream;
@@ -79,7 +80,7 @@ public final class Main {
         }
         line.setUsageHelpWidth(Wrap.WIDTH);
         line.setParameterExceptionHandler((e, args) -> badUsage(e));
-        line.setExecutionExceptionHandler((e, command, parsed) -> failed(root, command, e));
+        line.setExecutionExceptionHandler((e, command, parsed) -> failed(root, command.getErr(), e));
         return line;
     }
 
@@ -110,19 +111,22 @@ public final class Main {
         return String.valueOf(e.getMessage()).replaceFirst("^Error: ", "");
     }
 
-    private static int failed(Pagetwin root, CommandLine command, Exception e) {
+    /** Prints the error that has ended a command, and returns its exit code. */
+    static int failed(Pagetwin root, PrintWriter err, Throwable e) {
+        if (e instanceof CompileError error) {
+            error.lines().forEach(err::println);
+            return ExitCode.BAD_INPUT;
+        }
         if (e instanceof Unsupported) {
-            String.valueOf(e.getMessage())
-                    .lines()
-                    .forEach(text -> command.getErr().println("pagetwin: " + Output.oneLine(text)));
+            String.valueOf(e.getMessage()).lines().forEach(text -> err.println("pagetwin: " + Output.oneLine(text)));
             return ExitCode.INCONCLUSIVE;
         }
         if (!(e instanceof BadInput bad)) {
-            return thrown(root, command.getErr(), e);
+            return thrown(root, err, e);
         }
-        bad.lines().forEach(text -> command.getErr().println("pagetwin: " + Output.oneLine(text)));
+        bad.lines().forEach(text -> err.println("pagetwin: " + Output.oneLine(text)));
         if (root.stackTrace()) {
-            e.printStackTrace(command.getErr());
+            e.printStackTrace(err);
         }
         return ExitCode.BAD_INPUT;
     }

@@ -77,7 +77,7 @@ class BadInputTest {
     @Test
     void suggestsTheClosestName() {
         assertBadInput(
-                "pagetwin: --design: found 'mtee', expected a design or a class; did you mean mte? see pagetwin list designs",
+                "pagetwin: --design: found 'mtee', expected a design, a .java file or a class; did you mean mte? see pagetwin list designs",
                 "check",
                 "--design",
                 "mtee");

@@ -1,11 +1,13 @@
 package dev.pagetwin.checker.cli.options;
 
 import dev.pagetwin.checker.common.result.BadInput;
+import dev.pagetwin.checker.common.result.Progress;
 import dev.pagetwin.checker.model.bug.input.DesignName;
 import dev.pagetwin.checker.model.check.Rehearsal;
 import dev.pagetwin.checker.model.check.Remote;
 import dev.pagetwin.checker.model.design.ClassPath;
 import dev.pagetwin.checker.model.design.DesignException;
+import dev.pagetwin.checker.model.design.DesignSource;
 import dev.pagetwin.checker.model.design.Designs;
 import dev.pagetwin.checker.model.design.UserDesign;
 import dev.pagetwin.checker.model.random.cluster.SearchCluster;
@@ -14,6 +16,9 @@ import dev.pagetwin.checker.model.twin.Design;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
 import org.checkerframework.checker.nullness.qual.Nullable;
 import picocli.CommandLine.Option;
 
@@ -21,20 +26,23 @@ import picocli.CommandLine.Option;
 public final class DesignOptions {
     @Option(
             names = "--design",
-            paramLabel = "NAME|CLASS",
+            paramLabel = "NAME|FILE|CLASS",
             completionCandidates = Names.OfDesigns.class,
             description =
                     "Test a Java implementation of tag hooks, contpte or tag storage: a built-in one (see pagetwin "
-                            + "list designs) or your class, with any parameters as in 'my.Pool(8,true)'. "
-                            + "The class runs with your privileges.")
+                            + "list designs), your .java file, or your class on --classpath. Parameters follow, as in "
+                            + "'Pool.java(8,true)'. The design runs with your privileges.")
     private List<String> names = new ArrayList<>();
 
     @Option(
             names = "--classpath",
             paramLabel = "PATH",
             description =
-                    "Jars and directories that hold the --design class, as for java: a:b, or 'lib/*'. Repeatable.")
+                    "Jars and directories that hold the --design class or its libraries, as for java: a:b, or 'lib/*'. Repeatable.")
     private List<String> classpath = new ArrayList<>();
+
+    /** The Java files that have been compiled, so that a command compiles each only once. */
+    private final Map<Path, DesignSource> compiled = new ConcurrentHashMap<>();
 
     public boolean given() {
         return !names.isEmpty() || !classpath.isEmpty();
@@ -103,19 +111,74 @@ public final class DesignOptions {
             return known;
         }
         if (classpath.isEmpty() && !wanted.contains(".")) {
-            throw BadInput.unknown("--design", wanted, "a design or a class", Names.designs(), "list designs");
+            throw BadInput.unknown(
+                    "--design", wanted, "a design, a .java file or a class", Names.designs(), "list designs");
         }
         try {
-            return UserDesign.load(wanted, classpathEntries());
+            return DesignSource.isNamedBy(wanted)
+                    ? UserDesign.load(source(wanted), DesignSource.parametersIn(wanted))
+                    : UserDesign.load(wanted, classpathEntries());
         } catch (DesignException e) {
             throw new BadInput(String.valueOf(e.getMessage()));
         }
     }
 
+    private DesignSource source(String design) {
+        return compiled.computeIfAbsent(
+                DesignSource.fileIn(design), file -> DesignSource.compile(file, classpathEntries(), directory -> {}));
+    }
+
+    /** The name of the only design, with its class in place of a Java file. */
+    private String className() {
+        String design = name();
+        return DesignSource.isNamedBy(design) ? source(design).className() + DesignSource.parametersIn(design) : design;
+    }
+
+    private List<Path> runtimeClasspath() {
+        return DesignSource.isNamedBy(name()) ? source(name()).classpath() : classpathEntries();
+    }
+
+    /**
+     * Compiles the design now, if it is a Java file.
+     *
+     * @param searched gets each directory in which the compiler looks for sources, before any of its files is read
+     * @throws BadInput if the file cannot be compiled
+     */
+    public void compile(Progress progress, Consumer<Path> searched) {
+        if (DesignSource.isNamedBy(name())) {
+            Path file = DesignSource.fileIn(name());
+            progress.at("compiling " + file, 0, 0);
+            compiled.computeIfAbsent(file, key -> DesignSource.compile(file, classpathEntries(), searched));
+        }
+    }
+
+    /** Deletes the compiled classes, so that the next design is loaded from the files as they are then. */
+    public void discardCompiled() {
+        compiled.values().forEach(DesignSource::discard);
+        compiled.clear();
+    }
+
+    /**
+     * The class path for {@code --watch}: also the entries that do not exist yet, and the directory of each wildcard.
+     *
+     * @throws BadInput if the options name no files that could change, or a Java file that no edit can make compile
+     */
+    public List<Path> watchedClasspath() {
+        if (DesignSource.isNamedBy(name())) {
+            DesignSource.requireCompilable(DesignSource.fileIn(name()));
+        } else if (classpath.isEmpty() || Designs.named(name()) != null) {
+            throw new BadInput(
+                    "--watch: has no files to watch; add --design FILE.java, or --design CLASS and --classpath");
+        }
+        return classpath.stream()
+                .flatMap(text -> ClassPath.places(text).stream())
+                .toList();
+    }
+
     /** Runs counterexamples on a user's class before it is loaded; see {@link Rehearsal}. */
     public void rehearse(List<Path> files) {
         if (names.size() == 1 && Designs.named(name()) == null) {
-            Rehearsal.of(() -> UserDesign.uninspected(name(), classpathEntries(), null), files);
+            Rehearsal.of(() -> UserDesign.uninspected(className(), runtimeClasspath(), null), files);
         }
     }
 
@@ -124,9 +187,9 @@ public final class DesignOptions {
         if (cluster == null) {
             return null;
         }
-        List<String> paths = classpathEntries().stream()
+        List<String> paths = runtimeClasspath().stream()
                 .map(path -> path.toAbsolutePath().toString())
                 .toList();
-        return new Remote(cluster, new DesignName(null, name(), paths, compare).shippedTo(cluster));
+        return new Remote(cluster, new DesignName(null, className(), paths, compare).shippedTo(cluster));
     }
 }

@@ -23,7 +23,7 @@ public record OptionGroups(List<Group> groups) {
 
     /** The groups of the commands that work on the model. */
     static final OptionGroups OF_MODEL = new OptionGroups(List.of(
-            new Group("What to test", "--design --classpath --strict --features --preset --bug --spec-only"),
+            new Group("What to test", "--design --classpath --watch --strict --features --preset --bug --spec-only"),
             new Group(
                     "Search",
                     "--for --steps --seed --exhaustive --depth --symmetry --max-states --counterexamples --threads "

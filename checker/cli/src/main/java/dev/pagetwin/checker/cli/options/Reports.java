@@ -157,7 +157,8 @@ public final class Reports {
         return ImplementationBugs.reportedBy(() -> work.apply(context), Failures.writer(context), context);
     }
 
-    private void checkWritable(@Nullable Path out) {
+    /** @throws BadInput if {@code out}, or the place of a report, is not writable */
+    public void checkWritable(@Nullable Path out) {
         if (out != null) {
             Output.checkWritable(out);
         }

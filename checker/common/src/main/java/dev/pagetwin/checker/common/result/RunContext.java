@@ -30,6 +30,10 @@ public record RunContext(
         return new RunContext(budget, seed, threads, out, html, other, stop, baseline, errors);
     }
 
+    public RunContext withStop(Stop other) {
+        return new RunContext(budget, seed, threads, out, html, progress, other, baseline, errors);
+    }
+
     public RunContext withThreads(int other) {
         return new RunContext(budget, seed, other, out, html, progress, stop, baseline, errors);
     }

@@ -104,7 +104,7 @@ public record DesignTarget(
     public static String unknown(Counterexample cex) {
         String bug = cex.bug();
         return bug == null
-                ? "the design " + cex.design() + " is not built in; give yours with --design and --classpath"
+                ? "the design " + cex.design() + " is not built in; give yours with --design"
                 : "there is no seeded bug " + bug + "; see pagetwin list bugs";
     }
 }

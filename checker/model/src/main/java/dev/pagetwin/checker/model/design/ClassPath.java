@@ -55,6 +55,14 @@ public final class ClassPath {
         return existing.isEmpty() ? entries : existing;
     }
 
+    /** The entries of a class path, whether they exist or not, with the directory of each wildcard in its place. */
+    public static List<Path> places(String text) {
+        return Stream.of(text.split(File.pathSeparator, -1))
+                .map(entry ->
+                        Path.of(entry.replaceFirst("\\*$", "")).toAbsolutePath().normalize())
+                .toList();
+    }
+
     private static List<Path> jarsIn(Path directory) {
         if (!Files.isDirectory(directory)) {
             return List.of();

@@ -42,7 +42,7 @@ final class MissingClass {
         }
         Path source = sourceOf(className, classpath);
         if (source != null) {
-            return "there is only the source " + source + "; compile it, and give that directory";
+            return "there is only the source " + source + "; give that file to --design";
         }
         String near = Suggestion.of(
                 simpleName(className),

@@ -49,6 +49,7 @@ public final class UserDesign implements Design {
     private final DesignLoader loader;
     private final TestStatics testStatics;
     private final List<Path> classpath;
+    private final @Nullable DesignSource source;
     private final Inspector inspector;
     private final boolean savesAtUnmap;
     private final boolean scrubs;
@@ -62,11 +63,13 @@ public final class UserDesign implements Design {
     private UserDesign(
             DesignParameters.Call call,
             List<Path> classpath,
+            @Nullable DesignSource source,
             DesignLoader loader,
             @Nullable ClassLoader test,
             boolean learnsLeaks)
             throws DesignException {
         this.classpath = List.copyOf(classpath);
+        this.source = source;
         this.call = call;
         this.sample = make(call);
         this.loader = loader;
@@ -99,7 +102,18 @@ public final class UserDesign implements Design {
      * @throws BadInput if one of its properties is malformed
      */
     public static UserDesign load(String name, List<Path> classpath) throws DesignException {
-        return load(name, classpath, null, /* learnsLeaks= */ true);
+        return load(name, classpath, /* source= */ null, /* test= */ null, /* learnsLeaks= */ true);
+    }
+
+    /**
+     * Loads a design that was compiled from its source.
+     *
+     * @param parameters such as {@code (8,true)}, or empty
+     * @throws DesignException as {@link #load(String, List)} does
+     */
+    public static UserDesign load(DesignSource source, String parameters) throws DesignException {
+        return load(
+                source.className() + parameters, source.classpath(), source, /* test= */ null, /* learnsLeaks= */ true);
     }
 
     /**
@@ -110,7 +124,7 @@ public final class UserDesign implements Design {
      */
     public static UserDesign uninspected(String name, List<Path> classpath, @Nullable ClassLoader test)
             throws DesignException {
-        return load(name, classpath, test, /* learnsLeaks= */ false);
+        return load(name, classpath, /* source= */ null, test, /* learnsLeaks= */ false);
     }
 
     /**
@@ -123,7 +137,12 @@ public final class UserDesign implements Design {
     }
 
     /** @param test the loader in which a test has the design's classes already, or null */
-    private static UserDesign load(String name, List<Path> classpath, @Nullable ClassLoader test, boolean learnsLeaks)
+    private static UserDesign load(
+            String name,
+            List<Path> classpath,
+            @Nullable DesignSource source,
+            @Nullable ClassLoader test,
+            boolean learnsLeaks)
             throws DesignException {
         String className = DesignParameters.strip(name);
         // The loader stays open: the design may load more of its classes at any step.
@@ -147,7 +166,7 @@ public final class UserDesign implements Design {
         }
         try {
             requireHooks(type);
-            return new UserDesign(DesignParameters.bind(type, name), classpath, loader, test, learnsLeaks);
+            return new UserDesign(DesignParameters.bind(type, name), classpath, source, loader, test, learnsLeaks);
         } catch (DesignException | BadInput e) {
             throw e;
         } catch (Throwable e) {
@@ -199,7 +218,7 @@ public final class UserDesign implements Design {
      */
     public static UserDesign of(Class<?> type, List<?> parameters) throws DesignException {
         String name = type.getName() + DesignParameters.format(type, parameters);
-        return load(name, placeOf(type), loaderOf(type), /* learnsLeaks= */ true);
+        return load(name, placeOf(type), /* source= */ null, loaderOf(type), /* learnsLeaks= */ true);
     }
 
     /** The jar or directory that has a class, if that is known. */
@@ -225,6 +244,11 @@ public final class UserDesign implements Design {
     /** The full name of the class with its parameters, as {@link #load} takes it. */
     public String fullName() {
         return className() + call.text();
+    }
+
+    /** The Java file that pagetwin has compiled; null if the design was given as a class. */
+    public @Nullable DesignSource source() {
+        return source;
     }
 
     /** The design's class, as it was loaded for the run. */

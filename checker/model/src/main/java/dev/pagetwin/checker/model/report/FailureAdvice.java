@@ -2,6 +2,8 @@ package dev.pagetwin.checker.model.report;
 
 import dev.pagetwin.checker.model.bug.SeededBugs;
 import dev.pagetwin.checker.model.cex.Counterexample;
+import dev.pagetwin.checker.model.design.DesignParameters;
+import dev.pagetwin.checker.model.design.DesignSource;
 import dev.pagetwin.checker.model.design.Designs;
 import dev.pagetwin.checker.model.design.SuiteDesigns;
 import dev.pagetwin.checker.model.design.UserDesign;
@@ -59,8 +61,7 @@ public final class FailureAdvice {
     public static String replayCommand(Counterexample cex, @Nullable Design design, String file) {
         String command = launcher() + " " + (design == null ? "replay" : design.replayCommand()) + " " + quoted(file);
         if (design instanceof UserDesign own && isUsers(own)) {
-            return command + (cex.compare() == Compare.STATE ? " --strict" : "") + " --design " + quoted(own.fullName())
-                    + classpath(own);
+            return command + (cex.compare() == Compare.STATE ? " --strict" : "") + designOptions(own);
         }
         boolean isNamedByFile = cex.bug() != null || design != null && isOurs(design);
         return isNamedByFile ? command : command + "  # add the options that choose " + cex.design();
@@ -189,8 +190,18 @@ public final class FailureAdvice {
         return "pagetwin";
     }
 
-    private static String classpath(UserDesign design) {
-        String entries = design.classpath().stream()
+    /** The options that load a user's design as it was given: from its source, or as a class. */
+    private static String designOptions(UserDesign design) {
+        DesignSource source = design.source();
+        if (source == null) {
+            return " --design " + quoted(design.fullName()) + classpathOption(design.classpath());
+        }
+        return " --design " + quoted(source.file().toAbsolutePath().normalize() + DesignParameters.in(design.name()))
+                + classpathOption(source.libraries());
+    }
+
+    private static String classpathOption(List<Path> classpath) {
+        String entries = classpath.stream()
                 .map(path -> path.toAbsolutePath().normalize().toString())
                 .distinct()
                 .collect(Collectors.joining(File.pathSeparator));

@@ -98,6 +98,11 @@ public final class Thrown {
         return thrownByJvm(e) ? e.getClass().getSimpleName() : typeAndMessage(e);
     }
 
+    /** Forgets where exceptions were thrown, since the next version of a design has other lines. */
+    public static void forgetPlaces() {
+        PLACES.clear();
+    }
+
     private static void rememberPlace(Throwable e) {
         String inDesign = place(e);
         String place = inDesign != null ? inDesign : placeInImplementation(e);

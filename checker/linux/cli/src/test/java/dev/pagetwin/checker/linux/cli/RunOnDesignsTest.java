@@ -3,12 +3,12 @@ package dev.pagetwin.checker.linux.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.pagetwin.checker.cli.CliRun;
+import dev.pagetwin.checker.cli.Watching;
 import dev.pagetwin.checker.common.result.ExitCode;
 import dev.pagetwin.checker.common.result.Output;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -115,7 +115,7 @@ class RunOnDesignsTest {
     @Test
     void watchAnswersEachSave() throws Exception {
         Path test = Files.writeString(directory.resolve("t.litmus"), "mmap\n");
-        Watching watching = new Watching(List.of("run", directory.toString()));
+        Watching watching = new Watching("linux", "run", directory.toString());
         try {
             assertThat(watching.next()).contains("PASS");
             Output.write(test, "mmap\nforbid 1:result=0\n");

@@ -2,6 +2,7 @@ package dev.pagetwin.checker.linux.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.pagetwin.checker.cli.Watching;
 import dev.pagetwin.checker.common.result.ExitCode;
 import dev.pagetwin.checker.common.result.Output;
 import dev.pagetwin.checker.model.fixture.Needs;
@@ -46,7 +47,7 @@ class RunWatchTest {
 
     private String watch() throws InterruptedException {
         System.setProperty(FakeLinux.PATH_PROPERTY, linux.path());
-        watching = new Watching(linux.line(root, "run", options()));
+        watching = new Watching(LinuxCli.line(linux.line(root, "run", options())));
         return watching.next();
     }
 

@@ -1,6 +1,7 @@
 package dev.pagetwin.checker.model.report.html;
 
 import dev.pagetwin.checker.common.result.Output;
+import dev.pagetwin.checker.model.design.DesignSource;
 import dev.pagetwin.checker.model.design.UserDesign;
 import dev.pagetwin.checker.model.twin.Design;
 import java.io.IOException;
@@ -111,6 +112,12 @@ final class SourceExcerpts {
         List<Path> starts = new ArrayList<>();
         Set<String> packages = new LinkedHashSet<>();
         if (design instanceof UserDesign users && !file.contains("/")) {
+            DesignSource source = users.source();
+            for (Path directory : source == null ? List.<Path>of() : source.directories()) {
+                if (Files.isRegularFile(directory.resolve(file))) {
+                    return directory.resolve(file);
+                }
+            }
             starts.addAll(users.classpath());
             for (Class<?> type = users.type(); type != null; type = type.getSuperclass()) {
                 packages.add(type.getPackageName().replace('.', '/'));

@@ -1,6 +1,7 @@
 package dev.pagetwin.checker.linux.cli.watch;
 
 import dev.pagetwin.checker.cli.options.Command;
+import dev.pagetwin.checker.cli.watch.DirectoryEvents;
 import dev.pagetwin.checker.common.host.SetupException;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.result.ExitCode;
@@ -8,7 +9,6 @@ import dev.pagetwin.checker.common.result.Output;
 import dev.pagetwin.checker.common.stop.Unsupported;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -89,11 +89,11 @@ public final class Watch {
                 .toList();
         printLine("");
         if (!overdue.isEmpty()) {
-            printLine("watch: " + brief(overdue) + " had no result yet");
+            printLine("watch: " + DirectoryEvents.brief(overdue) + " had no result yet");
             run(overdue, overdue);
         }
         if (!tests.isEmpty() && !command.stop().requested()) {
-            printLine("watch: " + brief(newKernel ? saved.kernelFiles() : tests) + " changed");
+            printLine("watch: " + DirectoryEvents.brief(newKernel ? saved.kernelFiles() : tests) + " changed");
             run(tests, tests);
         }
     }
@@ -113,10 +113,6 @@ public final class Watch {
         command.out().flush();
         errors.forEach(error -> printLine("pagetwin: " + error));
         errors.clear();
-    }
-
-    private static String brief(Collection<Path> files) {
-        return files.iterator().next() + (files.size() == 1 ? "" : " and " + (files.size() - 1) + " more");
     }
 
     private void printLine(String line) {

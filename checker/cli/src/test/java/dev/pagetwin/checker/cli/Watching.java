@@ -1,10 +1,8 @@
-package dev.pagetwin.checker.linux.cli;
+package dev.pagetwin.checker.cli;
 
-import dev.pagetwin.checker.cli.CliRun;
 import dev.pagetwin.checker.cli.options.Interrupt;
 import java.io.PrintWriter;
 import java.io.StringWriter;
-import java.util.List;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
@@ -12,14 +10,14 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.stream.Stream;
 
 /** A command with {@code --watch} on another thread. */
-final class Watching {
+public final class Watching {
     private static final String WAITING = "watch: waiting";
 
     private final BlockingQueue<String> answers = new LinkedBlockingQueue<>();
     private final Interrupt interrupt = new Interrupt(new PrintWriter(new StringWriter()));
     private final FutureTask<Integer> exitCode;
 
-    Watching(List<String> arguments) {
+    public Watching(String... arguments) {
         StringWriter text = new StringWriter() {
             @Override
             public void flush() {
@@ -29,8 +27,8 @@ final class Watching {
                 }
             }
         };
-        String[] line = LinuxCli.line(Stream.concat(arguments.stream(), Stream.of("--watch", "--progress=none"))
-                .toList());
+        String[] line = Stream.concat(Stream.of(arguments), Stream.of("--watch", "--progress=none"))
+                .toArray(String[]::new);
         exitCode = new FutureTask<>(() -> {
             int code = CliRun.exitCode(new PrintWriter(text), new PrintWriter(text), interrupt, line);
             answers.add("the command has ended: " + text);
@@ -40,12 +38,12 @@ final class Watching {
     }
 
     /** Returns stdout and stderr until the command waits again, without the lines of the watch itself. */
-    String next() throws InterruptedException {
+    public String next() throws InterruptedException {
         return answers.take().replaceAll("(?m)^watch: .*\n", "").strip();
     }
 
     /** Acts as Ctrl-C, and returns the exit code. */
-    int interrupt() throws InterruptedException, ExecutionException {
+    public int interrupt() throws InterruptedException, ExecutionException {
         interrupt.request();
         return exitCode.get();
     }

@@ -1,0 +1,2 @@
+/** Notices that files were saved, for {@code --watch}. */
+package dev.pagetwin.checker.cli.watch;

@@ -1,0 +1,52 @@
+package dev.pagetwin.checker.model.check;
+
+import dev.pagetwin.checker.common.report.RunPage;
+import dev.pagetwin.checker.common.result.RunContext;
+import dev.pagetwin.checker.common.result.RunResult;
+import dev.pagetwin.checker.common.result.TestResult;
+import dev.pagetwin.checker.model.cex.Counterexample;
+import dev.pagetwin.checker.model.cex.Counterexamples;
+import dev.pagetwin.checker.model.cex.TargetReplay;
+import dev.pagetwin.checker.model.explain.Hunt;
+import dev.pagetwin.checker.model.random.RandomSearch;
+import dev.pagetwin.checker.model.twin.Compare;
+import dev.pagetwin.checker.model.twin.Design;
+import dev.pagetwin.checker.model.twin.Divergence;
+import dev.pagetwin.checker.model.twin.Watchdog;
+import dev.pagetwin.spec.preset.Preset;
+import java.util.List;
+import java.util.Set;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/** Tries the steps on which an earlier version of a design failed, before a search of the present version. */
+public final class LastFailure {
+    private record Document(String replayed) {}
+
+    private LastFailure() {}
+
+    /** The result of a check that ends at these steps; null if they pass now, or fail as the baseline allows. */
+    public static @Nullable RunResult replay(Counterexample last, Design design, Compare compare, RunContext context) {
+        context.progress().at("replaying the last failure", 0, 0);
+        TargetReplay replay = Watchdog.watch(() -> TargetReplay.of(last, design, compare));
+        Counterexample failed = replay.failure();
+        Divergence divergence = replay.divergence();
+        if (failed == null || divergence == null || context.baseline().accepts(Failures.signature(divergence))) {
+            return null;
+        }
+        // The steps may now show another bug, which needs only some of them.
+        Preset preset = new Preset(last.preset(), "counterexample bounds", failed.bounds(), Preset.MORE, Set.of());
+        RandomSearch.Found found = new RandomSearch.Found(preset, failed.ops(), divergence);
+        Counterexample shrunk = new Hunt(context.seed(), context.stop())
+                .design(design, failed.compare(), found)
+                .withSource(last.source());
+        TestResult test = Failures.writer(context).write(shrunk, design, List.of());
+        Document document = new Document(last.id());
+        return new RunResult(
+                List.of(test.withSignature(Failures.signature(divergence))),
+                List.of(),
+                design.name() + " still fails the steps of the last failure; see " + shrunk.id()
+                        + Counterexamples.EXTENSION,
+                document,
+                verdict -> new RunPage("check", verdict, List.of(), Failures.link(shrunk), List.of(), document).html());
+    }
+}
