@@ -2,13 +2,12 @@ package dev.pagetwin.checker.cli;
 
 import dev.pagetwin.checker.cli.options.Command;
 import dev.pagetwin.checker.cli.options.DesignOptions;
-import dev.pagetwin.checker.cli.watch.DesignSaves;
-import dev.pagetwin.checker.cli.watch.DirectoryEvents;
 import dev.pagetwin.checker.common.result.ExitCode;
 import dev.pagetwin.checker.common.result.Output;
 import dev.pagetwin.checker.common.result.RunContext;
 import dev.pagetwin.checker.common.result.RunResult;
 import dev.pagetwin.checker.common.result.TestResult;
+import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.model.bug.input.CexFiles;
 import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.twin.Thrown;
@@ -72,19 +71,18 @@ final class DesignWatch {
         command.pollsStop();
         // Java would else go on reading a jar as it was when it was first opened.
         URLConnection.setDefaultUseCaches("jar", false);
-        try (DesignSaves saves = new DesignSaves(designs.watchedClasspath())) {
-            while (true) {
-                boolean finished = round(saves);
-                if (finished && !command.stop().requested()) {
-                    printLine("watch: waiting for a save; Ctrl-C ends");
-                }
-                List<Path> changed = saves.await(command.stop());
-                if (command.stop().requested()) {
-                    return exitCode;
-                }
-                printLine("");
-                printLine("watch: " + DirectoryEvents.brief(changed) + " changed");
+        DesignSaves saves = new DesignSaves(designs.watchedPaths());
+        while (true) {
+            boolean finished = round(saves);
+            if (finished && !command.stop().requested()) {
+                printLine("watch: waiting for a save; Ctrl-C ends");
             }
+            List<String> changed = saves.await(command.stop());
+            if (command.stop().requested()) {
+                return exitCode;
+            }
+            printLine("");
+            printLine("watch: " + Phrases.first(1, changed) + " changed");
         }
     }
 
@@ -106,7 +104,7 @@ final class DesignWatch {
             command.out().flush();
             unwritten.forEach(error -> printLine("pagetwin: " + error));
             unwritten.clear();
-            designs.discardCompiled();
+            designs.unload();
             Thrown.forgetPlaces();
             System.setProperties(properties);
         }
@@ -154,8 +152,8 @@ final class DesignWatch {
         thread.setDaemon(true);
         thread.start();
         RunResult result = null;
-        while (result == null && !command.stop().requested() && !saves.poll()) {
-            result = resultWithin(DirectoryEvents.QUIET, task);
+        while (result == null && !isOvertaken(saves)) {
+            result = resultWithin(DesignSaves.INTERVAL, task);
         }
         if (result == null) {
             cancel.set(true);

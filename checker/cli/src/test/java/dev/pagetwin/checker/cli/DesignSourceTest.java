@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.pagetwin.checker.common.host.Directories;
 import dev.pagetwin.checker.common.result.ExitCode;
+import dev.pagetwin.checker.model.design.DesignSource;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -61,7 +62,7 @@ class DesignSourceTest {
                 .isEqualTo(ExitCode.FAIL);
         Path file = Directories.files(out).get(0);
         assertThat(CliRun.of("replay", file, "--design", design).code()).isEqualTo(ExitCode.FAIL);
-        assertThat(CliRun.of("show", file, "--design", design).out()).contains("BySlot.java:37");
+        assertThat(CliRun.of("show", file, "--design", design).out()).contains("BySlot.java:21");
         assertThat(CliRun.of("shrink", file, "--design", design).err()).isEmpty();
     }
 
@@ -88,6 +89,30 @@ class DesignSourceTest {
         Path design = write("a (copy)/Mine.java", "package example; public class Mine extends BySlot {}");
 
         assertThat(replay(design).code()).isEqualTo(ExitCode.PASS);
+    }
+
+    @Test
+    void aLinkedFileFindsTheNeighboursOfItsTarget() throws IOException {
+        write("real/BySlot.java", CORRECT);
+        write("BySlot.java", LEAKING);
+        Path target = write("real/Mine.java", "package example; public class Mine extends BySlot {}");
+
+        assertThat(replay(Files.createSymbolicLink(tree.resolve("Mine.java"), target))
+                        .code())
+                .isEqualTo(ExitCode.PASS);
+    }
+
+    @Test
+    void theUsersVersionOfALibraryComesBeforeOurs() throws IOException {
+        Path library = write(
+                "lib/picocli/CommandLine.java",
+                "package picocli; public class CommandLine { public static void mine() {} }");
+        DesignSource compiled = DesignSource.compile(library, List.of(), directory -> {});
+        Path design = write("BySlot.java", CORRECT.replace("saved.remove", "picocli.CommandLine.mine(); saved.remove"));
+
+        CliRun run = CliRun.of("replay", STEPS, "--design", design, "--classpath", compiled.classes());
+
+        assertThat(run.code()).isEqualTo(ExitCode.PASS);
     }
 
     @Test

@@ -10,6 +10,8 @@ import dev.pagetwin.checker.model.design.DesignSource;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.attribute.FileTime;
 import java.util.List;
 import java.util.stream.Stream;
 import java.util.zip.ZipEntry;
@@ -105,6 +107,19 @@ class DesignWatchTest {
     }
 
     @Test
+    void aLinkThatIsTurnedToAnotherTreeIsASave() throws Exception {
+        Files.writeString(Files.createDirectory(tree.resolve("good")).resolve("BySlot.java"), CORRECT);
+        Files.writeString(Files.createDirectory(tree.resolve("bad")).resolve("BySlot.java"), LEAKING);
+        Path link = Files.createSymbolicLink(tree.resolve("current"), Path.of("good"));
+        watching = new Watching(line(SHORT_SEARCH, "--design", link.resolve("BySlot.java")));
+        assertThat(watching.next()).contains("PASS");
+
+        Files.move(
+                Files.createSymbolicLink(tree.resolve("next"), Path.of("bad")), link, StandardCopyOption.ATOMIC_MOVE);
+        assertThat(watching.next()).contains("FAIL");
+    }
+
+    @Test
     void aSaveCancelsTheSearchAndACancelledRoundHasNoExitCode() throws Exception {
         List<String> endless = List.of("--for", "10h");
         Path started = tree.resolve("started");
@@ -158,7 +173,9 @@ class DesignWatchTest {
         watching = new Watching(line(SHORT_SEARCH, "--design", "example.BySlot", "--classpath", jar));
         assertThat(watching.next()).contains("PASS");
 
+        FileTime modified = Files.getLastModifiedTime(jar);
         writeJar(jar, LEAKING);
+        Files.setLastModifiedTime(jar, modified);
         assertThat(watching.next()).contains("FAIL");
     }
 

@@ -61,7 +61,9 @@ public final class MarkdownPages {
         }
 
         public boolean isShort() {
-            return SHORT.matcher(line).matches() && Stream.of(line.split(" ")).noneMatch(LONG_OPTIONS::contains);
+            return SHORT.matcher(line).matches()
+                    && !line.contains(".java")
+                    && Stream.of(line.split(" ")).noneMatch(LONG_OPTIONS::contains);
         }
 
         public void assertPrintsItsOutput() throws IOException {

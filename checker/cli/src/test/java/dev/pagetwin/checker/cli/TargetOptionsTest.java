@@ -162,8 +162,7 @@ class TargetOptionsTest {
                         "--cache",
                         "--config",
                         "--llvm",
-                        "--gdb",
-                        "--watch");
+                        "--gdb");
     }
 
     /** Otherwise a valid command line would be taken for an old spelling. */

@@ -158,11 +158,11 @@ public abstract class LockstepContract {
      */
     @Example
     public void everyStateAgrees() {
-        Design design = LockstepChains.load(design(), parameters());
+        LockstepChains chains = chains();
         List<String> presets = presets().isEmpty() ? DEFAULT_EXHAUSTED : presets();
         JunitCheck check = new JunitCheck("everyStateAgrees", reports());
         check.run(context ->
-                ExhaustiveCheck.of(design, chains().compare(), presets).runBesideSearch(check, context));
+                ExhaustiveCheck.of(chains.design, chains.compare(), presets).runBesideSearch(check, context));
     }
 
     /**

@@ -18,6 +18,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
 import org.checkerframework.checker.nullness.qual.Nullable;
 import picocli.CommandLine.Option;
@@ -43,6 +44,8 @@ public final class DesignOptions {
 
     /** The Java files that have been compiled, so that a command compiles each only once. */
     private final Map<Path, DesignSource> compiled = new ConcurrentHashMap<>();
+
+    private final List<UserDesign> loaded = new CopyOnWriteArrayList<>();
 
     public boolean given() {
         return !names.isEmpty() || !classpath.isEmpty();
@@ -115,9 +118,11 @@ public final class DesignOptions {
                     "--design", wanted, "a design, a .java file or a class", Names.designs(), "list designs");
         }
         try {
-            return DesignSource.isNamedBy(wanted)
+            UserDesign design = DesignSource.isNamedBy(wanted)
                     ? UserDesign.load(source(wanted), DesignSource.parametersIn(wanted))
                     : UserDesign.load(wanted, classpathEntries());
+            loaded.add(design);
+            return design;
         } catch (DesignException e) {
             throw new BadInput(String.valueOf(e.getMessage()));
         }
@@ -139,7 +144,7 @@ public final class DesignOptions {
     }
 
     /**
-     * Compiles the design now, if it is a Java file.
+     * Compiles the design now, if it is a Java file, and reports the progress up to its loading.
      *
      * @param searched gets each directory in which the compiler looks for sources, before any of its files is read
      * @throws BadInput if the file cannot be compiled
@@ -150,29 +155,35 @@ public final class DesignOptions {
             progress.at("compiling " + file, 0, 0);
             compiled.computeIfAbsent(file, key -> DesignSource.compile(file, classpathEntries(), searched));
         }
+        if (!names.isEmpty()) {
+            progress.at("loading " + name(), 0, 0);
+        }
     }
 
-    /** Deletes the compiled classes, so that the next design is loaded from the files as they are then. */
-    public void discardCompiled() {
+    /** Drops all that was loaded or compiled, so that the next design comes from the files as they are then. */
+    public void unload() {
+        loaded.forEach(UserDesign::closeJars);
+        loaded.clear();
         compiled.values().forEach(DesignSource::discard);
         compiled.clear();
     }
 
     /**
-     * The class path for {@code --watch}: also the entries that do not exist yet, and the directory of each wildcard.
+     * The paths for {@code --watch}: the Java file, and the entries of the class path, which need not exist yet.
      *
      * @throws BadInput if the options name no files that could change, or a Java file that no edit can make compile
      */
-    public List<Path> watchedClasspath() {
+    public List<Path> watchedPaths() {
+        List<Path> paths = new ArrayList<>();
+        classpath.forEach(text -> paths.addAll(ClassPath.places(text)));
         if (DesignSource.isNamedBy(name())) {
             DesignSource.requireCompilable(DesignSource.fileIn(name()));
+            paths.add(DesignSource.fileIn(name()));
         } else if (classpath.isEmpty() || Designs.named(name()) != null) {
             throw new BadInput(
                     "--watch: has no files to watch; add --design FILE.java, or --design CLASS and --classpath");
         }
-        return classpath.stream()
-                .flatMap(text -> ClassPath.places(text).stream())
-                .toList();
+        return paths;
     }
 
     /** Runs counterexamples on a user's class before it is loaded; see {@link Rehearsal}. */

@@ -87,12 +87,14 @@ public record ExhaustiveCheck(
             boolean verbose,
             FailureWriter writer,
             RunContext context) {
-        return search(explorer, remote, engine, verbose, writer, context).result();
+        return search(questions(), explorer, remote, engine, verbose, writer, context)
+                .result();
     }
 
     private record Searched(RunResult result, List<String> rulesForReview) {}
 
     private Searched search(
+            List<Question> questions,
             Explorer explorer,
             @Nullable Remote remote,
             String engine,
@@ -100,7 +102,6 @@ public record ExhaustiveCheck(
             FailureWriter writer,
             RunContext context) {
         Throughput throughput = new Throughput();
-        List<Question> questions = questions();
         List<ExplorationResult> rows = new ArrayList<>();
         boolean strict = wanted == null && design == Designs.reference();
         TableFile tableFile = table == null ? null : new TableFile(table, design, strict);
@@ -221,8 +222,12 @@ public record ExhaustiveCheck(
      * design whose states are endless or cannot be copied. So the search of such a design is skipped.
      */
     public RunResult runBesideSearch(FailureWriter writer, RunContext context) {
+        List<Question> questions;
         try {
-            questions();
+            // A test prints no counts of preconditions, so it can do without the invariants where they say nothing.
+            questions = questions().stream()
+                    .map(question -> question.trusting(true))
+                    .toList();
         } catch (Unsupported limit) {
             List<TestResult> tests = new ArrayList<>(DesignCoverage.gaps(design));
             tests.add(ModelVerdicts.judge(new Inapplicable("exhaustive search", String.valueOf(limit.getMessage()))));
@@ -230,6 +235,7 @@ public record ExhaustiveCheck(
         }
         Options options = Options.defaults();
         Searched searched = search(
+                questions,
                 new Explorer(options),
                 null,
                 Phrases.count(options.workers(), "thread"),

@@ -58,8 +58,7 @@ public final class ClassPath {
     /** The entries of a class path, whether they exist or not, with the directory of each wildcard in its place. */
     public static List<Path> places(String text) {
         return Stream.of(text.split(File.pathSeparator, -1))
-                .map(entry ->
-                        Path.of(entry.replaceFirst("\\*$", "")).toAbsolutePath().normalize())
+                .map(entry -> Path.of(entry.replaceFirst("\\*$", "")).toAbsolutePath())
                 .toList();
     }
 

@@ -3,7 +3,6 @@ package dev.pagetwin.checker.model.design;
 import com.sun.source.tree.CompilationUnitTree;
 import com.sun.source.tree.ExpressionTree;
 import com.sun.source.util.JavacTask;
-import dev.pagetwin.checker.common.host.Directories;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.result.Output;
 import java.io.IOException;
@@ -34,14 +33,15 @@ final class DesignCompiler {
 
     private DesignCompiler() {}
 
-    /** Compiles a file into the directory {@code classes}, and returns the full name of its class. */
-    static String compile(Path file, List<Path> libraries, Path classes, Consumer<Path> searched) {
+    /** Compiles a file into the directory {@code classes}, and returns the full name of its class. {@code directory} is where the file really is. */
+    static String compile(Path file, Path directory, List<Path> libraries, Path classes, Consumer<Path> searched) {
         JavaCompiler javac = Objects.requireNonNull(ToolProvider.getSystemJavaCompiler());
         StringWriter messages = new StringWriter();
         try (StandardJavaFileManager files = javac.getStandardFileManager(
                 problem -> messages.append(problem + System.lineSeparator()), null, StandardCharsets.UTF_8)) {
-            List<Path> classpath = new ArrayList<>(ClassPath.of(DesignCompiler.class.getClassLoader()));
-            classpath.addAll(libraries);
+            // The user's version of a library comes before the one in pagetwin's jar, as it does when the design runs.
+            List<Path> classpath = new ArrayList<>(libraries);
+            classpath.addAll(ClassPath.of(DesignCompiler.class.getClassLoader()));
             files.setLocationFromPaths(StandardLocation.CLASS_PATH, classpath);
             files.setLocationFromPaths(StandardLocation.SOURCE_PATH, List.of());
             files.setLocationFromPaths(StandardLocation.CLASS_OUTPUT, List.of(classes));
@@ -54,7 +54,7 @@ final class DesignCompiler {
                 throw new BadInput(file + ": found the package " + packageName
                         + ", whose classes come from pagetwin's jar; give the design a package of its own");
             }
-            SourceTree tree = new SourceTree(files, file, packageName, searched);
+            SourceTree tree = new SourceTree(files, directory, packageName, searched);
             if (!javac.getTask(messages, tree, null, OPTIONS, null, design).call()) {
                 throw new CompileError(messages.toString());
             }
@@ -94,9 +94,9 @@ final class DesignCompiler {
         private final Consumer<Path> searched;
         private final Map<JavaFileObject, String> classNames = new IdentityHashMap<>();
 
-        SourceTree(StandardJavaFileManager files, Path design, String designPackage, Consumer<Path> searched) {
+        SourceTree(StandardJavaFileManager files, Path directory, String designPackage, Consumer<Path> searched) {
             super(files);
-            this.directory = Directories.parent(design.toAbsolutePath().normalize());
+            this.directory = directory;
             this.designPackage = designPackage;
             this.root = rootAbove(directory, designPackage);
             this.searched = searched;

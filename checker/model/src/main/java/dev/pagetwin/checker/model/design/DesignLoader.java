@@ -56,7 +56,7 @@ final class DesignLoader extends URLClassLoader implements LineCoverage.Loader {
 
     private final String design;
     private final ClassLoader parent;
-    private final ClassLoader tools;
+    private final URLClassLoader tools;
     private final LibraryLoader libraries;
     private final Map<String, Boolean> ownByPackage = new ConcurrentHashMap<>();
     private final LineCoverage lineCoverage = new LineCoverage();
@@ -84,6 +84,14 @@ final class DesignLoader extends URLClassLoader implements LineCoverage.Loader {
     @Override
     public LineCoverage lineCoverage() {
         return lineCoverage;
+    }
+
+    void closeJars() {
+        try (tools) {
+            close();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
     }
 
     /** Whether the design has needed a class from a jar, other than pagetwin's. */

@@ -2,6 +2,7 @@ package dev.pagetwin.checker.model.design;
 
 import dev.pagetwin.checker.common.host.Directories;
 import dev.pagetwin.checker.common.result.BadInput;
+import dev.pagetwin.checker.common.result.Output;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -17,14 +18,14 @@ import java.util.regex.Pattern;
  * A design that was given as a Java file, and is compiled into a temporary directory. That is deleted when the JVM ends, if
  * not before.
  *
- * @param file the Java file, as the user has named it
+ * @param file the absolute path of the Java file
  * @param className the full name of the class that the file is named after
  * @param classes the temporary directory
  * @param libraries the user's class path
  * @param directories where the compiler has looked for sources, beginning with the file's own directory
  */
 public record DesignSource(Path file, String className, Path classes, List<Path> libraries, List<Path> directories) {
-    private static final Pattern WITH_PARAMETERS = Pattern.compile(".*\\.java(\\([^/]*\\))?", Pattern.DOTALL);
+    private static final Pattern WITH_PARAMETERS = Pattern.compile(".*\\.java(\\([^/]*)?", Pattern.DOTALL);
     private static final Pattern FILE_OF_CLASS =
             Pattern.compile("\\p{javaJavaIdentifierStart}\\p{javaJavaIdentifierPart}*\\.java");
     private static final String SUFFIX = ".java";
@@ -88,17 +89,27 @@ public record DesignSource(Path file, String className, Path classes, List<Path>
      * @throws CompileError if javac finds an error
      */
     public static DesignSource compile(Path file, List<Path> libraries, Consumer<Path> searched) {
+        requireCompilable(file);
         Set<Path> directories = new LinkedHashSet<>();
         Consumer<Path> recorded = searched.andThen(directories::add);
-        recorded.accept(Directories.parent(file.toAbsolutePath().normalize()));
-        requireCompilable(file);
+        Path directory = Directories.parent(realPath(file));
+        recorded.accept(directory);
         Path classes = temporaryDirectory();
         try {
-            String className = DesignCompiler.compile(file, libraries, classes, recorded);
-            return new DesignSource(file, className, classes, List.copyOf(libraries), List.copyOf(directories));
+            String className = DesignCompiler.compile(file, directory, libraries, classes, recorded);
+            Path absolute = realPath(Directories.parent(file)).resolve(Directories.name(file));
+            return new DesignSource(absolute, className, classes, List.copyOf(libraries), List.copyOf(directories));
         } catch (RuntimeException e) {
             delete(classes);
             throw e;
+        }
+    }
+
+    private static Path realPath(Path path) {
+        try {
+            return path.toRealPath();
+        } catch (IOException e) {
+            throw new BadInput("--design " + path + ": cannot be read, " + Output.reason(e));
         }
     }
 

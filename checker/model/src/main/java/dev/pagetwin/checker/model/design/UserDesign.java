@@ -155,6 +155,7 @@ public final class UserDesign implements Design {
             HangDetector.begin();
             type = Class.forName(className, true, loader);
         } catch (ClassNotFoundException e) {
+            loader.closeJars();
             throw new DesignException("design " + name + ": " + MissingClass.explain(className, classpath));
         } catch (Error e) {
             throw unloadable(name, e);
@@ -244,6 +245,11 @@ public final class UserDesign implements Design {
     /** The full name of the class with its parameters, as {@link #load} takes it. */
     public String fullName() {
         return className() + call.text();
+    }
+
+    /** Closes the jars of the class path, which Java would else go on reading after they are replaced. The design must not run afterwards. */
+    public void closeJars() {
+        loader.closeJars();
     }
 
     /** The Java file that pagetwin has compiled; null if the design was given as a class. */

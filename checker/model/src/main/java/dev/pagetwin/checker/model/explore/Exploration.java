@@ -30,6 +30,11 @@ public final class Exploration {
         SearchResult search(Model model, Options options) throws E;
     }
 
+    /** Ends a search that trusts the specification, at the design's first failure or its first choice of its own. */
+    static final class DesignDiffers extends RuntimeException {
+        private static final long serialVersionUID = 1;
+    }
+
     /** Explores until all states are visited, a matching failure is found or a limit is reached. */
     public static ExplorationResult of(Question question, Options options) {
         return of(question, options, (model, watched) -> new Search(model, watched).run());
@@ -52,6 +57,8 @@ public final class Exploration {
         SearchResult outcome;
         try {
             outcome = searcher.search(model, watched);
+        } catch (DesignDiffers invariantsMatter) {
+            return of(question.trusting(false), options, searcher);
         } catch (TraceNotRepeated e) {
             Design design = question.design();
             throw design == null ? e : design.notRepeated();

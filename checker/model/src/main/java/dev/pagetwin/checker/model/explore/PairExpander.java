@@ -137,6 +137,9 @@ final class PairExpander extends MachineExpander {
     /** With refinement, the step that reached a state has judged it. The invariants then run only for their coverage. */
     @Override
     public @Nullable String violation() {
+        if (question.trustsSpecification()) {
+            return null;
+        }
         String violation = super.violation();
         return refines ? null : violation;
     }
@@ -363,15 +366,19 @@ final class PairExpander extends MachineExpander {
 
     /** Emits the step's resulting state; returns false if the two sides differ, or the step breaks an invariant. */
     private boolean arrives(int action, Outcome allowed, Sink sink) {
-        if (!coverageCounts
-                .judgeStep(new TakenStep(machine, currentStep(action), allowed), sink)
-                .isEmpty()) {
+        if (!question.trustsSpecification()
+                && !coverageCounts
+                        .judgeStep(new TakenStep(machine, currentStep(action), allowed), sink)
+                        .isEmpty()) {
             return false;
         }
         Machine spec = allowed.machine();
         Machine next = quick.adopted(spec);
         if (next == null) {
             return false;
+        }
+        if (next != spec) {
+            leaveSpecification();
         }
         Snapshot after = kernel.snapshot(snapshot);
         if (next != spec && !quick.isConsistent(spec)) {
@@ -394,6 +401,7 @@ final class PairExpander extends MachineExpander {
 
     /** Judges a step that the fast checks did not accept. Reports a failure if it matches the filter. Returns whether the step is right after all. */
     private boolean disagree(int action, Sink sink) {
+        leaveSpecification();
         Machine doubtedState = doubted;
         doubted = null;
         Op op = currentStep(action);
@@ -450,7 +458,17 @@ final class PairExpander extends MachineExpander {
     }
 
     private boolean isCorrect(Machine after) {
-        return refines ? quick.needsNoRefinement(after) : quick.isConsistent(after);
+        if (!refines) {
+            return quick.isConsistent(after);
+        }
+        return question.trustsSpecification() ? quick.isExactlyIn(after) : quick.needsNoRefinement(after);
+    }
+
+    /** From here on, the invariants could find a bug of the design. So a search that has skipped them begins again. */
+    private void leaveSpecification() {
+        if (question.trustsSpecification()) {
+            throw new Exploration.DesignDiffers();
+        }
     }
 
     /** Emits the state after a step that only refinement accepts. It is not cached, as the cache stands for the fast checks. */

@@ -49,7 +49,8 @@ public record PairModelSource(
                 symmetry,
                 depth,
                 maxStates,
-                unused -> true);
+                unused -> true,
+                /* trustsSpecification= */ false);
         String bug = bugId;
         return bug == null ? unbounded : unbounded.onlyMatching(DesignName.named(bug)::shownBy);
     }

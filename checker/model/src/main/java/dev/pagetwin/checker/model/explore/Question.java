@@ -20,6 +20,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param depth the maximum number of steps, or {@link #ANY}
  * @param maxStates the number of states beyond which no further level is expanded
  * @param wanted selects the divergences that end the search; other divergences only prune their branch
+ * @param trustsSpecification whether to skip the invariants for as long as the design is exactly in the specification's
+ *     states, where they would judge only the specification. Their preconditions are then not counted
  */
 public record Question(
         Preset preset,
@@ -28,7 +30,8 @@ public record Question(
         boolean symmetry,
         int depth,
         long maxStates,
-        Predicate<Divergence> wanted) {
+        Predicate<Divergence> wanted,
+        boolean trustsSpecification) {
     /** No depth limit. */
     public static final int ANY = Integer.MAX_VALUE;
 
@@ -41,7 +44,14 @@ public record Question(
         boolean pagesAlike = (design == null || design.treatsPagesOfBlockAlike()) && !namesFrames(preset);
         boolean stores = !preset.bounds().regions().isEmpty() && !pagesAlike;
         return new Question(
-                preset, design, Compare.STATE, symmetry && !folds && !stores, ANY, Long.MAX_VALUE, divergence -> true);
+                preset,
+                design,
+                Compare.STATE,
+                symmetry && !folds && !stores,
+                ANY,
+                Long.MAX_VALUE,
+                divergence -> true,
+                /* trustsSpecification= */ false);
     }
 
     /** Whether the preset disables an operation for some frames, as in {@code fault page=p1}. */
@@ -51,22 +61,27 @@ public record Question(
 
     /** A copy that reports only matching divergences. */
     public Question onlyMatching(Predicate<Divergence> value) {
-        return new Question(preset, design, compare, symmetry, depth, maxStates, value);
+        return new Question(preset, design, compare, symmetry, depth, maxStates, value, trustsSpecification);
     }
 
     /** A copy with a depth limit. */
     public Question within(int steps) {
-        return new Question(preset, design, compare, symmetry, steps, maxStates, wanted);
+        return new Question(preset, design, compare, symmetry, steps, maxStates, wanted, trustsSpecification);
     }
 
     /** A copy with a limit on the number of states. */
     public Question upTo(long states) {
-        return new Question(preset, design, compare, symmetry, depth, states, wanted);
+        return new Question(preset, design, compare, symmetry, depth, states, wanted, trustsSpecification);
     }
 
     /** A copy that judges the design in this way. */
     public Question comparing(Compare comparison) {
-        return new Question(preset, design, comparison, symmetry, depth, maxStates, wanted);
+        return new Question(preset, design, comparison, symmetry, depth, maxStates, wanted, trustsSpecification);
+    }
+
+    /** A copy with another {@link #trustsSpecification}. */
+    public Question trusting(boolean trusts) {
+        return new Question(preset, design, compare, symmetry, depth, maxStates, wanted, trusts);
     }
 
     /** The design's own conditions that the search must reach. */

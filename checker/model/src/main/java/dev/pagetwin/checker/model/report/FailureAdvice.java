@@ -196,7 +196,7 @@ public final class FailureAdvice {
         if (source == null) {
             return " --design " + quoted(design.fullName()) + classpathOption(design.classpath());
         }
-        return " --design " + quoted(source.file().toAbsolutePath().normalize() + DesignParameters.in(design.name()))
+        return " --design " + quoted(source.file() + DesignParameters.in(design.name()))
                 + classpathOption(source.libraries());
     }
 

@@ -148,12 +148,22 @@ public final class QuickChecks {
     /** Whether the implementation is exactly in this state, and every property holds. */
     public boolean needsNoRefinement(Machine spec) {
         try {
+            return isExactlyIn(spec)
+                    && oracle.judge(spec, impl.expectedAccounting(spec)).isEmpty();
+        } catch (Throwable e) {
+            lastFailure = Thrown.caught(e);
+            return false;
+        }
+    }
+
+    /** Whether the implementation is exactly in this state, and the design's own properties hold. The invariants are not checked. */
+    public boolean isExactlyIn(Machine spec) {
+        try {
             if (!impl.matchesExactly(spec)) {
                 return false;
             }
             kernel.checkRep();
-            return oracle.judge(spec, impl.expectedAccounting(spec)).isEmpty()
-                    && impl.ownProperties().broken(spec).isEmpty();
+            return impl.ownProperties().broken(spec).isEmpty();
         } catch (Throwable e) {
             lastFailure = Thrown.caught(e);
             return false;

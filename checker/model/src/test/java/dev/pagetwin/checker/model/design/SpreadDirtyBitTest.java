@@ -30,6 +30,7 @@ import dev.pagetwin.spec.state.Pfn;
 import dev.pagetwin.spec.state.Va;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import outside.SizeDesigns;
 import outside.SpreadsWrongly;
 import outside.UnfoldsInPlace;
 
@@ -60,6 +61,20 @@ class SpreadDirtyBitTest {
         ExplorationResult result = explore(UserDesign.of(UnfoldsInPlace.class, List.of()));
         assertThat(result.failing()).isNull();
         assertThat(result.isExhausted()).isTrue();
+    }
+
+    @Test
+    void aSearchThatTrustsTheSpecificationHasTheSameResult() throws DesignException {
+        for (Class<? extends DesignHooks> hooks :
+                List.of(SizeDesigns.Folding.class, UnfoldsInPlace.class, SpreadsWrongly.LosesTheBit.class)) {
+            Design design = UserDesign.of(hooks, List.of());
+            ExplorationResult full = explore(design);
+
+            ExplorationResult trusting = Exploration.of(full.question().trusting(true), Options.defaults());
+
+            assertThat(trusting.failing()).isEqualTo(full.failing());
+            assertThat(trusting.outcome().distinct()).isEqualTo(full.outcome().distinct());
+        }
     }
 
     @Test

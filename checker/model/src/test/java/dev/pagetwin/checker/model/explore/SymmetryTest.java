@@ -113,7 +113,8 @@ class SymmetryTest {
                 /* symmetry= */ true,
                 off.depth(),
                 Long.MAX_VALUE,
-                off.wanted());
+                off.wanted(),
+                /* trustsSpecification= */ false);
         NaiveSearch orbitStates = NaiveSearch.of(on);
         List<State> states = read(off, NaiveSearch.of(off).all());
         Set<Integer> distinct = new HashSet<>();

@@ -1,14 +1,15 @@
 package dev.pagetwin.checker.linux.cli.watch;
 
-import dev.pagetwin.checker.cli.watch.DirectoryEvents;
 import dev.pagetwin.checker.common.host.Directories;
 import dev.pagetwin.checker.common.stop.Stop;
 import dev.pagetwin.checker.linux.guest.setup.BuiltKernel;
 import dev.pagetwin.checker.linux.series.kbuild.UserProgram;
 import dev.pagetwin.checker.litmus.Litmus;
 import dev.pagetwin.checker.model.bug.input.CexFiles;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -26,6 +27,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * matter how an editor saves them.
  */
 final class Saves implements AutoCloseable {
+    /** How long the files must stay as they are. A save may be several writes, and a checkout is many. */
+    private static final Duration QUIET = Duration.ofMillis(100);
+
     /** The names that count in a directory of patches. It may also get the files that a run writes. */
     private static final Pattern PATCH = Pattern.compile("series|[^.].*\\.(patch|diff|mbox|mbx|eml)(\\.gz)?");
 
@@ -63,7 +67,7 @@ final class Saves implements AutoCloseable {
         SortedSet<Path> kernelFiles = new TreeSet<>();
         Stamps latest = answered;
         while (!stop.requested()) {
-            LockSupport.parkNanos(DirectoryEvents.QUIET.toNanos());
+            LockSupport.parkNanos(QUIET.toNanos());
             List<Path> sources = tree == null ? List.of() : tree.take();
             kernelFiles.addAll(sources);
             Stamps earlier = latest;
@@ -100,7 +104,7 @@ final class Saves implements AutoCloseable {
         Map<Path, String> tests = new LinkedHashMap<>();
         for (Path argument : inputs.tests()) {
             for (Path test : testsOf(CexFiles.named(argument))) {
-                String stamp = filesOf(test).stream().map(events::stamp).collect(Collectors.joining());
+                String stamp = filesOf(test).stream().map(this::stamp).collect(Collectors.joining());
                 // A selftest may exist only in the series.
                 if (!stamp.isEmpty() || tree != null && test.normalize().startsWith(UserProgram.SELFTESTS)) {
                     tests.put(test, stamp);
@@ -108,7 +112,7 @@ final class Saves implements AutoCloseable {
             }
         }
         Map<Path, String> kernelFiles = new HashMap<>();
-        kernelFiles().forEach(file -> kernelFiles.put(file, events.stamp(file)));
+        kernelFiles().forEach(file -> kernelFiles.put(file, stamp(file)));
         return new Stamps(tests, kernelFiles);
     }
 
@@ -156,6 +160,17 @@ final class Saves implements AutoCloseable {
         return events.addBelow(directory).stream()
                 .filter(file -> PATCH.matcher(Directories.name(file)).matches())
                 .toList();
+    }
+
+    /** Watches a file, also behind a link, and returns its stamp. That is empty if there is no file. */
+    private String stamp(Path file) {
+        events.add(Directories.parent(file));
+        try {
+            events.add(Directories.parent(file.toRealPath()));
+            return Files.readAttributes(file, "unix:ino,size,ctime").toString();
+        } catch (IOException missing) {
+            return "";
+        }
     }
 
     @Override

@@ -1,6 +1,5 @@
 package dev.pagetwin.checker.linux.cli.watch;
 
-import dev.pagetwin.checker.cli.watch.DirectoryEvents;
 import dev.pagetwin.checker.common.host.Directories;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.linux.series.kbuild.KernelBuilder;

@@ -1,7 +1,6 @@
 package dev.pagetwin.checker.linux.cli.watch;
 
 import dev.pagetwin.checker.cli.options.Command;
-import dev.pagetwin.checker.cli.watch.DirectoryEvents;
 import dev.pagetwin.checker.common.host.SetupException;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.result.ExitCode;
@@ -9,6 +8,7 @@ import dev.pagetwin.checker.common.result.Output;
 import dev.pagetwin.checker.common.stop.Unsupported;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -89,11 +89,11 @@ public final class Watch {
                 .toList();
         printLine("");
         if (!overdue.isEmpty()) {
-            printLine("watch: " + DirectoryEvents.brief(overdue) + " had no result yet");
+            printLine("watch: " + brief(overdue) + " had no result yet");
             run(overdue, overdue);
         }
         if (!tests.isEmpty() && !command.stop().requested()) {
-            printLine("watch: " + DirectoryEvents.brief(newKernel ? saved.kernelFiles() : tests) + " changed");
+            printLine("watch: " + brief(newKernel ? saved.kernelFiles() : tests) + " changed");
             run(tests, tests);
         }
     }
@@ -113,6 +113,10 @@ public final class Watch {
         command.out().flush();
         errors.forEach(error -> printLine("pagetwin: " + error));
         errors.clear();
+    }
+
+    private static String brief(Collection<Path> files) {
+        return files.iterator().next() + (files.size() == 1 ? "" : " and " + (files.size() - 1) + " more");
     }
 
     private void printLine(String line) {

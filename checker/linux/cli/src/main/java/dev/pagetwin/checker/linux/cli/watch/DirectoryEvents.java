@@ -1,6 +1,5 @@
-package dev.pagetwin.checker.cli.watch;
+package dev.pagetwin.checker.linux.cli.watch;
 
-import dev.pagetwin.checker.common.host.Directories;
 import dev.pagetwin.checker.common.result.BadInput;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -13,22 +12,17 @@ import java.nio.file.StandardWatchEventKinds;
 import java.nio.file.WatchEvent;
 import java.nio.file.WatchKey;
 import java.nio.file.WatchService;
-import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
 
 /** The changes in a growing set of directories, from inotify. Each method throws {@link BadInput} at one of its limits. */
-public final class DirectoryEvents implements AutoCloseable {
-    /** How long files must stay as they are before they count as saved. A save may be several writes, and a build is many. */
-    public static final Duration QUIET = Duration.ofMillis(100);
-
+final class DirectoryEvents implements AutoCloseable {
     private final WatchService service;
 
-    public DirectoryEvents() {
+    DirectoryEvents() {
         try {
             service = FileSystems.getDefault().newWatchService();
         } catch (IOException e) {
@@ -37,7 +31,7 @@ public final class DirectoryEvents implements AutoCloseable {
     }
 
     /** Watches a directory. If it does not exist, its nearest ancestor tells when it comes back. */
-    public void add(Path directory) {
+    void add(Path directory) {
         try {
             directory
                     .toRealPath()
@@ -60,7 +54,7 @@ public final class DirectoryEvents implements AutoCloseable {
      * Watches a directory and its subdirectories except {@code .git}, and returns their files. Each is listed after its
      * watch has begun.
      */
-    public List<Path> addBelow(Path directory) {
+    List<Path> addBelow(Path directory) {
         add(directory);
         List<Path> files = new ArrayList<>();
         for (Path entry : entries(directory)) {
@@ -73,24 +67,8 @@ public final class DirectoryEvents implements AutoCloseable {
         return files;
     }
 
-    /** Watches a file, also behind a link, and returns a stamp that every save changes. It is empty if there is no file. */
-    public String stamp(Path file) {
-        add(Directories.parent(file));
-        try {
-            add(Directories.parent(file.toRealPath()));
-            return Files.readAttributes(file, "unix:ino,size,ctime").toString();
-        } catch (IOException missing) {
-            return "";
-        }
-    }
-
-    /** Names the first of some changed files, and counts the others. */
-    public static String brief(Collection<Path> files) {
-        return files.iterator().next() + (files.size() == 1 ? "" : " and " + (files.size() - 1) + " more");
-    }
-
     /** The entries of a directory; none if it has just vanished. */
-    public static List<Path> entries(Path directory) {
+    static List<Path> entries(Path directory) {
         String[] names = directory.toFile().list();
         return names == null
                 ? List.of()
@@ -98,7 +76,7 @@ public final class DirectoryEvents implements AutoCloseable {
     }
 
     /** Returns the real paths that have changed since the last call. A directory stands for events that it has lost. */
-    public Set<Path> take() {
+    Set<Path> take() {
         Set<Path> changed = new HashSet<>();
         for (WatchKey key = service.poll(); key != null; key = service.poll()) {
             Path directory = (Path) key.watchable();

@@ -1,2 +1,0 @@
-/** Notices that files were saved, for {@code --watch}. */
-package dev.pagetwin.checker.cli.watch;
