@@ -566,7 +566,7 @@ public final class StoreDesigns {
         }
     }
 
-    /** Its subclass of a map keeps every buffer that is removed. */
+    /** Has a subclass of a map, which keeps every buffer that is removed. */
     public static class MapKeeps extends Mapped {
         @SuppressWarnings("serial") // it is never serialised
         static final class Table extends HashMap<Integer, byte[]> {

@@ -106,7 +106,8 @@ final class DesignWatch {
             unwritten.clear();
             designs.unload();
             Thrown.forgetPlaces();
-            System.setProperties(properties);
+            System.getProperties().keySet().retainAll(properties.keySet());
+            System.getProperties().putAll(properties);
         }
     }
 

@@ -14,7 +14,7 @@ final class OwnLeakCheck {
     }
 
     /**
-     * Those of some fields that the method does not judge. A pool spans several fields, of which the method may need only
+     * The given fields that the method does not judge. A pool spans several fields, of which the method may need only
      * one. So it judges all that its class can know, if it reads any of them and can report something.
      */
     List<Field> uncovered(Class<?> design, List<Field> fields) {
