@@ -8,7 +8,7 @@ import dev.pagetwin.checker.common.result.ExitCode;
 import dev.pagetwin.checker.common.result.Output;
 import dev.pagetwin.checker.common.stop.Unsupported;
 import dev.pagetwin.checker.common.text.Wrap;
-import dev.pagetwin.checker.model.design.CompileError;
+import dev.pagetwin.checker.model.design.JavacError;
 import java.io.FileDescriptor;
 import java.io.FileOutputStream;
 import java.io.OutputStream;
@@ -113,7 +113,7 @@ public final class Main {
 
     /** Prints the error that has ended a command, and returns its exit code. */
     static int failed(Pagetwin root, PrintWriter err, Throwable e) {
-        if (e instanceof CompileError error) {
+        if (e instanceof JavacError error) {
             error.lines().forEach(err::println);
             return ExitCode.BAD_INPUT;
         }

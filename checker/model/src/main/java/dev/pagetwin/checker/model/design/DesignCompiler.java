@@ -56,7 +56,7 @@ final class DesignCompiler {
             }
             SourceTree tree = new SourceTree(files, directory, packageName, searched);
             if (!javac.getTask(messages, tree, null, OPTIONS, null, design).call()) {
-                throw new CompileError(messages.toString());
+                throw new JavacError(messages.toString());
             }
             if (!Files.exists(classes.resolve(className.replace('.', '/') + ".class"))) {
                 throw new BadInput(file + ": declares no class " + DesignSource.simpleNameOf(file)

@@ -86,7 +86,7 @@ public record DesignSource(Path file, String className, Path classes, List<Path>
      *
      * @param searched gets each directory in which the compiler looks for sources, before any of its files is read
      * @throws BadInput as {@link #requireCompilable} does, or if the file does not declare a class that can be a design
-     * @throws CompileError if javac finds an error
+     * @throws JavacError if javac finds an error
      */
     public static DesignSource compile(Path file, List<Path> libraries, Consumer<Path> searched) {
         requireCompilable(file);

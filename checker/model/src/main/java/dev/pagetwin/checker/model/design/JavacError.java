@@ -3,10 +3,10 @@ package dev.pagetwin.checker.model.design;
 import dev.pagetwin.checker.common.result.BadInput;
 
 /** The source of a design does not compile. The lines are javac's, and editors can read them if they are printed unchanged. */
-public final class CompileError extends BadInput {
+public final class JavacError extends BadInput {
     private static final long serialVersionUID = 1;
 
-    CompileError(String javacOutput) {
+    JavacError(String javacOutput) {
         super(javacOutput.lines().toList());
     }
 }
