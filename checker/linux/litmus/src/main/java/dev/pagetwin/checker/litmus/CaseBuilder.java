@@ -81,11 +81,9 @@ final class CaseBuilder {
         if (setupLine.stream().noneMatch(word -> word.text().startsWith("pages="))) {
             setup = setup.with(Arg.PAGES, defaultPages(setup, calls));
         }
-        if (!Limits.consistent(setup)) {
-            throw setupLine
-                    .get(0)
-                    .mistake("the settings of " + setup
-                            + " do not go together; handler, pool and file=text need unchecked=yes");
+        String conflict = Limits.conflict(setup);
+        if (conflict != null) {
+            throw setupLine.get(0).mistake(conflict);
         }
         Program program = checkInSequence(setup, calls);
         checkRaces(program);
@@ -93,7 +91,7 @@ final class CaseBuilder {
     }
 
     private int defaultPages(Call setup, List<Call> calls) {
-        int pages = calls.stream().mapToInt(CaseBuilder::pagesNeeded).max().orElse(1);
+        int pages = calls.stream().mapToInt(Call::pagesNeeded).max().orElse(1);
         if (!anyLines.isEmpty()) {
             pages = AnyCalls.withRoomToMove(pages, setup);
         }
@@ -102,12 +100,6 @@ final class CaseBuilder {
             pages++;
         }
         return Math.min(pages, Arg.PAGES.max());
-    }
-
-    private static int pagesNeeded(Call call) {
-        return Math.max(
-                Math.max(call.va(), call.get(Arg.OFF)) + call.len(),
-                call.destination().end());
     }
 
     /** Checks each call without its race. In the result, a call that must fail has its {@link Arg#ERROR}. */
@@ -144,7 +136,7 @@ final class CaseBuilder {
         line.expect(
                 !call.has(Arg.MOVE) || !call.is(Arg.VIA, "migrate_pages"),
                 "via=move_pages or via=mbind, since migrate_pages() takes no flags");
-        line.expect(pagesNeeded(call) <= memory.pages(), "pages within the setup's pages=" + memory.pages());
+        line.expect(call.pagesNeeded() <= memory.pages(), "pages within the setup's pages=" + memory.pages());
         line.expect(
                 call.get(Arg.GRANULE) + call.get(Arg.GRANULES) <= Content.GRANULES,
                 "granules below " + Content.GRANULES);

@@ -48,6 +48,13 @@ class LitmusTest {
             mmap race=1; exit                          | t:1:1: found mmap race=1, expected calls that can race
             mmap race=1; observe                       | t:2:1: observe must come before or after
             mmap fail-nth=*; load fail-nth=*           | t:2:6: only one call may have fail-nth=*
+            setup origin=30 unchecked=yes; mmap        | t:1:1: origin=30 is too small; write 31 or more
+            setup pool=tight; mmap                     | t:1:1: pool=tight needs unchecked=yes
+            setup file=text; mmap                      | t:1:1: file=text needs unchecked=yes
+            setup file=disk sealed=yes; mmap           | t:1:1: file=disk does not go with sealed=yes
+            setup low=yes below=1; mmap                | t:1:1: low=yes does not go with below=1
+            setup low=yes; mmap len=33                 | t:1:1: low=yes has room for 32 pages, and the test has 33
+            setup pages=4; mmap len=5                  | t:2:1: found mmap len=5, expected pages within
             mmap; hwpoison                             | t:2:1: hwpoison needs setup unchecked=yes
             fork                                       | t:1:1: fork needs child=B
             mmap; load; stg tag=3                      | t:3:1: stg tag=3 needs mte=yes in line 1
@@ -183,6 +190,16 @@ class LitmusTest {
                 .allMatch(program -> program.equals(program.defined()))
                 .extracting(Program::calls)
                 .contains(Program.parse("setup; " + expected).calls());
+    }
+
+    @Test
+    void theAmountOfAReclaimIsNoRange() {
+        for (String setup : List.of("setup pages=4", "setup low=yes")) {
+            Litmus.Case testCase =
+                    parse(setup + "; mmap len=4; reclaim len=256").cases().get(0);
+            assertThat(testCase.program().setup().get(Arg.PAGES)).isEqualTo(4);
+            assertThat(testCase.program().defined()).isEqualTo(testCase.program());
+        }
     }
 
     @Test

@@ -152,6 +152,9 @@ final class TargetOptions {
             if (file.toString().endsWith(StepFile.EXTENSION)) {
                 throw new BadInput(file + ": found model steps, expected a litmus test; pagetwin replay runs steps");
             }
+            if (file.toString().matches("\\S*\\.(patch|diff|mbox)")) {
+                throw new BadInput(file + ": found a patch, expected a litmus test or a program; give it to --patch");
+            }
         }
         return UserTests.read(files, exhaustive, sources.treeToBuild());
     }

@@ -61,6 +61,31 @@ class ModelAnswersTest {
                 .containsPattern("PASS: 1 outcome in \\d\\d runs");
     }
 
+    @ParameterizedTest
+    @Tag("slow")
+    @CsvSource(delimiter = '|', textBlock = """
+            loop | madvise.pageout len=pmd; fork child=B          | a:!present a:order=0 (model: only as Linux 6.12)
+            zram | fork child=B                                   | a:order=0 (model: only as Linux 6.12)
+            loop | reclaim len=256 wait=100000; store va=1 data=2 | a:!present
+            """)
+    void aCollapseMayBeRefusedOrGiveUp(String device, String calls, String refused) throws IOException {
+        String test = "setup swap=" + device + " readahead=none; mmap len=pmd; store data=1; " + calls
+                + "; collapse len=pmd; a: observe; show a:present,order";
+        assertThat(run(test).words()).contains(refused, "a:order=9");
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "x.cc, build it for arm64",
+        "x.rs, build it for arm64",
+        "x.py, is a script",
+        "x.patch, give it to --patch"
+    })
+    void aFileOfAnotherKindIsNotReadAsALitmusTest(String name, String advice) throws IOException {
+        CliRun result = LinuxCli.of("run", Files.writeString(directory.resolve(name), "int main() {}\n"));
+        assertThat(result.err()).contains(name + ": ", advice).hasLineCount(1);
+    }
+
     @Test
     void rowsAndClaimsNameTheirRelease() throws IOException {
         CliRun result = run(REUSE);

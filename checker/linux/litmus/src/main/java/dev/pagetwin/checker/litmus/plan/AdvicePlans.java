@@ -21,12 +21,14 @@ import static dev.pagetwin.checker.litmus.plan.Plans.when;
 
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Machine;
+import dev.pagetwin.spec.Profile;
 import dev.pagetwin.spec.op.access.Age;
 import dev.pagetwin.spec.op.fork.Ksm;
 import dev.pagetwin.spec.op.large.Batch;
 import dev.pagetwin.spec.op.large.Collapse;
 import dev.pagetwin.spec.op.large.Pmd;
 import dev.pagetwin.spec.op.swap.LazyFree;
+import dev.pagetwin.spec.op.swap.Readahead;
 import dev.pagetwin.spec.op.swap.Willneed;
 import dev.pagetwin.spec.state.Folio;
 import dev.pagetwin.spec.state.IdMap;
@@ -39,6 +41,7 @@ import dev.pagetwin.spec.state.Va;
 import dev.pagetwin.spec.state.Vma;
 import java.util.ArrayList;
 import java.util.List;
+import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** The calls that ask the kernel to move, free or merge the pages of a range. */
 final class AdvicePlans {
@@ -147,11 +150,12 @@ final class AdvicePlans {
 
     /** Linux 7.3 tracks two processes for each large folio. After a third, it may take the folio for shared when it is not. */
     private static Plan needsExactSharing(Pfn folio) {
-        return when(
-                m -> m.bounds().mms() > 2
-                        && m.pagesOf(folio).size() > 1
-                        && !Rmap.of(m, folio).isShared(m),
-                lacks("the history of a large folio among three processes"));
+        return (m, choosing) -> {
+            boolean isInDoubt = m.pagesOf(folio).size() > 1
+                    && choosing.mayHaveHadThreeProcesses(m, folio)
+                    && !Rmap.of(m, folio).isShared(m);
+            return (isInDoubt ? lacks("the history of a large folio among three processes") : DONE).next(m, choosing);
+        };
     }
 
     /** Collapses each aligned range of a PMD's size. The model does not tell Linux's reasons for a refusal apart. */
@@ -165,13 +169,72 @@ final class AdvicePlans {
                 forEach(m -> starts, va -> prefer(collapse(at.mm(), va, order, sizes), DONE)));
     }
 
+    /** Linux 6.12 passes over a range without a writable PTE, such as one that is in swap or was just forked. */
     private static Plan collapse(MmId mm, Va start, int order, FolioSizes sizes) {
+        List<Va> pages = new Span(mm, start, 1 << order).pages();
+        return given(m -> {
+            if (m.offset(mm, start) != null) {
+                return lacks("large shmem folios");
+            }
+            List<Plan> endings = new ArrayList<>();
+            endings.add(sequence(swapIn(mm, pages, sizes), copyToLargeFolio(mm, start, order)));
+            for (Va awaited : firstAndLastAwaited(m, mm, pages)) {
+                endings.add(
+                        sequence(swapIn(mm, pages.subList(0, pages.indexOf(awaited)), sizes), startRead(mm, awaited)));
+            }
+            Plan collapse = either(endings.toArray(Plan[]::new));
+            boolean isEmpty = pages.stream().noneMatch(va -> m.mm(mm).ptes().has(va));
+            boolean isWritable = pages.stream().anyMatch(va -> isWritable(m, mm, va));
+            return isEmpty || isWritable ? collapse : byRelease(DONE, collapse);
+        });
+    }
+
+    private static boolean isWritable(Machine m, MmId mm, Va va) {
+        Pte.Present pte = m.mm(mm).present(va);
+        return pte != null && pte.prot().writable();
+    }
+
+    /**
+     * A collapse gives up at a page whose read from an asynchronous device has not ended. That can be any of them. Each
+     * costs a run with a THP, so only the first and the last are tried.
+     */
+    private static List<Va> firstAndLastAwaited(Machine m, MmId mm, List<Va> pages) {
+        List<Va> awaited =
+                pages.stream().filter(va -> awaitedSlot(m, mm, va) != null).toList();
+        return awaited.size() <= 2 ? awaited : List.of(awaited.get(0), awaited.get(awaited.size() - 1));
+    }
+
+    /** The slot of a page, if a fault would have to wait for its I/O. A page of zeros needs none. */
+    private static @Nullable SlotId awaitedSlot(Machine m, MmId mm, Va va) {
+        Pte.Swap entry = m.mm(mm).swap(va);
+        if (entry == null || m.bounds().profile().device() == Profile.Device.SYNC) {
+            return null;
+        }
+        return m.cachedAt(entry.slot()) == null && m.slot(entry.slot()).data() != 0 ? entry.slot() : null;
+    }
+
+    /** Reads a page into the swap cache, and does not map it. */
+    private static Plan startRead(MmId mm, Va va) {
+        return given(m -> {
+            SlotId slot = awaitedSlot(m, mm, va);
+            if (slot == null) {
+                return DONE;
+            }
+            Plan read = Allocation.forSwapRead(slot, 0, page -> new Readahead(slot, page));
+            return first(sequence(read, new ReadaheadPlans(mm, va).afterRead()), DONE);
+        });
+    }
+
+    private static Plan swapIn(MmId mm, List<Va> pages, FolioSizes sizes) {
+        return forEach(
+                start -> pages,
+                va -> when(
+                        m -> m.mm(mm).swap(va) != null,
+                        new FaultPlans(mm, va, /* write= */ false, sizes, DONE).then(DONE, signal -> DONE)));
+    }
+
+    private static Plan copyToLargeFolio(MmId mm, Va start, int order) {
         return sequence(
-                when(m -> m.offset(mm, start) != null, lacks("large shmem folios")),
-                new Span(mm, start, 1 << order)
-                        .eachPage(va -> when(
-                                m -> m.mm(mm).swap(va) != null,
-                                new FaultPlans(mm, va, /* write= */ false, sizes, DONE).then(DONE, signal -> DONE))),
                 orFailing(
                         first(
                                 Allocation.folio(

@@ -1,6 +1,8 @@
 package dev.pagetwin.checker.litmus.plan;
 
+import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.state.Pfn;
 import java.util.List;
 import java.util.function.Predicate;
 
@@ -46,6 +48,11 @@ public interface Choosing {
     /** Whether the run may have had a page before, which the machine does not remember. */
     default boolean hasAllocatedPages() {
         return true;
+    }
+
+    /** Whether three processes may have mapped a large folio at once, which the machine does not remember. */
+    default boolean mayHaveHadThreeProcesses(Machine m, Pfn head) {
+        return m.bounds().mms() > 2;
     }
 
     /** Whether the run has met this limit before. A choice that changes only what the limit makes unknown need not be made then. */

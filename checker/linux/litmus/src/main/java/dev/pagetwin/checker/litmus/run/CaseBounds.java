@@ -14,6 +14,7 @@ import dev.pagetwin.spec.state.Pfn;
 import dev.pagetwin.spec.state.Va;
 import dev.pagetwin.spec.tagstorage.Region;
 import java.util.List;
+import java.util.Set;
 import java.util.stream.Stream;
 
 /** Sizes the machine for a program. A step's cost grows with the machine, so that has little more than the program can use. */
@@ -65,6 +66,10 @@ final class CaseBounds {
                 default -> {}
             }
         }
+        if (order == Bounds.MAX_ORDER && collapsesAfterSwap(program)) {
+            // Pages from swap take the highest frames and others the lowest, and the new THP must fit between them.
+            spare++;
+        }
         // As in a real page, the number of granules is a power of two.
         granules = Integer.highestOneBit(2 * granules - 1);
         if (offsets > 0 && program.uses(Arg.GROW)) {
@@ -93,6 +98,13 @@ final class CaseBounds {
                 1,
                 0,
                 List.of());
+    }
+
+    private static boolean collapsesAfterSwap(Program program) {
+        Set<CallType> pagingOut = Set.of(CallType.PAGEOUT, CallType.PROCESS_MADVISE, CallType.RECLAIM);
+        return program.calls().stream()
+                .dropWhile(call -> !pagingOut.contains(call.type()))
+                .anyMatch(call -> call.type() == CallType.COLLAPSE);
     }
 
     /** Large and small folios each have their own half of the slots. */

@@ -14,6 +14,7 @@ import dev.pagetwin.spec.Result;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.shmem.Shmem;
 import dev.pagetwin.spec.op.swap.Readahead;
+import dev.pagetwin.spec.op.swap.SwapIn;
 import dev.pagetwin.spec.op.vma.Mmap;
 import dev.pagetwin.spec.op.vma.Mprotect;
 import dev.pagetwin.spec.state.MmId;
@@ -54,6 +55,7 @@ final class CaseRun {
     private final List<CallFacts> facts = new ArrayList<>();
     private final HardwareDirtyBits dirtyBits = new HardwareDirtyBits();
     private final VmaOrigins vmaOrigins = new VmaOrigins();
+    private final SlotOrigins slotOrigins = new SlotOrigins();
     private final ReachedLimits limits = new ReachedLimits();
     private boolean hasInjected;
     private boolean hadChoiceOfReadahead;
@@ -183,12 +185,17 @@ final class CaseRun {
         if (op != null) {
             Machine before = run.machine();
             settings.check(op, before);
+            if (op instanceof SwapIn.Lookup fault
+                    && slotOrigins.mayJoinFolios(fault, before, settings.plans().sizes())) {
+                limits.add(PlanLimit.ORDER_OF_SLOTS);
+            }
             current.make(move, run);
             choosing.afterStep(run.machine());
             dirtyBits.afterStep(op, before, run.machine());
             if (run.twin().result().equals(Result.OK)) {
                 shown.count(op, before, run.machine());
                 vmaOrigins.afterStep(op, before);
+                slotOrigins.afterStep(op, before);
             }
             task.current = current;
             return;

@@ -7,9 +7,13 @@ import dev.pagetwin.checker.litmus.syscall.Call;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.preset.LinuxRelease;
+import dev.pagetwin.spec.state.Pfn;
+import dev.pagetwin.spec.state.Pte;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** The default policy of Linux 6.12 or 7.3. A run decides for one of them when they first differ, so most cases need one run. */
@@ -22,6 +26,9 @@ final class ReleaseChoice implements Choosing {
     private @Nullable LinuxRelease chosen;
     private boolean injectsFailure;
     private boolean hasAllocatedPages;
+
+    /** The large folios that three processes have mapped at once. */
+    private final Set<Pfn> mappedByThree = new HashSet<>();
 
     /** The option that each hidden choice of the current call has taken. */
     private final Map<Object, Integer> hiddenChoices = new HashMap<>();
@@ -70,6 +77,26 @@ final class ReleaseChoice implements Choosing {
 
     void afterStep(Machine m) {
         hasAllocatedPages |= !m.folios().isEmpty();
+        mappedByThree.removeIf(m::free);
+        if (m.bounds().order() > 0 && m.mms().keys().size() > 2) {
+            for (Pfn head : m.folios().keys()) {
+                if (m.folio(head).large() && !mappedByThree.contains(head) && processesMapping(m, head) > 2) {
+                    mappedByThree.add(head);
+                }
+            }
+        }
+    }
+
+    private static long processesMapping(Machine m, Pfn head) {
+        return m.mms()
+                .count(space -> space.ptes()
+                        .any(pte -> pte instanceof Pte.Present present
+                                && m.head(present.page()).equals(head)));
+    }
+
+    @Override
+    public boolean mayHaveHadThreeProcesses(Machine m, Pfn head) {
+        return mappedByThree.contains(head);
     }
 
     @Override

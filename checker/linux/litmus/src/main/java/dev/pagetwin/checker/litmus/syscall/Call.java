@@ -136,6 +136,14 @@ public final class Call {
         return new Range(mm(), va(), len());
     }
 
+    /** How many pages the test range and the file must have. The length of a reclaim is an amount, and needs none. */
+    public int pagesNeeded() {
+        if (type == CallType.RECLAIM) {
+            return 1;
+        }
+        return Math.max(Math.max(va(), get(Arg.OFF)) + len(), destination().end());
+    }
+
     /** The pages that the call moves to. */
     public Range destination() {
         return new Range(mm(), get(Arg.TO), len() + get(Arg.GROW) - get(Arg.SHRINK));

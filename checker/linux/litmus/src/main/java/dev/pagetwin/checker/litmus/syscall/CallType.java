@@ -218,6 +218,27 @@ public enum CallType {
         return takes(Arg.VA) && !ofAnotherTask && this != OBSERVE;
     }
 
+    /** Whether the call stands for several system calls by its definition, so that an error may come from any of them. */
+    public boolean isSeveralSystemCalls() {
+        return switch (this) {
+            case MUNMAP_ALL,
+                    MREMAP_FAR,
+                    TRUNCATE,
+                    FILE_SYNC,
+                    KSM,
+                    SWAPOFF,
+                    ZRAM_WRITEBACK,
+                    THP,
+                    FORK_IDLE,
+                    CGROUP_MOVE,
+                    KSWAPD,
+                    DIRECT_RECLAIM,
+                    MEMORY_HOG,
+                    NUMA_SCAN -> true;
+            default -> false;
+        };
+    }
+
     /** Whether the call is made in order to be refused. */
     public boolean refusal() {
         return this == MTE_REFUSAL || this == GUEST_REFUSAL;

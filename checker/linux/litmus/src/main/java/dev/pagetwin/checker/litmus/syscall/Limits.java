@@ -5,6 +5,7 @@ import static dev.pagetwin.checker.litmus.syscall.CallType.*;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
+import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** What the executor can run. None of this is a rule of Linux. The limits of single calls are in {@link Rule#limit}. */
 public final class Limits {
@@ -77,13 +78,42 @@ public final class Limits {
 
     /** Whether a program can have this setup. With any other, no call is defined. */
     public static boolean consistent(Call setup) {
-        boolean needsUnchecked = setup.has(Arg.HANDLER) || setup.has(Arg.POOL) || setup.is(Arg.FILE, "text");
-        boolean needsMemfd = setup.has(Arg.HUGETLB) || setup.has(Arg.ORIGIN) || setup.has(Arg.SEALED);
-        boolean fitsLow = setup.get(Arg.PAGES) <= MAX_LOW_PAGES && !setup.has(Arg.BELOW) && !setup.has(Arg.HUGETLB);
-        return (!needsUnchecked || setup.has(Arg.UNCHECKED))
-                && (!needsMemfd || !setup.has(Arg.FILE))
-                && (!setup.has(Arg.LOW) || fitsLow)
-                && (!setup.has(Arg.ORIGIN) || setup.get(Arg.ORIGIN) >= MIN_ORIGIN);
+        return conflict(setup) == null;
+    }
+
+    /** Says why no program can have this setup; null if it is {@link #consistent}. */
+    public static @Nullable String conflict(Call setup) {
+        if (!setup.has(Arg.UNCHECKED)) {
+            for (Arg arg : List.of(Arg.HANDLER, Arg.POOL)) {
+                if (setup.has(arg)) {
+                    return written(setup, arg) + " needs unchecked=yes";
+                }
+            }
+            if (setup.is(Arg.FILE, "text")) {
+                return "file=text needs unchecked=yes";
+            }
+        }
+        if (setup.has(Arg.ORIGIN) && setup.get(Arg.ORIGIN) < MIN_ORIGIN) {
+            return written(setup, Arg.ORIGIN) + " is too small; write " + MIN_ORIGIN + " or more";
+        }
+        if (setup.has(Arg.LOW) && setup.get(Arg.PAGES) > MAX_LOW_PAGES) {
+            return "low=yes has room for " + MAX_LOW_PAGES + " pages, and the test has " + setup.get(Arg.PAGES);
+        }
+        String needsMemfd = firstClash(setup, Arg.FILE, List.of(Arg.HUGETLB, Arg.ORIGIN, Arg.SEALED));
+        return needsMemfd != null ? needsMemfd : firstClash(setup, Arg.LOW, List.of(Arg.BELOW, Arg.HUGETLB));
+    }
+
+    private static @Nullable String firstClash(Call setup, Arg setting, List<Arg> excluded) {
+        for (Arg other : excluded) {
+            if (setup.has(setting) && setup.has(other)) {
+                return written(setup, setting) + " does not go with " + written(setup, other) + "; remove one of them";
+            }
+        }
+        return null;
+    }
+
+    private static String written(Call setup, Arg arg) {
+        return arg.text() + "=" + setup.word(arg);
     }
 
     /** Whether the caller exists, and the arguments are within their bounds. */
@@ -101,9 +131,8 @@ public final class Limits {
         }
         return memory.alive(call.mm())
                 && !(call.has(Arg.WIDE) && (memory.setup().has(Arg.LOW) || call.has(Arg.POPULATE)))
-                && Math.max(call.range().end(), call.destination().end()) <= memory.pages()
+                && call.pagesNeeded() <= memory.pages()
                 && call.get(Arg.SHRINK) < call.len()
-                && call.get(Arg.OFF) + call.len() <= memory.pages()
                 && call.get(Arg.GRANULE) + call.get(Arg.GRANULES) <= Content.GRANULES;
     }
 

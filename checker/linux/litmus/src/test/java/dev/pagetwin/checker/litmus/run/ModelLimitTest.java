@@ -78,6 +78,37 @@ class ModelLimitTest {
                 .isEqualTo(meets);
     }
 
+    @ParameterizedTest
+    @CsvSource({
+        "order=4, split va=4 order=2, true",
+        "order=4, fork child=B; split mm=B va=4 order=2, true",
+        "order=4 smaller=yes, split order=2, true",
+        "order=2, thp order=4, true",
+        "order=4, load, false",
+        "order=2, load, false",
+        "order=4 swap=loop, split order=2, false"
+    })
+    void severalLargeFoliosThatMayComeBackAsOneMeetTheLimitOnSlots(String setup, String calls, boolean meets) {
+        CaseResult result = run("setup readahead=none " + setup + "; mmap len=16; store len=16 data=1; " + calls + "; "
+                + EMPTY_SWAP_CACHE + "load; observe");
+        assertThat(result.outcomes()).isNotEmpty();
+        assertThat(result.limits().containsKey(ModelLimit.of(PlanLimit.ORDER_OF_SLOTS)))
+                .isEqualTo(meets);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "migrate node=1 move=exclusive; fork child=B; fork child=C, false",
+        "fork child=B; exit mm=B; fork child=C; exit mm=C; migrate node=1 move=exclusive, false",
+        "madvise.dontfork len=4; fork child=B; fork child=C; migrate node=1 move=exclusive, false",
+        "fork child=B; fork child=C; migrate node=1 move=exclusive, false",
+        "fork child=B; fork child=C; exit mm=B; exit mm=C; migrate node=1 move=exclusive, true"
+    })
+    void onlyAFolioThatThreeProcessesHaveMappedLacksItsHistory(String calls, boolean isSkipped) {
+        CaseResult result = run(BLOCK + calls);
+        assertThat(result.skipReason() != null).isEqualTo(isSkipped);
+    }
+
     @Test
     void dataIsUnknownOnlyIfMadvFreeFollowsFoliosOfUnknownSize() {
         String calls = meeting(PlanLimit.UNMERGED_VMAS) + "; munlock len=2; ";

@@ -52,10 +52,7 @@ final class RaceVariants {
     private static Call drain(Program program, int mm, Capabilities kernel) {
         int last = program.setup().get(Arg.PAGES) - 1;
         Call migrate = Call.of(CallType.MIGRATE).with(Arg.VA, last);
-        boolean hole = !program.uses(Arg.WIDE)
-                && program.calls().stream()
-                        .allMatch(call ->
-                                Math.max(call.range().end(), call.destination().end()) <= last);
+        boolean hole = !program.uses(Arg.WIDE) && program.calls().stream().allMatch(call -> call.pagesNeeded() <= last);
         if (hole && kernel.lacks(program.setup(), migrate) == null) {
             return migrate.with(Arg.MM, mm);
         }

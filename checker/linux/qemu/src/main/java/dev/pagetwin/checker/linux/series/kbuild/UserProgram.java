@@ -39,7 +39,13 @@ public record UserProgram(
     public static final String SELFTESTS = "tools/testing/selftests/";
 
     private static final Pattern INCLUDE = Pattern.compile("#\\s*include\\s*\"([\\w.][\\w./+-]*\\.h)\"");
+    private static final Pattern SCRIPT = Pattern.compile(".*\\.(sh|py|pl)");
     private static final Pattern VARIABLE = Pattern.compile("[A-Za-z_]\\w*=.*");
+
+    /** The files of other languages, headers, and objects. A litmus test may have any other name. */
+    private static final Pattern OTHER_SOURCE =
+            Pattern.compile(".*\\.(cc|cpp|cxx|c\\+\\+|C|h|hh|hpp|[sS]|rs|go|zig|[oa])");
+
     private static final String ELF = "\177ELF";
     private static final int HEADER_BYTES = 4096;
     private static final int MACHINE_OFFSET = 18;
@@ -91,8 +97,11 @@ public record UserProgram(
             Path source =
                     Path.of(path.substring(selftests) + (Directories.name(file).contains(".") ? "" : ".c"));
             return Optional.of(new UserProgram(source, arguments, Path.of(path.substring(0, selftests))));
-        } else if (header.startsWith("#!/")) {
+        } else if (header.startsWith("#!/") || SCRIPT.matcher(path).matches()) {
             throw new BadInput(file + ": is a script, and the guest has no shell; give a C file or an arm64 binary");
+        } else if (OTHER_SOURCE.matcher(path).matches()) {
+            throw new BadInput(
+                    file + ": is neither a litmus test nor a program in C; build it for arm64, and give the binary");
         } else if (!path.endsWith(".c")) {
             return Optional.empty();
         } else if (header.contains(ONLY_AS_INIT)) {

@@ -1,0 +1,65 @@
+package dev.pagetwin.checker.litmus.run;
+
+import dev.pagetwin.checker.litmus.plan.FolioSizes;
+import dev.pagetwin.spec.Bounds;
+import dev.pagetwin.spec.Machine;
+import dev.pagetwin.spec.Profile;
+import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.op.swap.Reclaim;
+import dev.pagetwin.spec.op.swap.SwapIn;
+import dev.pagetwin.spec.state.MmId;
+import dev.pagetwin.spec.state.Pte;
+import dev.pagetwin.spec.state.SlotId;
+import dev.pagetwin.spec.state.Va;
+import java.util.HashMap;
+import java.util.Map;
+
+/**
+ * The order of the folio for which each swap slot was allocated, which the machine does not remember. Only the slots of
+ * one folio are sure to be consecutive in Linux.
+ */
+final class SlotOrigins {
+    private final Map<SlotId, Integer> orders = new HashMap<>();
+
+    /** Takes note of an operation that has succeeded. */
+    void afterStep(Op op, Machine before) {
+        if (op instanceof Reclaim.AddToSwap add) {
+            SlotId first = add.slot();
+            int order = before.folio(add.page()).order();
+            for (int i = 0; first != null && i < 1 << order; i++) {
+                orders.put(first.plus(i), order);
+            }
+        }
+    }
+
+    /** Whether a swap fault could read several large folios back as one, if their slots happened to be in order. */
+    boolean mayJoinFolios(SwapIn.Lookup fault, Machine m, FolioSizes sizes) {
+        if (m.bounds().profile().device() != Profile.Device.SYNC) {
+            return false;
+        }
+        int least = sizes.smaller() ? 1 : sizes.order();
+        for (int order = least; order <= sizes.order() && order < Bounds.MAX_ORDER; order++) {
+            if (hasOnlySmallerLargeFolios(m, fault.mm(), Va.of(fault.va().index() >> order << order), order)) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    private boolean hasOnlySmallerLargeFolios(Machine m, MmId mm, Va start, int order) {
+        if (!m.bounds().inRange(start, 1 << order)) {
+            return false;
+        }
+        for (int i = 0; i < 1 << order; i++) {
+            Pte.Swap entry = m.mm(mm).swap(start.plus(i));
+            if (entry == null || m.cachedAt(entry.slot()) != null) {
+                return false;
+            }
+            int origin = orders.getOrDefault(entry.slot(), 0);
+            if (origin == 0 || origin >= order) {
+                return false;
+            }
+        }
+        return true;
+    }
+}
