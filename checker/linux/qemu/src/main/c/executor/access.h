@@ -7,14 +7,15 @@
 
 static void on_signal(int signal, struct siginfo *info)
 {
-	struct thread *self;
+	struct thread *self = current_thread();
 
 	if (signal == SIGALRM)
 		return;
-	asm volatile("mrs %0, tpidr_el0" : "=r"(self));
 	/* The kernel may tell a process at once that one of its pages has failed. */
-	if (!self->accessing && signal == SIGBUS && info->code >= BUS_MCEERR_AR)
+	if (!self->accessing && signal == SIGBUS && info->code >= BUS_MCEERR_AR) {
+		note_detour(DETOUR_SIGNAL_IGNORED, 0);
 		return;
+	}
 	if (!self->accessing)
 		sys(exit_group, signal);
 	self->fault = signal == SIGBUS             ? FAULT_SIGBUS
@@ -99,8 +100,9 @@ static long read_through_udmabuf(u64 position, struct granule *data)
 static long access_proc_mem(int writes, u64 address, struct granule *data)
 {
 	int fd = open("/proc/self/mem", O_RDWR);
-	long done = writes ? sys(pwrite, fd, data, sizeof(*data), address)
-	                   : sys(pread, fd, data, sizeof(*data), address);
+	long done = fd < 0   ? fd
+	            : writes ? sys(pwrite, fd, data, sizeof(*data), address)
+	                     : sys(pread, fd, data, sizeof(*data), address);
 
 	sys(close, fd);
 	return done;
@@ -130,6 +132,11 @@ static long prepare_direct_read(const struct thread *self)
 	                  is_racer(self) * page_size));
 }
 
+static int is_whole_page(long done)
+{
+	return note_access_error(done) == (long)page_size;
+}
+
 /* Direct I/O of the page with a granule. A read gets that granule. */
 static int transfer_page(const struct thread *self, int fd, u64 position, struct granule *data)
 {
@@ -139,7 +146,7 @@ static int transfer_page(const struct thread *self, int fd, u64 position, struct
 
 	if (data)
 		*data = *(struct granule *)(buffer + position % page_size);
-	return done == (long)page_size;
+	return is_whole_page(done);
 }
 
 static long access_directly(const struct thread *self, u64 address, struct granule *data)
@@ -148,8 +155,8 @@ static long access_directly(const struct thread *self, u64 address, struct granu
 	u64 page = address & -page_size;
 	int done =
 		self->call.type == CALL_DIRECT_READ
-			? sys(pread, scratch_fd, page, page_size, position) == (long)page_size
-			: sys(pwrite, scratch_fd, page, page_size, position) == (long)page_size &&
+			? is_whole_page(sys(pread, scratch_fd, page, page_size, position))
+			: is_whole_page(sys(pwrite, scratch_fd, page, page_size, position)) &&
 				  transfer_page(self, scratch_fd, position + address - page, data);
 
 	return done * sizeof(*data);
@@ -185,9 +192,11 @@ static int access_by_kernel(struct thread *self, u64 address)
 	seen->tags[call->granule] = call->tag;
 	switch (call->type) {
 	case CALL_PTRACE_PEEK:
-		return !sys(ptrace, PTRACE_PEEKMTETAGS, self->tracee, address, &tag) && tag.length;
+		done = sys(ptrace, PTRACE_PEEKMTETAGS, self->tracee, address, &tag);
+		return !note_access_error(done) && tag.length;
 	case CALL_PTRACE_POKE:
-		return !sys(ptrace, PTRACE_POKEMTETAGS, self->tracee, address, &tag) && tag.length;
+		done = sys(ptrace, PTRACE_POKEMTETAGS, self->tracee, address, &tag);
+		return !note_access_error(done) && tag.length;
 	case CALL_VM_READ:
 		done = sys(process_vm_readv, self->tid, &local, 1, &remote, 1);
 		break;
@@ -216,7 +225,7 @@ static int access_by_kernel(struct thread *self, u64 address)
 		return 0;
 	}
 	seen->data[call->granule] = value_of(data, call->granule);
-	return done == sizeof(data);
+	return note_access_error(done) == sizeof(data);
 }
 
 static u8 *buffered_tag(int page, int granule)
@@ -242,8 +251,9 @@ static u64 request_tags(const struct thread *self, u64 address)
 	if (call->type == CALL_GUEST_PEEK_RANGE || call->type == CALL_GUEST_POKE_RANGE)
 		tags.length =
 			copy_guest_tags(self->process->own.guest.vm, call, (u8 *)tags.base, writes);
-	else if (sys(ptrace, writes ? PTRACE_POKEMTETAGS : PTRACE_PEEKMTETAGS, self->tracee,
-	             address + call->granule % GRANULE_SIZE, &tags))
+	else if (note_access_error(sys(ptrace, writes ? PTRACE_POKEMTETAGS : PTRACE_PEEKMTETAGS,
+	                               self->tracee, address + call->granule % GRANULE_SIZE,
+	                               &tags)))
 		return 0;
 	return first + tags.length <= end ? first + tags.length : 0;
 }
@@ -348,8 +358,10 @@ static __attribute__((noinline)) void corrupt_if_poisoned(struct thread *self, i
 	            call->type == CALL_CHECKED_LOAD;
 
 	/* The failure that is injected into a call must not hit our own open(). */
-	if (loads && !call->fail_nth && frame_flags(address) >> KPF_HWPOISON_BIT & 1)
+	if (loads && !call->fail_nth && frame_flags(address) >> KPF_HWPOISON_BIT & 1) {
+		note_detour(DETOUR_POISONED_DATA, 0);
 		self->message.access.data[call->granule] = TORN;
+	}
 }
 
 static long do_access(struct thread *self)

@@ -103,7 +103,7 @@ static long do_mremap_far(const struct call *call, u64 address)
 	long result = sys(mremap, address, size + shared->unit, size, flags, far);
 
 	if (result == -EFAULT)
-		return 0;
+		return ignore(EFAULT, result);
 	return status(result) ?: status(sys(mremap, far, size, size, flags, address));
 }
 
@@ -143,9 +143,8 @@ static long do_fork_idle(struct thread *self)
 static long move_range(struct thread *self, u64 from, u64 to, int pages, int grow)
 {
 	const struct call *call = &self->call;
-	int flags = call->to == call->va ? 0
-	                                 : MREMAP_MAYMOVE | MREMAP_FIXED |
-	                                           (call->dontunmap ? MREMAP_DONTUNMAP : 0);
+	int flags = (call->to == call->va ? 0 : MREMAP_MAYMOVE | MREMAP_FIXED) |
+	            (call->dontunmap ? MREMAP_DONTUNMAP : 0);
 	long result =
 		sys(mremap, from, pages * shared->unit, (pages + grow) * shared->unit, flags, to);
 	u64 half = pages / 2 * shared->unit;
@@ -154,7 +153,8 @@ static long move_range(struct thread *self, u64 from, u64 to, int pages, int gro
 		return status(result);
 	/* The attempt that failed may have moved this page already. */
 	if (pages == 1)
-		return self->repeating ? 0 : result;
+		return self->repeating ? ignore(EFAULT, result) : result;
+	note_detour(DETOUR_MOVED_IN_PARTS, result);
 	if (grow < 0)
 		return sys(munmap, from + (pages + grow) * shared->unit, -grow * shared->unit)
 		               ?: move_range(self, from, to, pages + grow, 0);
@@ -171,6 +171,7 @@ static long do_mremap(struct thread *self)
 
 	if (call->to == call->va || __builtin_abs(call->to - call->va) >= call->len)
 		return move_range(self, from, to, call->len, call->grow - call->shrink);
+	note_detour(DETOUR_MOVED_TWICE, 0);
 	return move_range(self, from, temporary, call->len, 0)
 	               ?: move_range(self, temporary, to, call->len, call->grow - call->shrink);
 }
@@ -187,6 +188,7 @@ static long do_migrate(const struct call *call)
 	int nodes[BATCH], results[BATCH];
 	int flags = call->move == ARG_MOVE_ALL ? MPOL_MF_MOVE_ALL : MPOL_MF_MOVE;
 	int count = call->len < BATCH ? call->len : BATCH;
+	long result;
 
 	if (call->via == ARG_VIA_MBIND)
 		return sys(mbind, pointer_to(call->va), call->len * shared->unit, MPOL_PREFERRED,
@@ -196,9 +198,17 @@ static long do_migrate(const struct call *call)
 	for (int i = 0; i < count; i++) {
 		pages[i] = pointer_to(call->va + i * call->len / count);
 		nodes[i] = call->node;
+		results[i] = 0;
 	}
+	result = sys(move_pages, 0, count, pages, nodes, results, flags);
+	if (count < call->len)
+		note_detour(DETOUR_SAMPLED, 0);
 	/* The kernel may decline any page. observe reports where each one is. */
-	return sys(move_pages, 0, count, pages, nodes, results, flags);
+	for (int i = 0; i < count; i++) {
+		if (results[i] < 0)
+			note_detour(DETOUR_PAGE_DECLINED, results[i]);
+	}
+	return result;
 }
 
 /* Returns the number of entries that were read. */
@@ -231,6 +241,8 @@ static long count_present(u64 address, u64 size)
 	long found = status(fd) ?: sys(ioctl, fd, PAGEMAP_SCAN, &scan), pages = 0;
 
 	sys(close, fd);
+	if (found == REGIONS && scan.walk_end < scan.end)
+		note_detour(DETOUR_PART_OF_RANGE, 0);
 	for (int i = 0; i < found; i++) {
 		if (regions[i].categories & PAGE_IS_PRESENT)
 			pages += (regions[i].end - regions[i].start) / page_size;
@@ -254,7 +266,7 @@ static long find_node(u64 address)
 	int node;
 	long result = sys(move_pages, sys(getpid, 0), 1, &address, NULL, &node);
 
-	return result ?: node < 0 ? allow(ENOENT, allow(EFAULT, node)) : 1 << node;
+	return result ?: node < 0 ? ignore(ENOENT, ignore(EFAULT, node)) : 1 << node;
 }
 
 /* Returns the number of pages in the file's next extent of data. */
@@ -279,16 +291,23 @@ static long count_swap_devices(void)
 	return status(size) ?: lines;
 }
 
+static u64 inspected_pages(u64 size)
+{
+	if (size / page_size <= INSPECTED_PAGES)
+		return size / page_size;
+	note_detour(DETOUR_PART_OF_RANGE, 0);
+	return INSPECTED_PAGES;
+}
+
 static __attribute__((noinline)) long do_inspect(const struct call *call, u64 address, u64 size)
 {
-	u64 pages = size / page_size < INSPECTED_PAGES ? size / page_size : INSPECTED_PAGES;
 	struct range in_file = { position_of(call->va), size };
 	struct cache_statistics cache;
 	int node;
 
 	switch (call->walk) {
 	case ARG_WALK_MINCORE:
-		return count_resident(address, pages);
+		return count_resident(address, inspected_pages(size));
 	case ARG_WALK_CLEAR_REFS:
 		return echo("/proc/self/clear_refs", "1");
 	case ARG_WALK_SMAPS:
@@ -313,7 +332,7 @@ static __attribute__((noinline)) long do_inspect(const struct call *call, u64 ad
 	case ARG_WALK_PAGEMAP_SCAN:
 		return count_present(address, size);
 	default:
-		return read_pagemap(address, pages);
+		return read_pagemap(address, inspected_pages(size));
 	}
 }
 
@@ -329,11 +348,14 @@ static void refresh_lru_sizes(void)
 static long do_reclaim(int fd, u64 size, long longer)
 {
 	int timer = signal_later(SIGALRM, 0, 100 * MICROSECOND + 5 * size + longer);
-	long result = status(timer) ?: print(fd, "%d", (int)size);
+	long result = status(timer) ?: print(fd, "%dK", (int)(size >> 10));
 
 	if (timer >= 0)
 		checked_sys(timer_delete, timer);
-	return result == -EINTR || result == -EAGAIN ? 0 : result;
+	if (result != -EINTR && result != -EAGAIN)
+		return result;
+	note_detour(DETOUR_RECLAIMED_LESS, result);
+	return 0;
 }
 
 static long reclaim_in_cgroups(u64 size, long longer)
@@ -386,6 +408,7 @@ static long do_reclaim_call(const struct call *call, u64 size)
 		refresh_lru_sizes();
 		if (!has_evictable_pages())
 			break;
+		note_detour(DETOUR_RECLAIMED_AGAIN, 0);
 		result = reclaim_in_cgroups(size, call->wait * MICROSECOND);
 	}
 	return result;
@@ -571,7 +594,7 @@ static long do_memory_hog(struct thread *self)
 	long child, waited;
 
 	if (read_number("/proc/meminfo", "SwapFree:") < 4 * HOG_PAGES * (long)(page_size >> 10))
-		return -ENOSPC;
+		return answer_for_kernel(-ENOSPC);
 	shared->pressure_ended = 0;
 	child = status(usual)
 	                ?: spawn(CLONE_FILES | SIGCHLD,
@@ -594,7 +617,8 @@ static long do_memory_hog(struct thread *self)
 static long do_hwpoison(struct thread *self, u64 address)
 {
 	if (try_access(self, 0) != FAULT_NONE || frame_flags(address) >> KPF_ZERO_PAGE_BIT & 1)
-		return -EFAULT;
+		return answer_for_kernel(-EFAULT);
+	note_detour(DETOUR_TOUCHED_FIRST, 0);
 	shared->has_poisoned = 1;
 	return sys(madvise, address, page_size, MADV_HWPOISON);
 }
@@ -615,7 +639,7 @@ static long do_process_madvise(const struct call *call, u64 address, u64 size)
 		return pidfd;
 	result = sys(process_madvise, pidfd, halves, ARRAY_SIZE(halves), MADV_PAGEOUT);
 	sys(close, pidfd);
-	return status(result);
+	return status_of_transfer(result, size);
 }
 
 static long do_ksm(u64 address, u64 size)
@@ -673,7 +697,8 @@ static long do_vmsplice(struct resources *own, u64 address, u64 size)
 	struct iovec pages = { address, size };
 
 	close_pipe(own);
-	return sys(pipe2, own->pipe) ?: status(sys(vmsplice, own->pipe[1], &pages, 1));
+	return sys(pipe2, own->pipe)
+	               ?: status_of_transfer(sys(vmsplice, own->pipe[1], &pages, 1), size);
 }
 
 /* A registered buffer of io_uring is the long-term pin that every distribution kernel offers. */
@@ -694,22 +719,33 @@ static long open_ring(struct resources *own)
 static long do_unpin(struct resources *own)
 {
 	if (!own->ring)
-		return 0;
+		return answer_for_kernel(0);
 	/* ENXIO means that no page was pinned. */
-	return allow(ENXIO, sys(io_uring_register, own->ring, IORING_UNREGISTER_BUFFERS));
+	return ignore(ENXIO, sys(io_uring_register, own->ring, IORING_UNREGISTER_BUFFERS));
+}
+
+static long drop_earlier_pin(struct resources *own)
+{
+	long result =
+		own->ring ? sys(io_uring_register, own->ring, IORING_UNREGISTER_BUFFERS) : -ENXIO;
+
+	if (!result)
+		note_detour(DETOUR_UNPINNED_FIRST, 0);
+	return allow(ENXIO, result);
 }
 
 static long do_pin(struct thread *self, u64 address)
 {
 	struct resources *own = &self->process->own;
 	struct iovec page = { address, shared->unit };
-	long result = do_unpin(own);
+	long result = drop_earlier_pin(own);
 
 	if (result)
 		return result;
 	/* io_uring does not dirty the pages that it writes. */
 	if (try_access(self, 0) != FAULT_NONE)
-		return -EFAULT;
+		return answer_for_kernel(-EFAULT);
+	note_detour(DETOUR_TOUCHED_FIRST, 0);
 	return sys(io_uring_register, own->ring, IORING_REGISTER_BUFFERS, &page, 1);
 }
 
@@ -735,7 +771,8 @@ static long do_dma(struct resources *own, const struct call *call)
 	};
 	*submitted = *consumed + 1;
 	result = sys(io_uring_enter, own->ring, 1, 1, IORING_ENTER_GETEVENTS);
-	return status(result) ?: status(completions[(*consumed)++ % 2].result);
+	return status(result)
+	               ?: status_of_transfer(completions[(*consumed)++ % 2].result, GRANULE_SIZE);
 }
 
 /* An ioctl whose last word returns the number of bytes done. */
@@ -743,7 +780,11 @@ static long uffd_fill(int uffd, u64 request, long *words, int count)
 {
 	long result = sys(ioctl, uffd, request, words);
 
-	return words[count - 1] > 0 ? words[count - 1] / (long)shared->unit : result;
+	if (words[count - 1] <= 0)
+		return result;
+	if (result < 0)
+		note_detour(DETOUR_PARTLY_FILLED, result);
+	return words[count - 1] / (long)shared->unit;
 }
 
 static long do_userfaultfd(int uffd, const struct call *call, long address, long size)
@@ -767,6 +808,8 @@ static long do_userfaultfd(int uffd, const struct call *call, long address, long
 	case CALL_UFFD_UNREGISTER:
 		return sys(ioctl, uffd, UFFDIO_UNREGISTER, range);
 	case CALL_UFFD_COPY:
+		if (size > (long)largest_range())
+			note_detour(DETOUR_PART_OF_RANGE, 0);
 		return uffd_fill(uffd, UFFDIO_COPY, copy, ARRAY_SIZE(copy));
 	case CALL_UFFD_ZERO:
 		return uffd_fill(uffd, UFFDIO_ZEROPAGE, range, ARRAY_SIZE(range));
@@ -799,6 +842,7 @@ static long scan_pages(const struct call *call, struct page_scan scan)
 			pages += (regions[i].end - regions[i].start) / shared->unit;
 		if (found < ARRAY_SIZE(regions))
 			break;
+		note_detour(DETOUR_SCANNED_IN_PARTS, 0);
 	}
 	sys(close, pagemap);
 	return status(found) ?: pages;
@@ -867,11 +911,13 @@ struct handling {
  * too. Closing the descriptor unregisters the child's VMAs. */
 static void watch_userfaultfd(struct handling *handling, int uffd)
 {
-	if (handling->count < (int)ARRAY_SIZE(handling->uffds))
+	if (handling->count < (int)ARRAY_SIZE(handling->uffds)) {
 		handling->uffds[handling->count++] =
 			(struct pollfd){ .fd = uffd, .events = POLLIN };
-	else
+	} else {
+		shared->handler_gave_up = 1;
 		sys(close, uffd);
+	}
 }
 
 static void handle_event(struct handling *handling, int uffd)
@@ -891,6 +937,7 @@ static void handle_event(struct handling *handling, int uffd)
 	/* A fault that keeps coming back would look like a stall of the kernel. */
 	handling->repeats = handling->completed == shared->completed ? handling->repeats + 1 : 0;
 	handling->completed = shared->completed;
+	shared->handler_gave_up |= handling->repeats >= MAX_REPEATS;
 	page.address = message.address & -page.size;
 	/* In a race the VMA may have been replaced, and then nothing else wakes the thread. */
 	if (resolve_fault(uffd,
@@ -939,7 +986,7 @@ static long close_userfaultfd(struct resources *own)
 	int uffd = own->uffd;
 
 	if (uffd <= 0 || shared->setup.handler)
-		return -EINVAL;
+		return answer_for_kernel(-EINVAL);
 	own->uffd = -1;
 	return sys(close, uffd);
 }
@@ -1046,7 +1093,7 @@ static long make_call(struct thread *self)
 	case CALL_REMAP_FILE_PAGES:
 		/* An offset in the file means nothing to the device. */
 		if (shared->device_was_mapped)
-			return -EINVAL;
+			return answer_for_kernel(-EINVAL);
 		return sys(remap_file_pages, address, size, 0, position / page_size);
 	case CALL_MPROTECT:
 		return sys(mprotect, pointer, size, protection(call));

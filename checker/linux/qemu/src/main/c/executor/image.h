@@ -118,7 +118,7 @@ static long do_coredump(struct thread *self)
 	/* The tracee stays a zombie, so that its fail-nth can be read. */
 	checked_sys(waitid, P_PID, self->tracee, NULL, WEXITED | WNOWAIT);
 	advise_outside_range(MADV_DODUMP);
-	fd = open(CORE_FILE, O_RDONLY);
+	fd = note_access_error(open(CORE_FILE, O_RDONLY));
 	/* Without a core file, each page reports an error. */
 	size = sys(lseek, fd, 0, SEEK_END);
 	core.bytes = (u8 *)sys(mmap, 0, size, PROT_READ, MAP_SHARED, fd);

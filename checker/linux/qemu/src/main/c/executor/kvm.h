@@ -128,7 +128,8 @@ static int run_guest(struct guest *guest, const u8 *entry, u64 address, struct g
 {
 	*(struct mailbox *)(shared->firmware + guest->mailbox) =
 		(struct mailbox){ guest_address(address), entry - guest_start, *value };
-	if (sys(ioctl, guest->vcpu, KVM_RUN) || guest->exit->reason != KVM_EXIT_MMIO) {
+	if (note_access_error(sys(ioctl, guest->vcpu, KVM_RUN)) ||
+	    guest->exit->reason != KVM_EXIT_MMIO) {
 		check(set_register(guest, KVM_REG_PC, 0), "KVM_SET_ONE_REG", "");
 		return 0;
 	}
@@ -143,8 +144,12 @@ static int is_logged(struct guest *guest, u64 address)
 	u64 request[] = { MEMORY_SLOT, (u64)dirty };
 	u64 page = (address - shared->base) / page_size;
 
-	return !sys(ioctl, guest->vm, KVM_GET_DIRTY_LOG, request) &&
-	       dirty[page / 64] >> page % 64 & 1;
+	if (note_access_error(sys(ioctl, guest->vm, KVM_GET_DIRTY_LOG, request)))
+		return 0;
+	if (dirty[page / 64] >> page % 64 & 1)
+		return 1;
+	note_detour(DETOUR_NOT_LOGGED, 0);
+	return 0;
 }
 
 /* The ioctl copies whole pages, so a write puts the other tags back. */
@@ -155,7 +160,8 @@ static int copy_tag(struct guest *guest, u64 address, u8 *tag, int writes)
 		guest_address(address & -page_size), page_size, tags, KVM_ARM_TAGS_FROM_GUEST, {}
 	};
 
-	if (sys(ioctl, guest->vm, KVM_ARM_MTE_COPY_TAGS, &request) != (long)page_size)
+	if (note_access_error(sys(ioctl, guest->vm, KVM_ARM_MTE_COPY_TAGS, &request)) !=
+	    (long)page_size)
 		return 0;
 	if (!writes) {
 		*tag = *own;
@@ -163,7 +169,8 @@ static int copy_tag(struct guest *guest, u64 address, u8 *tag, int writes)
 	}
 	*own = *tag;
 	request.flags = KVM_ARM_TAGS_TO_GUEST;
-	return sys(ioctl, guest->vm, KVM_ARM_MTE_COPY_TAGS, &request) == (long)page_size;
+	return note_access_error(sys(ioctl, guest->vm, KVM_ARM_MTE_COPY_TAGS, &request)) ==
+	       (long)page_size;
 }
 
 /* The buffer has only its first tags, and then a hole. */
@@ -195,7 +202,7 @@ static u64 copy_guest_tags(int vm, const struct call *call, u8 *tags, int writes
 	long result = call->cut ? copy_with_cut_buffer(vm, request, kept)
 	                        : sys(ioctl, vm, KVM_ARM_MTE_COPY_TAGS, &request);
 
-	return result < 0 ? 0 : result / GRANULE_SIZE;
+	return note_access_error(result) < 0 ? 0 : result / GRANULE_SIZE;
 }
 
 static long refuse_without_tags(struct tag_copy *request, int enables_late)

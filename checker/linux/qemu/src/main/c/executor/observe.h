@@ -109,6 +109,8 @@ static void observe_file(struct thread *self)
 		at = sys(lseek, shared->file, at, SEEK_HOLE);
 		send_text(self, " %d-%d", first, (int)((at - shared->origin - 1) / shared->unit));
 	}
+	if (at >= 0 && sys(lseek, shared->file, at, SEEK_DATA) >= 0)
+		note_detour(DETOUR_PART_OF_RANGE, 0);
 	check(allow(ENXIO, at), "lseek", "");
 }
 

@@ -55,6 +55,15 @@ static void report(struct thread *self, struct result result)
 	shared->completed++;
 }
 
+/* Moves the detours that a thread has taken into its result. */
+static struct result with_detours(struct thread *thread, struct result result)
+{
+	result.detours = thread->detours | shared->handler_gave_up << DETOUR_HANDLER_GAVE_UP;
+	result.hidden_error = thread->hidden_error;
+	thread->detours = thread->hidden_error = shared->handler_gave_up = 0;
+	return result;
+}
+
 /* Arms the racer or the fatal signal, and returns when the call is due. */
 static void schedule(struct thread *self)
 {
@@ -105,6 +114,9 @@ static struct range range_of(const struct call *call)
 {
 	int pages = call->va || call->len > 1 ? call->len : 1 + shared->next % shared->setup.pages;
 
+	/* The length of a reclaim is an amount, which may exceed the range under test. */
+	if (pages > shared->setup.pages)
+		pages = shared->setup.pages;
 	return (struct range){ address_of(call->va), pages * shared->unit };
 }
 
@@ -128,6 +140,7 @@ static void reset_thread(struct thread *thread, struct process *process)
 	thread->priority = 0;
 	thread->tracee = 0;
 	thread->repeating = 0;
+	thread->detours = thread->hidden_error = 0;
 	thread->accessing = 0;
 }
 
@@ -158,6 +171,8 @@ static void run_call(struct thread *self, long prepared)
 	struct result result = { .value = prepared ?: status(injector) };
 	char countdown = 0;
 
+	if (result.value)
+		note_detour(DETOUR_NOT_PREPARED, 0);
 	if (call->race || call->kill)
 		schedule(self);
 	else if (call->resume && is_racer(self) && shared->setup.cpus == 1)
@@ -178,6 +193,7 @@ static void run_call(struct thread *self, long prepared)
 	}
 	if (result.injected && result.value < 0 && call->type < FIRST_INVISIBLE_CALL &&
 	    (!shared->setup.unchecked || call->type == CALL_FORK)) {
+		note_detour(DETOUR_REPEATED, result.value);
 		self->repeating = 1;
 		result.value = dispatch_call(self);
 		self->repeating = 0;
@@ -185,14 +201,16 @@ static void run_call(struct thread *self, long prepared)
 	/* mremap reports success even if it had no memory to unmap the source, which it has
 	 * emptied. An unchecked call may have named a range that cannot be unmapped. */
 	if (result.injected && call->type == CALL_MREMAP && !call->dontunmap &&
-	    call->to != call->va)
+	    call->to != call->va) {
+		note_detour(DETOUR_SOURCE_UNMAPPED, 0);
 		check(allow(EINVAL, sys(munmap, address_of(call->va), call->len * shared->unit)),
 		      "munmap", "");
+	}
 	shared->address_tag = 0;
 	finish_call(self);
 	if (call->kill)
 		sys(exit_group, 0);
-	report(self, result);
+	report(self, with_detours(self, result));
 	/* Nobody would make the child's calls. */
 	if (call->type == CALL_FORK && result.value)
 		sys(exit_group, 0);
@@ -267,7 +285,7 @@ static void run_process(void *argument)
 		prepared = take_call(self, shared->next);
 		/* io_uring would keep its pin for a while after the exit. */
 		if (shared->setup.settled && self->call.type == CALL_EXIT)
-			check(do_unpin(&process->own), "unpin before", "an exit");
+			check(drop_earlier_pin(&process->own), "unpin before", "an exit");
 		process->leaving = self->call.type == CALL_EXIT || self->call.kill;
 		run_call(self, prepared);
 		if (self->call.race)
@@ -309,7 +327,7 @@ static int reap(struct thread *self, int pid, int wait_status)
 		send(self, MESSAGE_DIED, sizeof(struct result));
 		return 0;
 	}
-	report(self, (struct result){});
+	report(self, with_detours(&process->main, (struct result){}));
 	return 1;
 }
 
@@ -402,8 +420,9 @@ static void run_program(struct thread *self)
 	shared->has_poisoned = 0;
 	shared->race_length = 0;
 	shared->race_done = 0;
+	self->detours = self->hidden_error = shared->handler_gave_up = 0;
 	result = apply_setup(&shared->setup);
-	report(self, (struct result){ .value = result });
+	report(self, with_detours(self, (struct result){ .value = result }));
 	if (!result && !check(start_process(&shared->processes[0], 0), "fork", ""))
 		supervise(self);
 	set_priority(self, 0);

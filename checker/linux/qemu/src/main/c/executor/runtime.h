@@ -3,6 +3,7 @@
  * The executor's minimal C library: system calls, formatting, time and threads.
  *
  * No error is dropped. It becomes the result of a call, or goes to the host through check().
+ * A call whose result is not the plain answer of the kernel says so through note_detour().
  * A cast to void marks a request whose failure is expected, and its comment says why. Only close()
  * needs neither, since it releases the descriptor whatever it returns.
  */

@@ -40,6 +40,10 @@ struct thread {
 	/* Where its request for the tags of a range has ended, in granules. */
 	u64 copied;
 	int repeating;
+	/* One bit for each detour since its last result, and the first errno that they have hidden.
+	 */
+	u32 detours;
+	int hidden_error;
 	/* Where a fault in a memory access continues, and which fault it was. */
 	void *recovery[5];
 	int accessing;
@@ -112,6 +116,8 @@ static struct shared {
 	int second_cgroup_was_made;
 	int pressure_ended;
 	int has_poisoned;
+	/* Whether a handler has unregistered pages of its own accord since the last result. */
+	int handler_gave_up;
 	int next;
 	int ended;
 	int completed;
@@ -134,6 +140,56 @@ static u64 device_address;
 /* A mapping of source_fd, which holds the granule that dma writes, and from the second page on the
  * source of UFFDIO_COPY. */
 static u8 *source;
+
+static struct thread *current_thread(void)
+{
+	struct thread *self;
+
+	asm volatile("mrs %0, tpidr_el0" : "=r"(self));
+	return self;
+}
+
+/* Tells the host, with the call's result, that this is not the plain answer of one system call. See
+ * Detour.java. hidden is the kernel's negative errno if the result will not show it. */
+static void note_detour(int detour, long hidden)
+{
+	struct thread *self = current_thread();
+
+	self->detours |= 1U << detour;
+	if (!self->hidden_error)
+		self->hidden_error = -status(hidden);
+}
+
+/* Like allow(), for an answer to the call itself. */
+static long ignore(int error, long result)
+{
+	if (result == -error)
+		note_detour(DETOUR_ERROR_IGNORED, result);
+	return allow(error, result);
+}
+
+/* For a call whose system call is not made. */
+static long answer_for_kernel(long result)
+{
+	note_detour(DETOUR_NOT_MADE, 0);
+	return result;
+}
+
+/* Turns a count of bytes into 0 or a negative errno. */
+static long status_of_transfer(long done, u64 wanted)
+{
+	if (done >= 0 && (u64)done < wanted)
+		note_detour(DETOUR_SHORT_COUNT, 0);
+	return status(done);
+}
+
+/* For a request of an access, which reports only whether it has failed. Returns the result. */
+static long note_access_error(long result)
+{
+	if (result < 0)
+		note_detour(DETOUR_ACCESS_ERROR, result);
+	return result;
+}
 
 static void send(struct thread *self, int type, int size)
 {

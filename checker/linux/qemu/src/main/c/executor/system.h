@@ -188,6 +188,8 @@ static long switch_swap(int device)
 	/* After a call that failed or was killed, the device may be off already. */
 	if (result == -ENOMEM || result == -EINTR || (result && was_on))
 		return result;
+	if (result && shared->next)
+		note_detour(DETOUR_ERROR_IGNORED, result);
 	shared->settings.swap = device;
 	result = sys(swapon, swap_path(path, device),
 	             device == ARG_SWAP_BRD ? SWAP_FLAG_DISCARD : 0);
@@ -260,6 +262,14 @@ static void pin_thp(const char *setting)
 	}
 }
 
+/* Not every release has a switch for each size, and none has anonymous folios of order 1. */
+static long allow_missing_switch(int order, long result)
+{
+	if (result == -ENOENT && order > 1)
+		note_detour(DETOUR_SWITCH_MISSING, 0);
+	return allow(ENOENT, result);
+}
+
 static long set_thp(const struct call *call)
 {
 	char path[TEXT_SIZE];
@@ -274,17 +284,20 @@ static long set_thp(const struct call *call)
 
 		if (on == shared->anon_orders[order] && on == shared->shmem_orders[order])
 			continue;
-		if (!(shared->pinned_shmem_orders >> order & 1))
-			result = allow(ENOENT, change(&shared->shmem_orders[order], on,
-			                              thp_path(path, order, "shmem_enabled"),
-			                              on ? "always" : shmem_off))
-			                 ?: result;
+		if (on && (shared->pinned_anon_orders | shared->pinned_shmem_orders) >> order & 1)
+			note_detour(DETOUR_SETTING_KEPT, 0);
+		if (!(shared->pinned_shmem_orders >> order & 1)) {
+			error = change(&shared->shmem_orders[order], on,
+			               thp_path(path, order, "shmem_enabled"),
+			               on ? "always" : shmem_off);
+			result = allow_missing_switch(order, error) ?: result;
+		}
 		if (shared->pinned_anon_orders >> order & 1)
 			continue;
 		error = change(&shared->anon_orders[order], on, thp_path(path, order, "enabled"),
 		               on ? "always" : anon_off);
-		/* Not every release has a switch for each of the smaller sizes. */
-		result = (order == call->order ? error : allow(ENOENT, error)) ?: result;
+		result = (order == call->order ? error : allow_missing_switch(order, error))
+		                 ?: result;
 	}
 	return result;
 }
@@ -296,6 +309,8 @@ static long set_zswap(int on)
 
 static long set_mglru(int on)
 {
+	if (keeps_mglru && !on)
+		note_detour(DETOUR_SETTING_KEPT, 0);
 	return keeps_mglru ? 0 : change(&shared->settings.mglru, on, MGLRU, on ? "y" : "n");
 }
 
@@ -319,8 +334,10 @@ static long tune(int knob)
 {
 	long result;
 
-	if (shared->pinned_knobs >> knob & 1)
+	if (shared->pinned_knobs >> knob & 1) {
+		note_detour(DETOUR_SETTING_KEPT, 0);
 		return 0;
+	}
 	result = echo(knobs[knob].path,
 	              shared->tuned >> knob & 1 ? knobs[knob].usual : knobs[knob].other);
 	if (!result)
@@ -436,7 +453,7 @@ static long grow_hugetlb_pool(void)
 	long surplus;
 
 	if (!shared->setup.hugetlb || shared->setup.pool == ARG_POOL_AMPLE)
-		return 0;
+		return answer_for_kernel(0);
 	surplus = pool_counter(path, "surplus");
 	return echo(path, "%d", (int)(pool_counter(path, "nr") - surplus + 1));
 }

@@ -258,6 +258,25 @@ class StockKernelTest {
                         Recordings.committed().get(0).text().lines().skip(1).toList());
     }
 
+    @Test
+    void aLitmusTestNamesTheDetoursOfTheExecutor(@TempDir Path out) throws IOException {
+        Path test = Files.writeString(out.resolve("t.litmus"), """
+                setup unchecked=yes
+                mmap len=2
+                mprotect va=1 prot=ro
+                mremap len=2 to=4
+                vm.read va=2
+                reclaim len=256
+                """);
+        assertThat(run(ExitCode.PASS, "run", "--kernel", "6.12", "--out", out, test)
+                        .words())
+                .contains(
+                        "mremap: refused as a whole, and then made in parts (Linux returned EFAULT)",
+                        "vm.read: signal=error stands for the error of a system call (Linux returned EFAULT)",
+                        "reclaim: ran out of pages or time")
+                .doesNotContain("mmap:", "mprotect:");
+    }
+
     /** The plugin and the kernel count faults independently. */
     @Test
     void aLitmusTestMeasuresCalls(@TempDir Path out) throws IOException {

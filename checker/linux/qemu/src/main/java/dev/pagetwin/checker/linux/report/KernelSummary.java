@@ -246,6 +246,8 @@ public final class KernelSummary {
     }
 
     private void describeErrors() {
+        searches.group(CounterGroup.DETOUR)
+                .forEach((note, calls) -> detail(Topic.GUEST, "in " + Phrases.count(calls, "call") + ", " + note));
         List<String> errors = errorsAfterBoot();
         errors.forEach(error -> line(Topic.GUEST, error + ", between programs"));
         if (!errors.isEmpty()) {

@@ -49,6 +49,7 @@ public record LitmusReport(
         Sweep base = table.base();
         if (base != null) {
             base.unknownFacts().forEach(text -> lines.add("on the base, " + text));
+            lines.addAll(base.results().detoursAsBaseOf(table.tested().results()));
         }
         if (base != null && table.uncompared() > 0) {
             base.results().withoutOutcome().forEach(text -> lines.add("on the base, " + text));

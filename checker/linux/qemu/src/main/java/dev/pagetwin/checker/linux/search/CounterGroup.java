@@ -28,6 +28,10 @@ public enum CounterGroup {
     BROKEN_PROMISE,
     /** Events during leak checks, by their name in {@code /proc/vmstat}. */
     VMSTAT,
+    /** Calls of any program whose answer is not that of one system call, by the note that says so. */
+    DETOUR,
+    /** The same for only the calls that a litmus test has written, and its setup. */
+    NOTED_ANSWER,
     /** Runs of a litmus test that have no outcome, by the reason. */
     NO_OUTCOME;
 

@@ -9,6 +9,7 @@ import dev.pagetwin.checker.litmus.syscall.Call;
 import dev.pagetwin.spec.monitor.Exemption;
 import dev.pagetwin.spec.monitor.MmuChecks;
 import dev.pagetwin.spec.monitor.MmuRule;
+import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
@@ -62,7 +63,7 @@ public final class Statistics {
         other.groups.forEach((group, members) -> members.forEach((member, count) -> add(group, member, count)));
     }
 
-    /** Counts the checks that the monitors and invariants have made in a program. */
+    /** Counts the checks that the monitors and invariants have made in a program, and the executor's detours. */
     public void addChecks(Outcome outcome) {
         outcome.monitoring().invariants().reached().forEach((name, count) -> add(CounterGroup.INVARIANT, name, count));
         add(Counter.STATES, outcome.trace().states().size());
@@ -77,6 +78,19 @@ public final class Statistics {
         }
         for (Exemption exemption : Exemption.values()) {
             add(CounterGroup.EXEMPTION, Output.lower(exemption), checks.exempted(exemption));
+        }
+        addDetours(outcome.program().calls(), outcome.trace());
+    }
+
+    private void addDetours(List<Call> calls, Trace trace) {
+        for (int number = Math.max(1, trace.firstCall()); number <= calls.size(); number++) {
+            Trace.Completion completion = trace.completion(number);
+            String note = completion == null
+                    ? null
+                    : completion.describeDetours(calls.get(number - 1).type());
+            if (note != null) {
+                add(CounterGroup.DETOUR, note, 1);
+            }
         }
     }
 

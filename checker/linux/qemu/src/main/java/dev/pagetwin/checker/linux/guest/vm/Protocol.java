@@ -99,7 +99,7 @@ public final class Protocol {
             struct request { int type, calls, races, profile, argument; char path[PATH_SIZE]; };
             struct setting { char path[SETTING_PATH_SIZE], line[SETTING_LINE_SIZE]; };
             struct access { u8 fault, data[GRANULES], tags[GRANULES]; };
-            struct result { long value, start, end, injected; };
+            struct result { long value, start, end; u16 injected, hidden_error; u32 detours; };
             struct error { long value; char request[SETTING_LINE_SIZE]; };
             struct range { u64 address, size; };
             struct block { u32 first, count; };
@@ -287,6 +287,7 @@ public final class Protocol {
     private static void appendEnums(StringBuilder text) {
         text.append(enumeration("CALL_", Stream.of(CallType.values())));
         text.append(enumeration("FAULT_", Stream.of(Observation.Fault.values())));
+        text.append(enumeration("DETOUR_", Stream.of(Detour.values())));
         text.append(enumeration("EFFECT_", Stream.of(ThreadAbi.Effect.values())));
         text.append(enumeration("REQUEST_", Stream.of(Request.values())));
         text.append(enumeration("SNAPSHOT_", Stream.of(Snapshot.values())));

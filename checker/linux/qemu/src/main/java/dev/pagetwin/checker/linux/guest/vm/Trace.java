@@ -1,6 +1,8 @@
 package dev.pagetwin.checker.linux.guest.vm;
 
+import dev.pagetwin.checker.litmus.syscall.CallType;
 import dev.pagetwin.checker.litmus.syscall.Content;
+import dev.pagetwin.checker.litmus.syscall.Errno;
 import dev.pagetwin.checker.litmus.syscall.Observation;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -12,6 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.SortedMap;
+import java.util.StringJoiner;
 import java.util.TreeMap;
 import java.util.stream.LongStream;
 import org.checkerframework.checker.nullness.qual.Nullable;
@@ -50,8 +53,24 @@ public final class Trace {
      *
      * @param start guest time in nanoseconds
      * @param injected whether {@code fail-nth} made something fail
+     * @param hiddenError the first negative errno of the kernel that the detours keep out of {@code seen}, or 0
      */
-    public record Completion(Observation seen, long start, long end, boolean injected) {
+    public record Completion(
+            Observation seen, long start, long end, boolean injected, Set<Detour> detours, int hiddenError) {
+        /** Says how the answer differs from that of one system call; null if it does not. */
+        public @Nullable String describeDetours(CallType type) {
+            StringJoiner text = new StringJoiner("; ");
+            detours.forEach(detour -> text.add(detour.text()));
+            if (type.isSeveralSystemCalls() && seen.result() < 0 && !detours.contains(Detour.NOT_MADE)) {
+                text.add("the result is the first error of several system calls");
+            }
+            if (text.length() == 0) {
+                return null;
+            }
+            String hidden = hiddenError == 0 ? "" : " (Linux returned " + Errno.text(hiddenError) + ")";
+            return type.text() + ": " + text + hidden;
+        }
+
         /** Whether another call began during this one. */
         public boolean overlaps(Completion later) {
             return start < later.start && later.start < end;
@@ -388,8 +407,10 @@ public final class Trace {
         Observation seen = new Observation(payload.getLong(), accesses.getOrDefault(call, List.of()));
         long startTime = payload.getLong();
         long endTime = payload.getLong();
-        boolean injected = payload.getLong() != 0;
-        completions.put(call, new Completion(seen, startTime, endTime, injected));
+        boolean injected = payload.getShort() != 0;
+        int hiddenError = -payload.getShort();
+        Set<Detour> detours = Detour.inMask(payload.getInt());
+        completions.put(call, new Completion(seen, startTime, endTime, injected, detours, hiddenError));
     }
 
     private void addError(ByteBuffer payload) {

@@ -93,6 +93,27 @@ public final class LitmusResults {
         return statistics.get(Counter.SCHEDULES) > 0 && statistics.get(Counter.OVERLAPPED) == 0;
     }
 
+    /** A note for each kind of answer that was not that of one system call. */
+    public List<String> detours() {
+        return List.copyOf(statistics.group(CounterGroup.NOTED_ANSWER).keySet());
+    }
+
+    /** Says which {@link #detours} only the base or only the patched kernel has, since their tables may look the same. */
+    public List<String> detoursAsBaseOf(LitmusResults patched) {
+        List<String> lines = new ArrayList<>();
+        for (String note : detours()) {
+            if (!patched.detours().contains(note)) {
+                lines.add("only on the base, " + note);
+            }
+        }
+        for (String note : patched.detours()) {
+            if (!detours().contains(note)) {
+                lines.add("not on the base, " + note);
+            }
+        }
+        return lines;
+    }
+
     /** Counts the runs that have no outcome, by reason. Their cases are not named, since a failure may be a security bug. */
     public List<String> withoutOutcome() {
         List<String> lines = new ArrayList<>();

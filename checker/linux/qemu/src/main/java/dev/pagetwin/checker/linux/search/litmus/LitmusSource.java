@@ -211,10 +211,6 @@ final class LitmusSource implements Source {
                     program.uses(Arg.UNCHECKED) ? "this program" : "this race, only those of its calls in sequence";
             notes.add("unchecked: the specification does not judge the results, data and tags of " + scope);
         }
-        if (program.calls().stream()
-                .anyMatch(call -> Variant.repeats(program, call) && !call.type().access())) {
-            notes.add("a call that fail-nth has failed is repeated, and has the second result");
-        }
         if (program.calls().stream().anyMatch(call -> call.is(Arg.VIEW, "system") || call.is(Arg.VIEW, "thp"))) {
             notes.add("left out: the counters that observe reads; ask for one as in show 2:vmstat.pswpin");
         }

@@ -14,6 +14,7 @@ import dev.pagetwin.checker.litmus.Fact;
 import dev.pagetwin.checker.litmus.NamedFacts;
 import dev.pagetwin.checker.litmus.Variant;
 import dev.pagetwin.checker.litmus.syscall.Arg;
+import dev.pagetwin.checker.litmus.syscall.Call;
 import dev.pagetwin.checker.litmus.syscall.Program;
 import java.util.BitSet;
 import java.util.List;
@@ -45,6 +46,7 @@ record Schedules(Variant variant, List<Integer> delays, NamedFacts facts) implem
                 worker.report(List.of(), outcome, null);
             }
             addAnswer(worker, answering, outcome, executed);
+            noteDetours(worker, answering, outcome.trace());
             // Each stall costs seconds, and the user hears of none until the job ends.
             if (outcome.trace().end() == Trace.End.STALLED
                     || worker.result().failures().size() >= MAX_FAILURES) {
@@ -96,6 +98,21 @@ record Schedules(Variant variant, List<Integer> delays, NamedFacts facts) implem
             answers.add(new JobResult.Answered(program, answer, 1, codeOfCalls(trace)));
         } else {
             answers.set(earlier, answers.get(earlier).plus(1));
+        }
+    }
+
+    /** Notes the detours of the setup and of the test's own calls. */
+    private void noteDetours(Worker worker, Program program, Trace trace) {
+        noteDetours(worker, program.setup(), trace.completion(0));
+        for (int number : variant.numbers()) {
+            noteDetours(worker, program.calls().get(number - 1), trace.completion(number));
+        }
+    }
+
+    private static void noteDetours(Worker worker, Call call, Trace.@Nullable Completion completion) {
+        String note = completion == null ? null : completion.describeDetours(call.type());
+        if (note != null) {
+            worker.count(CounterGroup.NOTED_ANSWER, note, 1);
         }
     }
 

@@ -264,6 +264,7 @@ public final class Sweep implements Column {
         }
         lines.add(Phrases.count(statistics.get(Counter.CHECKED_FOR_LEAKS), "run") + " checked for leaks");
         lines.addAll(results.withoutOutcome());
+        lines.addAll(results.detours());
         lines.addAll(source.notes());
         lines.addAll(unknownFacts());
         return lines;

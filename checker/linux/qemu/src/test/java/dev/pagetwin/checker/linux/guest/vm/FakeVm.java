@@ -313,7 +313,16 @@ public final class FakeVm implements Vm {
                 seen.result(),
                 start,
                 start + FakeKernel.CALL_DURATION,
-                kernel.injects(call) ? 1 : 0);
+                (kernel.injects(call) ? 1 : 0) | detours(calls, index));
+    }
+
+    /** As in Linux 6.12, a mremap right after a mprotect of a part is refused. The bits are those of {@code struct result}. */
+    private static long detours(List<Call> calls, int index) {
+        boolean spansVmas = calls.get(index).type() == CallType.MREMAP
+                && calls.get(index - 1).type() == CallType.MPROTECT
+                && calls.get(index - 1).len() < calls.get(index).len();
+        long efault = 14;
+        return spansVmas ? efault << Short.SIZE | 1L << (Integer.SIZE + Detour.MOVED_IN_PARTS.ordinal()) : 0;
     }
 
     private static byte[] bytes(Observation.Access page) {

@@ -14,6 +14,7 @@ import dev.pagetwin.checker.linux.guest.vm.Vm;
 import dev.pagetwin.checker.linux.oracle.Failure;
 import dev.pagetwin.checker.linux.oracle.Runner;
 import dev.pagetwin.checker.linux.oracle.finding.Finding;
+import dev.pagetwin.checker.linux.search.CounterGroup;
 import dev.pagetwin.checker.linux.search.Engine;
 import dev.pagetwin.checker.linux.search.JobResult;
 import dev.pagetwin.checker.linux.search.Kernels;
@@ -106,6 +107,29 @@ class SweepTest {
                 table("mmap; munmap fail-nth=*", "leak 4 committed memory on munmap fail-nth=4", null);
         assertThat(failures).containsExactly("leaked committed memory");
         assertThat(table.tested().extent()).contains("4 injected failures", "5 runs checked for leaks");
+    }
+
+    @Test
+    void anAnswerThatIsNotThatOfOneSystemCallHasANote() {
+        String note = "mremap: refused as a whole, and then made in parts (Linux returned EFAULT)";
+        String test = "setup unchecked=yes; mmap len=2; mprotect len=%d prot=ro; mremap len=2 to=4";
+        Sweep split = table(test.formatted(1), "", null).tested();
+        Sweep whole = table(test.formatted(2), "", null).tested();
+
+        assertThat(split.extent()).contains(note);
+        assertThat(split.results().statistics().group(CounterGroup.DETOUR)).containsOnlyKeys(note);
+        assertThat(whole.extent()).noneMatch(line -> line.startsWith("mremap"));
+        assertThat(split.results().detoursAsBaseOf(whole.results())).containsExactly("only on the base, " + note);
+        assertThat(whole.results().detoursAsBaseOf(split.results())).containsExactly("not on the base, " + note);
+        assertThat(split.results().detoursAsBaseOf(split.results())).isEmpty();
+    }
+
+    @Test
+    void anErrorOfSeveralSystemCallsHasANote() {
+        String test = "mmap map=shared; file.sync";
+        assertThat(table(test, "returns-error 5 on file.sync", null).tested().extent())
+                .contains("file.sync: the result is the first error of several system calls");
+        assertThat(table(test, "", null).tested().extent()).noneMatch(line -> line.startsWith("file.sync"));
     }
 
     @Test
