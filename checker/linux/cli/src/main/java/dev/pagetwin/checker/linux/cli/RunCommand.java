@@ -44,7 +44,7 @@ final class RunCommand extends TargetCommand {
     @Option(
             names = "--exhaustive",
             description =
-                    "With delay=*: preempt at every instruction. Default: at every shared access, and a sample of the rest.")
+                    "With delay=*: preempt at every instruction. Default: at shared accesses, within a budget, and a sample of the rest.")
     private boolean exhaustive;
 
     @Option(

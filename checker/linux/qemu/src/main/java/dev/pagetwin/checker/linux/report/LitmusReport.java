@@ -27,6 +27,9 @@ public record LitmusReport(
         if (finished && results.neverOverlapped()) {
             summary.caveat("the calls of a race never overlapped");
         }
+        if (table.tested().exceedsBudget()) {
+            summary.caveat("a long race was only sampled");
+        }
         if (finished && table.tested().injects() && results.statistics().get(Counter.INJECTED) == 0) {
             summary.caveat("fail-nth injected no failure in a test");
         }

@@ -89,6 +89,11 @@ final class LitmusRun {
         public boolean requested() {
             return triage.endedEarly();
         }
+
+        @Override
+        public boolean interrupted() {
+            return run.context().stop().requested();
+        }
     }
 
     /** Runs the test, and adds its results to the summary. The test takes {@code share} of the remaining progress. */
@@ -102,7 +107,7 @@ final class LitmusRun {
         boolean swept = false;
         try {
             OutcomeTable<Sweep> table = sweep(exhaustive, share);
-            swept = true;
+            swept = !run.context().stop().requested();
             run.runner().coverage().or(table.tested().results().coverage());
             new SweptTest(run, built, debugger, triage, table).addToSummary(runnable.statements());
         } finally {

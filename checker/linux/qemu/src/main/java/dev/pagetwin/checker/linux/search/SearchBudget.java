@@ -31,7 +31,7 @@ public record SearchBudget(long steps, long extended) {
     static final int JOB_OVERHEAD = 3;
 
     /** The guest instructions in a step, and those that take as long as the host needs for a request. */
-    static final int STEP_INSTRUCTIONS = 160_000, REQUEST_INSTRUCTIONS = 130_000;
+    public static final int STEP_INSTRUCTIONS = 160_000, REQUEST_INSTRUCTIONS = 130_000;
 
     private static final int BEFORE_INDEX_DIVISOR = 6;
     private static final int INDEX_FACTOR = 3;

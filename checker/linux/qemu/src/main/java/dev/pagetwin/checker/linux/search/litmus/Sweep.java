@@ -40,6 +40,11 @@ public final class Sweep implements Column {
     public interface Listener extends Stop, Progress {
         /** Takes each result, to judge its failures. */
         void take(JobResult result);
+
+        /** Whether the user has ended the sweep, and not a failure. */
+        default boolean interrupted() {
+            return false;
+        }
     }
 
     /** Shows the number of runs, and passes each result on. */
@@ -64,7 +69,11 @@ public final class Sweep implements Column {
         }
 
         void show() {
-            listener.at(Phrases.count(results.runs(), "run"), results.runs(), planned);
+            long done = results.runs();
+            String runs = done < planned
+                    ? String.format(Locale.ROOT, "%,d of %s", done, Phrases.count(planned, "run"))
+                    : Phrases.count(done, "run");
+            listener.at(runs, done, planned);
         }
     }
 
@@ -81,6 +90,9 @@ public final class Sweep implements Column {
     /** How far the delays of the races were swept, for the report. */
     private String swept = "no sweep finished";
 
+    /** How many likely delays the budget has left out. */
+    private long delaysLeftOut;
+
     /** {@code runner} has the engine's kernel, and is used to confirm differences. */
     public Sweep(Runner runner, Capabilities kernel, Engine engine, Listener listener, boolean checksLeaks) {
         this.runner = runner;
@@ -92,7 +104,8 @@ public final class Sweep implements Column {
     }
 
     /**
-     * Runs cases. Races are preempted at shared accesses first, and then at every instruction if {@code exhaustive}, or else at a sample.
+     * Runs cases. Races are preempted at shared accesses first, and then at other instructions. Unless
+     * {@code exhaustive}, the former have a budget and the latter are sampled.
      *
      * @throws GuestException if QEMU fails
      */
@@ -108,9 +121,10 @@ public final class Sweep implements Column {
 
         progress.planned = results.runs();
         for (SweptRace race : source.races()) {
-            progress.planned +=
-                    race.likelyDelays().count() + race.otherDelays(exhaustive).count();
-            source.addSchedules(race, race.likelyDelays());
+            long likely = race.likelyDelays(exhaustive).count();
+            delaysLeftOut += race.points().first().count() - likely;
+            progress.planned += likely + race.otherDelays(exhaustive).count();
+            source.addSchedules(race, race.likelyDelays(exhaustive));
         }
         if (runJobs()) {
             swept = describeLikelyDelays();
@@ -128,11 +142,30 @@ public final class Sweep implements Column {
             return false;
         }
         progress.show();
-        Scheduler.runAll(source, engine, listener);
+        untilInterrupted(() -> Scheduler.runAll(source, engine, listener));
         return !listener.requested();
     }
 
+    /** Ctrl-C in a terminal kills QEMU too. The outcomes so far must still reach the report. */
+    private void untilInterrupted(Runnable work) {
+        try {
+            work.run();
+        } catch (GuestException e) {
+            if (!listener.interrupted()) {
+                throw e;
+            }
+        }
+    }
+
+    /** Whether the budget has left out some of the delays that hit shared accesses and unlocks. */
+    public boolean exceedsBudget() {
+        return delaysLeftOut > 0;
+    }
+
     private String describeLikelyDelays() {
+        if (exceedsBudget()) {
+            return "the budget left out " + Phrases.count(delaysLeftOut, "schedule") + " at shared accesses or unlocks";
+        }
         if (source.races().stream().allMatch(race -> race.points().complete())) {
             return "swept every shared access";
         }
@@ -181,6 +214,10 @@ public final class Sweep implements Column {
      * @throws GuestException if QEMU fails
      */
     public void confirmAgainst(Sweep base) {
+        untilInterrupted(() -> findNoisyCases(base));
+    }
+
+    private void findNoisyCases(Sweep base) {
         for (Litmus.Case testCase : cases) {
             List<Answer> ours = runsOf(testCase).behaviours();
             List<Answer> theirs = base.runsOf(testCase).behaviours();

@@ -1,6 +1,7 @@
 package dev.pagetwin.checker.linux.search.litmus;
 
 import dev.pagetwin.checker.linux.search.PreemptionPoints;
+import dev.pagetwin.checker.linux.search.SearchBudget;
 import dev.pagetwin.checker.litmus.Litmus;
 import dev.pagetwin.checker.litmus.Variant;
 import java.util.stream.IntStream;
@@ -13,9 +14,21 @@ record SweptRace(Litmus.Case testCase, Variant variant, PreemptionPoints points)
     /** How many are tried if some accesses are not known. */
     private static final int BLIND_SAMPLE = 500;
 
-    /** The delays that hit shared accesses and unlocks. */
-    IntStream likelyDelays() {
-        return points.first();
+    /** The steps that the likely delays may cost by default. A reclaim has far more of them than anyone waits for. */
+    private static final int BUDGET = 20_000;
+
+    /** The delays that hit shared accesses and unlocks. Unless {@code exhaustive}, those that fit in the budget. */
+    IntStream likelyDelays(boolean exhaustive) {
+        int[] delays = points.first().toArray();
+        int count = exhaustive ? delays.length : Math.min(delays.length, affordableRuns());
+        // The sample is spread evenly, and keeps the call's start and its end.
+        return IntStream.range(0, count).map(i -> delays[(int) (i * (delays.length - 1L) / Math.max(1, count - 1))]);
+    }
+
+    /** The length of a call includes its sleep, which costs nothing. So even the longest call gets some runs. */
+    private int affordableRuns() {
+        int stepsPerRun = 1 + points.end() / SearchBudget.STEP_INSTRUCTIONS;
+        return Math.max(BLIND_SAMPLE, BUDGET / stepsPerRun);
     }
 
     /** The other delays if {@code exhaustive}, and else a sample of them. */

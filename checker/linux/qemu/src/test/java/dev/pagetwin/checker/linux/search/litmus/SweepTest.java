@@ -1,14 +1,17 @@
 package dev.pagetwin.checker.linux.search.litmus;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.pagetwin.checker.common.result.Progress;
 import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.common.result.Verdict;
 import dev.pagetwin.checker.common.stop.Stop;
+import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.linux.guest.calls.Capabilities;
 import dev.pagetwin.checker.linux.guest.vm.FakeKernel;
 import dev.pagetwin.checker.linux.guest.vm.FakeVm;
+import dev.pagetwin.checker.linux.guest.vm.GuestException;
 import dev.pagetwin.checker.linux.guest.vm.Traces;
 import dev.pagetwin.checker.linux.guest.vm.Vm;
 import dev.pagetwin.checker.linux.oracle.Failure;
@@ -18,11 +21,13 @@ import dev.pagetwin.checker.linux.search.Engine;
 import dev.pagetwin.checker.linux.search.JobResult;
 import dev.pagetwin.checker.linux.search.Kernels;
 import dev.pagetwin.checker.linux.search.Patch;
+import dev.pagetwin.checker.linux.search.PreemptionPoints;
 import dev.pagetwin.checker.linux.search.replay.KernelCex;
 import dev.pagetwin.checker.litmus.ClaimCheck;
 import dev.pagetwin.checker.litmus.JointTable;
 import dev.pagetwin.checker.litmus.Litmus;
 import dev.pagetwin.checker.litmus.OutcomeTable;
+import dev.pagetwin.checker.litmus.Variant;
 import dev.pagetwin.checker.litmus.check.DesignColumn;
 import dev.pagetwin.checker.litmus.syscall.Call;
 import dev.pagetwin.checker.litmus.syscall.Program;
@@ -35,6 +40,8 @@ import java.lang.reflect.Proxy;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -49,6 +56,12 @@ class SweepTest {
     private final List<String> progress = new ArrayList<>();
     private boolean failFast;
 
+    /** QEMU dies once the progress has this many runs. */
+    private long runsUntilQemuDies = Long.MAX_VALUE;
+
+    private boolean interrupted;
+    private boolean diesByCtrlC;
+
     private Sweep sweep(Litmus test, String bugs, int threads, boolean exhaustive) {
         FakeKernel kernel = FakeKernel.parse(bugs);
         Capabilities features = new Capabilities("0.0", FakeVm.PAGE_SIZE, Map.of(), /* countsSlabs= */ true);
@@ -62,11 +75,20 @@ class SweepTest {
             @Override
             public void at(String activity, long done, long total) {
                 progress.add(activity);
+                if (done >= runsUntilQemuDies) {
+                    interrupted = diesByCtrlC;
+                    throw new GuestException("QEMU has ended");
+                }
+            }
+
+            @Override
+            public boolean interrupted() {
+                return interrupted;
             }
 
             @Override
             public boolean requested() {
-                return failFast && !failures.isEmpty();
+                return interrupted || failFast && !failures.isEmpty();
             }
         };
         // With one thread, an engine needs no closing and stays usable for lookFor.
@@ -117,6 +139,45 @@ class SweepTest {
         assertThat(failures).isEmpty();
         assertThat(sweep(test, bug, 1, /* exhaustive= */ true).extent()).contains("swept every instruction");
         assertThat(failures).containsExactly("WARNING in bug");
+    }
+
+    @Test
+    void theProgressOfARaceHasThePlannedRuns() {
+        long runs = table(RACE, "", null).tested().results().runs();
+
+        assertThat(progress).anyMatch(line -> line.matches("\\d+ of " + Phrases.count(runs, "run")));
+    }
+
+    @Test
+    void ctrlCKeepsTheOutcomesSoFarThoughItKillsQemu() {
+        runsUntilQemuDies = 5;
+        assertThatThrownBy(() -> table(RACE, "", null)).isInstanceOf(GuestException.class);
+
+        diesByCtrlC = true;
+        OutcomeTable<Sweep> table = table(RACE, "", null);
+
+        assertThat(table.lines()).isNotEmpty();
+        assertThat(table.tested().isComplete(table.test().cases().get(0))).isFalse();
+        assertThat(table.tested().extent()).contains("no sweep finished");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"10000, 10001", "400000, 6666", "50000000, 500"})
+    void aLongerCallGetsFewerOfItsLikelyDelays(int length, int runs) {
+        List<Integer> unlocks =
+                IntStream.range(0, 10_000).mapToObj(i -> i * (length / 10_000)).toList();
+        Litmus.Case testCase = parse(RACE).cases().get(0);
+        SweptRace race = new SweptRace(
+                testCase,
+                Variant.asWritten(testCase.program()),
+                new PreemptionPoints(new TreeMap<>(), unlocks, length, /* complete= */ true));
+
+        assertThat(race.likelyDelays(/* exhaustive= */ false).toArray())
+                .hasSize(runs)
+                .doesNotHaveDuplicates()
+                .startsWith(0)
+                .endsWith(length);
+        assertThat(race.likelyDelays(/* exhaustive= */ true).count()).isEqualTo(10_001);
     }
 
     @Test
