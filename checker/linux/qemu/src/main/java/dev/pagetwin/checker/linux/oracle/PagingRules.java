@@ -72,10 +72,12 @@ public final class PagingRules {
         boolean mayLackSwap =
                 calls.stream().anyMatch(call -> call.has(Arg.SWAP) && SMALL_SWAP_DEVICES.contains(call.word(Arg.SWAP)));
         boolean mayPin = calls.stream().anyMatch(call -> PINNING.contains(call.type()));
-        return !mayLackSwap
-                && !mayPin
-                && !program.uses(Arg.FILE)
-                && vmas(memory).noneMatch(vma -> vma.has(Vma.Flag.LOCKED));
+        return !mayLackSwap && !mayPin && !program.uses(Arg.FILE) && !hasLockedVma(memory);
+    }
+
+    /** Whether the rule on mlock has any page to judge. */
+    public static boolean hasLockedVma(Memory memory) {
+        return vmas(memory).anyMatch(vma -> vma.has(Vma.Flag.LOCKED));
     }
 
     private static Stream<Vma> vmas(Memory memory) {

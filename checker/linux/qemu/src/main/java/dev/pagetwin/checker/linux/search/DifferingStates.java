@@ -66,6 +66,13 @@ public final class DifferingStates {
     /** The states whose turn is still running. A turn may find better states, so the next one waits for it. */
     private final Map<State, Waiting> running = new HashMap<>();
 
+    /** A state that has yet to be held to the paging rules. The best rank comes first, and of equal ones the older. */
+    private record Unjudged(State state, Rank rank, int number) {}
+
+    private final Queue<Unjudged> unjudged =
+            new PriorityQueue<>(Comparator.comparing(Unjudged::rank).thenComparingInt(Unjudged::number));
+    private final Set<State> queuedForPagingRules = new HashSet<>();
+
     private final Map<State, DifferingState> byState = new HashMap<>();
     private final Set<List<Object>> seen = new HashSet<>();
     private final List<DifferingState> causes = new ArrayList<>();
@@ -83,10 +90,15 @@ public final class DifferingStates {
                     .add(state.last());
         }
         int calls = earlier == null ? 0 : earlier.calls + 1;
-        Rank rank = calls < MAX_CALLS ? rank(difference) : null;
+        if (calls >= MAX_CALLS) {
+            queueForPagingRules(state, Rank.NEW_PAIR);
+            return;
+        }
+        Rank rank = rank(difference);
         if (rank == null) {
             return;
         }
+        queueForPagingRules(state, rank);
         DifferingState candidate =
                 new DifferingState(state, difference.differing(), calls, rank == Rank.NEW_DIFFERENCE);
         int cost = Integer.SIZE - Integer.numberOfLeadingZeros(difference.steps() / CHEAP_STEPS);
@@ -95,6 +107,23 @@ public final class DifferingStates {
         if (calls == 0 && rank.compareTo(Rank.NEW_FACT) <= 0) {
             causes.add(candidate);
         }
+    }
+
+    private void queueForPagingRules(State state, Rank rank) {
+        if (queuedForPagingRules.add(state)) {
+            unjudged.add(new Unjudged(state, rank, queuedForPagingRules.size()));
+        }
+    }
+
+    /** Takes the next state whose pages differ, to hold it to the paging rules. Returns null if none is waiting. */
+    public @Nullable State nextForPagingRules() {
+        Unjudged next = unjudged.poll();
+        return next == null ? null : next.state;
+    }
+
+    /** The number of states that {@link #nextForPagingRules} has yet to return. */
+    public long waitingForPagingRules() {
+        return unjudged.size();
     }
 
     /** Adds the first state in which some observable differs. A VMA's flags may reach the pages only with a later call. */

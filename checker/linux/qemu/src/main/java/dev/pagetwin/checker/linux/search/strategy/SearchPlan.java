@@ -64,14 +64,13 @@ public record SearchPlan(
                 .addFallback(4, new ManyStates(races))
                 .add(2, races.leakChecks())
                 .add(1, flushRaces);
-        Source chains = chosen.contains(Strategy.DIRECTED) ? new DifferenceChains(visits) : new RoundRobin();
+        boolean isDirected = chosen.contains(Strategy.DIRECTED);
+        Source chains = isDirected ? new DifferenceChains(visits) : new RoundRobin();
         List<Share> shares = List.of(
-                new Share(Strategy.DIRECTED, 48, chosen.contains(Strategy.DIRECTED) ? directed : seedsOnly),
+                new Share(Strategy.DIRECTED, 48, isDirected ? directed : seedsOnly),
                 new Share(Strategy.DIRECTED, 120, chains),
-                new Share(
-                        Strategy.DIRECTED,
-                        2,
-                        chosen.contains(Strategy.DIRECTED) ? new PagingChecks(corpus) : new RoundRobin()),
+                new Share(Strategy.DIRECTED, 2, isDirected ? new PagingChecks(corpus) : new RoundRobin()),
+                new Share(Strategy.DIRECTED, 50, isDirected ? new PagingChecksOfDifferences(corpus) : new RoundRobin()),
                 new Share(Strategy.REPLAY, 12, replay),
                 new Share(Strategy.FAULT_INJECTION, 10, faultInjection()),
                 new Share(Strategy.RACES, 10, manySchedules),

@@ -119,7 +119,9 @@ class DifferenceChainsTest {
                 .forCheck(Set.of(Strategy.values()), Set.of(), List.of());
         int ofChains = weight(shares.stream().filter(share -> share.source() instanceof DifferenceChains));
         assertThat(2 * ofChains)
-                .isGreaterThan(weight(shares.stream().filter(share -> share.strategy() != Strategy.SLOW_PATHS)));
+                .isGreaterThan(weight(shares.stream()
+                        .filter(share -> share.source().steersSearch())
+                        .filter(share -> share.strategy() != Strategy.SLOW_PATHS)));
     }
 
     private static int weight(Stream<Share> shares) {

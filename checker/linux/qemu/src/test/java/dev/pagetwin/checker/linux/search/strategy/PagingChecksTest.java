@@ -5,9 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.pagetwin.checker.linux.search.Counter;
 import dev.pagetwin.checker.linux.search.FakeSearch;
+import dev.pagetwin.checker.linux.search.Source;
 import dev.pagetwin.checker.linux.search.Strategy;
 import dev.pagetwin.checker.linux.search.Visit.Checks;
+import dev.pagetwin.checker.linux.search.state.State;
 import dev.pagetwin.checker.linux.triage.Bug;
+import dev.pagetwin.checker.litmus.syscall.Call;
 import dev.pagetwin.checker.litmus.syscall.CallType;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -59,5 +62,40 @@ class PagingChecksTest {
     @Test
     void aKernelWithoutABaseIsHeldToTheRules() {
         assertThat(search(KEEPS_PAGES, null).bugs()).singleElement().matches(Bug::isNew);
+    }
+
+    @Test
+    void eachStateWhosePagesDifferIsHeldToTheRules() {
+        String patched = "page-flag 4 on madvise.cold; unreclaimable on setup zswap=yes, madvise.cold";
+        FakeSearch search = FakeSearch.of(patched, "", CallType.COLD)
+                .make(Checks.COMPARE, "default; madvise.cold", "zswap=on; madvise.cold", "default; load");
+        Source checks = new PagingChecksOfDifferences(search.corpus);
+        assertThat(checks.leftOut().values()).containsExactly(2L);
+
+        search.run(Strategy.DIRECTED, checks);
+
+        assertThat(search.blamed().failure().title()).isEqualTo("mapped page not reclaimed");
+        assertThat(checks.leftOut().values()).containsExactly(0L);
+    }
+
+    @Test
+    void aCheckHoldsMostDifferingStatesToTheRules() {
+        FakeSearch search = FakeSearch.of("page-flag 4 on madvise.cold", "", CallType.COLD)
+                .make(Checks.COMPARE, "default; madvise.cold")
+                .check(3_000, Strategy.DIRECTED);
+
+        assertThat(count(search, Counter.CHECKED_FOR_PAGING))
+                .isGreaterThan(search.corpus.differingStates().waitingForPagingRules());
+    }
+
+    @Test
+    void aLockedStateIsJudgedWithoutAFurtherMlock() {
+        State state = State.parse("default; mlock; load");
+
+        assertThat(PagingJob.programsFor(FakeSearch.FEATURES, state.before(), state.last()))
+                .anySatisfy(program -> assertThat(program.calls())
+                        .extracting(Call::type)
+                        .containsOnlyOnce(CallType.MLOCK)
+                        .doesNotContain(CallType.MUNLOCK));
     }
 }

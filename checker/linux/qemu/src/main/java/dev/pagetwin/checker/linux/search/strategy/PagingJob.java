@@ -1,0 +1,92 @@
+package dev.pagetwin.checker.linux.search.strategy;
+
+import dev.pagetwin.checker.linux.guest.calls.Capabilities;
+import dev.pagetwin.checker.linux.oracle.Failure;
+import dev.pagetwin.checker.linux.oracle.Outcome;
+import dev.pagetwin.checker.linux.oracle.PagingRules;
+import dev.pagetwin.checker.linux.search.Counter;
+import dev.pagetwin.checker.linux.search.Job;
+import dev.pagetwin.checker.linux.search.Subject;
+import dev.pagetwin.checker.linux.search.Worker;
+import dev.pagetwin.checker.linux.search.state.AddressSpace;
+import dev.pagetwin.checker.linux.search.state.Move;
+import dev.pagetwin.checker.linux.search.state.State;
+import dev.pagetwin.checker.litmus.syscall.Arg;
+import dev.pagetwin.checker.litmus.syscall.Call;
+import dev.pagetwin.checker.litmus.syscall.CallType;
+import dev.pagetwin.checker.litmus.syscall.Program;
+import java.util.ArrayList;
+import java.util.List;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/** The job that holds whole programs to the {@link PagingRules}. The base runs only those that break a rule. */
+record PagingJob(List<Program> programs) implements Job {
+    /** The programs that put a move to the test. Empty if the rules cannot judge it. */
+    static List<Program> programsFor(Capabilities kernel, State from, Move move) {
+        AddressSpace before = AddressSpace.of(kernel, from);
+        AddressSpace after = before == null ? null : before.then(move);
+        List<Program> programs = new ArrayList<>();
+        if (before != null && after != null) {
+            addIfRunnable(programs, reclaimed(after));
+            addIfRunnable(programs, locked(before, move));
+            // A further mlock() would repair the pages that an earlier call has left without their flag.
+            if (PagingRules.hasLockedVma(after.memory())) {
+                addIfRunnable(programs, after.then(after.observation(false)));
+            }
+        }
+        return programs;
+    }
+
+    private static void addIfRunnable(List<Program> programs, @Nullable AddressSpace space) {
+        if (space != null && PagingRules.canJudge(space.program())) {
+            Program program = space.program();
+            programs.add(new Program(
+                    program.setup().with(Arg.SETTLED, "checked").with(Arg.SLOW_IO, false), program.calls()));
+        }
+    }
+
+    /** Unlocks the pages and reclaims them. It then reads one back, whose neighbours may be read ahead, and reclaims again. */
+    private static @Nullable AddressSpace reclaimed(AddressSpace after) {
+        // A reclaim is defined only for as many pages as the test range has.
+        int pages = Math.max(
+                after.memory().pages(), PagingRules.fullReclaim(after.memory()).len());
+        Program unlocked = after.program(after.onEachVma(Call.of(CallType.MUNLOCK)));
+        AddressSpace space = after.replaying(unlocked.setup().with(Arg.PAGES, pages), unlocked.calls());
+        if (space == null || !PagingRules.mustReclaimAll(space.program(), space.memory())) {
+            return null;
+        }
+        List<Call> observation = space.observation(false);
+        Call reclaim = PagingRules.fullReclaim(space.memory())
+                .with(Arg.MM, observation.get(0).mm());
+        List<Call> calls = new ArrayList<>(List.of(reclaim));
+        calls.addAll(observation);
+        space.onEachVma(Call.of(CallType.LOAD)).stream().limit(1).forEach(calls::add);
+        calls.add(reclaim);
+        calls.addAll(observation);
+        return space.then(calls);
+    }
+
+    /** Makes a move in locked VMAs. They are locked on fault, so the pages stay as they are. */
+    private static @Nullable AddressSpace locked(AddressSpace before, Move move) {
+        AddressSpace locked = before.then(before.onEachVma(Call.of(CallType.MLOCK)));
+        AddressSpace after = locked == null ? null : locked.then(move);
+        return after == null ? null : after.then(after.observation(false));
+    }
+
+    @Override
+    public void run(Worker worker) {
+        for (int i = 0; i < programs.size() && !worker.requested(); i++) {
+            Outcome ours = worker.runWhole(programs.get(i));
+            Failure failure = ours.failure();
+            Subject base = worker.base();
+            worker.count(Counter.CHECKED_FOR_PAGING, ours.abandoned() == null ? 1 : 0);
+            if (base == null || failure == null || !failure.isRelativeToBase()) {
+                worker.report(List.of(), ours, null);
+                continue;
+            }
+            Outcome theirs = base.runner().run(ours.program());
+            worker.count(Counter.PAGING_BROKEN_ON_BASE, theirs.completed() ? 0 : 1);
+            worker.compare(ours, theirs);
+        }
+    }
+}
