@@ -7,6 +7,7 @@ import dev.pagetwin.checker.common.result.RunContext;
 import dev.pagetwin.checker.common.result.Target;
 import dev.pagetwin.checker.linux.cli.watch.Watch;
 import dev.pagetwin.checker.linux.guest.setup.Setup;
+import dev.pagetwin.checker.linux.oracle.StockBaselines;
 import dev.pagetwin.checker.linux.run.KernelComparison;
 import dev.pagetwin.checker.linux.run.KernelInputs;
 import dev.pagetwin.checker.linux.run.KernelTarget;
@@ -136,7 +137,7 @@ final class TargetOptions {
                 prepared.vm(),
                 null,
                 options.words(),
-                options.stock() ? KernelTarget.knownIn(prepared.image().name()) : List.of(),
+                options.stock() ? StockBaselines.ofSeries(prepared.image().name()) : List.of(),
                 searchSettings(command, search),
                 search.regressions(),
                 search.verbose(),

@@ -12,6 +12,7 @@ import dev.pagetwin.checker.linux.guest.vm.VmConfig;
 import dev.pagetwin.checker.linux.oracle.FeatureProbe;
 import dev.pagetwin.checker.linux.oracle.LinuxCounterexamples;
 import dev.pagetwin.checker.linux.oracle.Runner;
+import dev.pagetwin.checker.linux.oracle.StockBaselines;
 import dev.pagetwin.checker.linux.oracle.finding.Finding;
 import dev.pagetwin.checker.linux.oracle.finding.Signature;
 import dev.pagetwin.checker.linux.report.KernelSummary;
@@ -33,6 +34,7 @@ import dev.pagetwin.checker.litmus.syscall.Arg;
 import dev.pagetwin.checker.litmus.syscall.Call;
 import dev.pagetwin.checker.litmus.syscall.CallType;
 import dev.pagetwin.checker.litmus.syscall.Program;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.HashMap;
@@ -89,7 +91,7 @@ record KernelRun(
             }
             boot(target.vm(), runner, summary);
             Capabilities kernel = FeatureProbe.features(runner);
-            List<Signature> baseline = baseline(target, context, summary);
+            List<Signature> baseline = baseline(target, kernel.release(), context, summary);
             Judge judge = new Judge(runner, kernel, base, target.vm().changedCode(), baseline, context.stop());
             run = new KernelRun(
                     target,
@@ -167,19 +169,22 @@ record KernelRun(
         }
     }
 
-    private static List<Signature> baseline(KernelTarget target, RunContext context, KernelSummary summary) {
+    private static List<Signature> baseline(
+            KernelTarget target, String release, RunContext context, KernelSummary summary) {
         Stream<Baseline> baselines = Stream.of(context.baseline());
         // By identity: an empty file of the user's turns the default off.
         if (!target.known().isEmpty() && context.baseline() == Baseline.NONE) {
-            baselines = target.known().stream().map(Baseline::read);
+            List<Path> files = target.known();
             if (target.base() == null) {
+                files = StockBaselines.unfixedIn(release, files);
+                String names = files.stream()
+                        .map(file -> String.valueOf(file.getFileName()))
+                        .collect(Collectors.joining(", "));
                 summary.line(
                         Topic.BASELINE,
-                        LinuxCounterexamples.DIRECTORY + "/known/"
-                                + (target.known().size() == 1
-                                        ? target.known().get(0).getFileName()
-                                        : "*") + "; --baseline replaces it");
+                        LinuxCounterexamples.DIRECTORY + "/known/" + names + "; --baseline replaces it");
             }
+            baselines = files.stream().map(Baseline::read);
         }
         return baselines
                 .flatMap(baseline -> baseline.signatures().stream())

@@ -3,11 +3,9 @@ package dev.pagetwin.checker.linux.run;
 import dev.pagetwin.checker.common.result.RunContext;
 import dev.pagetwin.checker.common.result.RunResult;
 import dev.pagetwin.checker.linux.guest.vm.VmConfig;
-import dev.pagetwin.checker.linux.oracle.LinuxCounterexamples;
 import dev.pagetwin.checker.linux.report.KernelReport;
 import dev.pagetwin.checker.linux.report.KernelSummary;
 import dev.pagetwin.checker.linux.search.replay.KernelInput;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.function.Consumer;
@@ -32,12 +30,6 @@ public record KernelTarget(
         boolean verbose,
         boolean failFast)
         implements WholeKernel {
-    /** The committed baseline of a release's series, if there is one. */
-    public static List<Path> knownIn(String release) {
-        Path file = LinuxCounterexamples.directory().resolve(release.replaceFirst("^(\\d+\\.\\d+).*", "known/$1.txt"));
-        return Files.isRegularFile(file) ? List.of(file) : List.of();
-    }
-
     /** Where possible security bugs go, unless the patch under test is shown to cause them. */
     Path privateDirectory() {
         return search.cache().privateDirectory();

@@ -1,11 +1,10 @@
 package dev.pagetwin.checker.linux.run;
 
-import dev.pagetwin.checker.common.host.Directories;
 import dev.pagetwin.checker.common.result.Budget;
 import dev.pagetwin.checker.common.result.RunContext;
 import dev.pagetwin.checker.linux.guest.vm.VmConfig;
-import dev.pagetwin.checker.linux.oracle.LinuxCounterexamples;
 import dev.pagetwin.checker.linux.oracle.Runner;
+import dev.pagetwin.checker.linux.oracle.StockBaselines;
 import dev.pagetwin.checker.linux.report.KernelSummary;
 import dev.pagetwin.checker.linux.series.kbuild.Build;
 import dev.pagetwin.checker.linux.series.patch.Series;
@@ -82,7 +81,7 @@ record Session(
     /** With a series, the lists of known bugs only tell when to ask the base harder. So those of all releases count. */
     private List<Path> knownBugs() {
         return series().patches().isEmpty()
-                ? KernelTarget.knownIn(kernels.patched().release())
-                : Directories.files(LinuxCounterexamples.directory().resolve("known"));
+                ? StockBaselines.ofSeries(kernels.patched().release())
+                : StockBaselines.all();
     }
 }

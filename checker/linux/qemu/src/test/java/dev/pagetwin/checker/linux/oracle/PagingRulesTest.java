@@ -21,9 +21,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 class PagingRulesTest {
     private static final String SWAPPED = "mmap len=2; store len=2 data=1; RECLAIM; ";
 
-    /** The list of known bugs serves a whole stable series, so it keeps this one. The test boots the latest release. */
-    private static final String FIXED_IN_7_3_11 = "unmapped page not reclaimed with reclaim, zswap";
-
     private static Program program(String text) {
         String withSetup = text.startsWith("setup") ? text : "setup; " + text;
         return Program.parse(withSetup
@@ -84,9 +81,8 @@ class PagingRulesTest {
     @ParameterizedTest
     @ValueSource(strings = {"6.12", "7.3"})
     @Tag("qemu")
-    void aStockKernelBreaksTheRulesOnlyAsItsKnownBugsSay(String release) throws IOException {
-        List<String> known = Files.readAllLines(
-                Path.of(System.getProperty("pagetwin.root"), "checker/linux/counterexamples/known", release + ".txt"));
+    void aStockKernelBreaksTheRulesOnlyAsItsStockBaselinesSay(String release) throws IOException {
+        List<String> known = new ArrayList<>();
         List<String> broken = new ArrayList<>();
         List<String> programs = List.of(
                 SWAPPED + "mlock len=2 populate=yes; observe len=2",
@@ -98,6 +94,9 @@ class PagingRulesTest {
         try (VmPool guests = new VmPool(SnapshotTest.stock(release));
                 Runner runner = new Runner(guests)) {
             Capabilities kernel = FeatureProbe.features(runner);
+            for (Path file : StockBaselines.unfixedIn(kernel.release(), StockBaselines.ofSeries(release))) {
+                known.addAll(Files.readAllLines(file));
+            }
             for (Program program :
                     programs.stream().map(PagingRulesTest::program).toList()) {
                 Failure failure =
@@ -111,10 +110,8 @@ class PagingRulesTest {
                 }
             }
         }
-        List<String> expected = known.stream()
-                .filter(line -> line.contains("page not"))
-                .filter(line -> !line.equals(FIXED_IN_7_3_11))
-                .toList();
+        List<String> expected =
+                known.stream().filter(line -> line.contains("page not")).toList();
         assertThat(broken).containsExactlyInAnyOrderElementsOf(expected);
     }
 }

@@ -1,0 +1,66 @@
+package dev.pagetwin.checker.linux.oracle;
+
+import dev.pagetwin.checker.common.host.Directories;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * The committed baselines of stock kernels. {@code 7.3.txt} serves a whole stable series, and {@code before-7.3.9.txt}
+ * has the bugs of that series that 7.3.9 has fixed.
+ */
+public final class StockBaselines {
+    private static final String BEFORE = "before-";
+    private static final Pattern VERSION = Pattern.compile("(\\d{1,9})\\.(\\d{1,9})(?:\\.(\\d{1,9}))?");
+
+    private StockBaselines() {}
+
+    /** The baselines of all series. */
+    public static List<Path> all() {
+        Path directory = LinuxCounterexamples.directory().resolve("known");
+        return Files.isDirectory(directory) ? Directories.files(directory) : List.of();
+    }
+
+    /** The baselines of a kernel's stable series, also those whose bugs it may have fixed. */
+    public static List<Path> ofSeries(String kernel) {
+        int[] version = version(kernel);
+        return all().stream()
+                .filter(file -> Arrays.equals(version(name(file)), 0, 2, version, 0, 2))
+                .toList();
+    }
+
+    /**
+     * Leaves out the baselines whose bugs a kernel has fixed, so that such a failure is new again.
+     *
+     * @param release as {@code uname -r} prints it
+     */
+    public static List<Path> unfixedIn(String release, List<Path> baselines) {
+        return baselines.stream()
+                .filter(file -> !isFixedIn(release, name(file)))
+                .toList();
+    }
+
+    private static boolean isFixedIn(String release, String baseline) {
+        return baseline.startsWith(BEFORE) && Arrays.compare(version(release), version(baseline)) >= 0;
+    }
+
+    private static String name(Path file) {
+        return String.valueOf(file.getFileName());
+    }
+
+    /** The three numbers of the first version in a text. A missing one is 0. */
+    private static int[] version(String text) {
+        int[] numbers = new int[3];
+        Matcher version = VERSION.matcher(text);
+        if (version.find()) {
+            for (int i = 0; i < numbers.length; i++) {
+                String number = version.group(i + 1);
+                numbers[i] = number == null ? 0 : Integer.parseInt(number);
+            }
+        }
+        return numbers;
+    }
+}
