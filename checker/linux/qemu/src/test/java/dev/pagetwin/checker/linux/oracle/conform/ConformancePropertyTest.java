@@ -13,6 +13,7 @@ import dev.pagetwin.checker.litmus.run.CaseResult;
 import dev.pagetwin.checker.litmus.run.ModelLimit;
 import dev.pagetwin.checker.model.design.Designs;
 import dev.pagetwin.checker.model.twin.Compare;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -21,6 +22,7 @@ import net.jqwik.api.AfterFailureMode;
 import net.jqwik.api.Arbitrary;
 import net.jqwik.api.Assume;
 import net.jqwik.api.EdgeCasesMode;
+import net.jqwik.api.Example;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.PropertyDefaults;
@@ -96,24 +98,47 @@ class ConformancePropertyTest {
         boolean isAnswered = !model.allowed(test.cases().get(0), "").isEmpty();
         Statistics.label("too large for the model").collect(!isAnswered && isTooLarge(model));
         Assume.that(isAnswered);
-        boolean hasWarning = !model.limitsMet().isEmpty();
         for (String release : CaseResult.RELEASES) {
             List<Answer> ofLinux =
                     meetsBugOfLinux(model) ? List.of() : kernel(release).outcomes(test);
             Set<Fact> differences = ofLinux.isEmpty() ? Set.of() : differences(ofLinux.get(0), model, test, release);
             assertThat(differences).as("on Linux %s", release).noneMatch(fact -> VISIBLE.contains(fact.name()));
             Statistics.label("compared").collect(!ofLinux.isEmpty());
-            Statistics.label("forbidden without a warning").collect(!differences.isEmpty() && !hasWarning);
+            Statistics.label("forbidden").collect(!differences.isEmpty());
         }
-        Statistics.label("warning").collect(hasWarning);
+        Statistics.label("warning").collect(!model.limitsMet().isEmpty());
         Statistics.label("one outcome for each release, without readahead")
                 .collect(hasOneOutcome(random.withoutReadahead()));
 
         requireShare("too large for the model", /* value= */ true, 5);
         requireShare("compared", /* value= */ false, 5);
-        requireShare("forbidden without a warning", /* value= */ true, 1);
+        requireShare("forbidden", /* value= */ true, 1);
         requireShare("warning", /* value= */ true, 15);
         requireShare("one outcome for each release, without readahead", /* value= */ false, 20);
+    }
+
+    @Example
+    void aWarningExcusesOnlyTheFactsThatItMakesUnknown() {
+        Litmus test = Litmus.parse(
+                "fallocate.litmus",
+                "mmap map=shared\nstore data=1\nobserve\nmmap va=1 off=1 map=shared\nfallocate off=1\nload va=1\nobserve va=1");
+        DesignColumn model = onModel(test);
+        Answer allowed = model.allowed(test.cases().get(0), "6.12").get(0);
+        assertThat(model.limitsMet()).isNotEmpty();
+
+        assertThat(differences(withPageAbsent(allowed, /* call= */ 6), model, test, "6.12"))
+                .isEmpty();
+        assertThat(differences(withPageAbsent(allowed, /* call= */ 2), model, test, "6.12"))
+                .extracting(Fact::name)
+                .containsExactly("present");
+    }
+
+    private static Answer withPageAbsent(Answer outcome, int call) {
+        Map<String, List<String>> facts = new HashMap<>(outcome.calls().get(call));
+        facts.put("present", List.of(Answer.NO));
+        List<Map<String, List<String>>> calls = new ArrayList<>(outcome.calls());
+        calls.set(call, facts);
+        return new Answer(calls);
     }
 
     /** A model that lacks the readahead of its kernel stands for any difference. */
