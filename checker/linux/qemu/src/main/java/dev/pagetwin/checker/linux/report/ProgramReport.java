@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.linux.report;
 
+import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.common.text.Wrap;
 import dev.pagetwin.checker.linux.oracle.Execution;
 import dev.pagetwin.checker.linux.oracle.Failure;
@@ -17,12 +18,23 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 /** Reports the judged runs of a user's program. */
 public record ProgramReport(String name, ProgramJudge judged) {
     private static final int OUTPUT_LINES_SHOWN = 30;
+    private static final int FAILURE_LINES_SHOWN = 10;
+    private static final Pattern FAILURE =
+            Pattern.compile("(?i)fail|\\bnot ok\\b|\\berror|bail out|mismatch|\\bwrong\\b");
+
+    /** A case that passes may have a word of {@link #FAILURE} in its name, and so has a sum without failures. */
+    private static final Pattern SUCCESS =
+            Pattern.compile("(?i)^\\W*(ok|pass(ed)?)\\b(?!: ?\\d)|\\b0 fail|\\bfail\\w*: ?0\\b(?!x)");
+
     private static final int LOG_LINES_SHOWN = 10;
     private static final String QUOTE = "  | ";
     private static final Pattern ADDRESS_BITS = Pattern.compile("CONFIG_ARM64_VA_BITS=(\\d\\d)");
     private static final int USUAL_ADDRESS_BITS = 48;
 
-    /** The end of the output, the start of the kernel log, and what was checked. {@code file} has the {@link #completeOutput}, or is null. */
+    /**
+     * An excerpt of the output, the start of the kernel log, and what was checked. {@code file} has the
+     * {@link #completeOutput}, or is null.
+     */
     public List<String> detail(@Nullable Path file) {
         boolean withheld = withholdsAny();
         List<String> output = output(judged.run());
@@ -31,7 +43,7 @@ public record ProgramReport(String name, ProgramJudge judged) {
         if (withheld) {
             lines.add(Redaction.advice("details"));
         } else {
-            lines.addAll(quotedEnd(output));
+            lines.addAll(excerpt(output));
             log.stream().limit(LOG_LINES_SHOWN).forEach(lines::add);
         }
         if (judged.run().failures().stream().anyMatch(failure -> failure.kind() == Failure.Kind.LEAK)) {
@@ -67,7 +79,7 @@ public record ProgramReport(String name, ProgramJudge judged) {
         }
         List<String> lines = new ArrayList<>(List.of(heading + "; its output differs"));
         if (!withholdsAny()) {
-            lines.addAll(quotedEnd(otherOutputOfBase()));
+            lines.addAll(excerpt(otherOutputOfBase()));
         }
         return lines;
     }
@@ -88,16 +100,34 @@ public record ProgramReport(String name, ProgramJudge judged) {
         return printable(output).stream().map(line -> QUOTE + line).toList();
     }
 
-    /** The last of the {@link #quoted} lines. */
-    public static List<String> quotedEnd(String output) {
-        return quotedEnd(printable(output));
+    /** The last of the {@link #quoted} lines, after the first earlier ones that tell of a failure. */
+    public static List<String> excerpt(String output) {
+        return excerpt(printable(output));
     }
 
-    private static List<String> quotedEnd(List<String> output) {
-        return output.stream()
-                .skip(Math.max(0, output.size() - OUTPUT_LINES_SHOWN))
-                .map(line -> QUOTE + line)
-                .toList();
+    private static List<String> excerpt(List<String> output) {
+        int endStart = Math.max(0, output.size() - OUTPUT_LINES_SHOWN);
+        List<String> lines = new ArrayList<>();
+        int failuresShown = 0;
+        int next = 0;
+        for (int i = 0; i < output.size(); i++) {
+            if (i < endStart) {
+                if (failuresShown == FAILURE_LINES_SHOWN || !tellsOfFailure(output.get(i))) {
+                    continue;
+                }
+                failuresShown++;
+            }
+            if (i > next && failuresShown > 0) {
+                lines.add("  (" + Phrases.count(i - next, "line") + " left out)");
+            }
+            lines.add(QUOTE + output.get(i));
+            next = i + 1;
+        }
+        return lines;
+    }
+
+    private static boolean tellsOfFailure(String line) {
+        return FAILURE.matcher(line).find() && !SUCCESS.matcher(line).find();
     }
 
     /** A note if a kernel with this config gives a program less address space than distributions do. */

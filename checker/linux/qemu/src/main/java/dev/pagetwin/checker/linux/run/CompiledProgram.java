@@ -61,7 +61,7 @@ public record CompiledProgram(String name, byte[] archive, boolean inBase) {
             } catch (GuestException e) {
                 TestResult ended = VerdictTable.judge(
                         new GuestError(name, e, run.context().stop().requested()));
-                run.summary().show(ended.withDetail(String.join("\n", ProgramReport.quotedEnd(running.output()))));
+                run.summary().show(ended.withDetail(String.join("\n", ProgramReport.excerpt(running.output()))));
             }
         });
         return ranOnBase;

@@ -72,13 +72,18 @@ final class Debugger {
         run.summary().line(Topic.SKIPPED, "the kernel log of a possible security bug");
     }
 
-    /** The calls of the last program with its log, or nothing if it has none. */
-    String listing(List<Program> programs, @Nullable Failure failure) {
+    /** Runs programs, for the log of the last. */
+    Recording record(List<Program> programs) {
         Recorder tested = recorder();
         if (!tested.readsLog()) {
             run.summary().line(Topic.SKIPPED, "the kernel log: found no prb_reserve and prb_commit in kallsyms");
         }
-        Recording recording = tested.record(programs);
+        return tested.record(programs);
+    }
+
+    /** The calls of the last program with its log, or nothing if it has none. */
+    String listing(List<Program> programs, @Nullable Failure failure) {
+        Recording recording = record(programs);
         if (recording.log().isEmpty()) {
             return "";
         }

@@ -13,6 +13,7 @@ import dev.pagetwin.checker.linux.search.state.Race;
 import dev.pagetwin.checker.linux.series.coverage.Stacks;
 import dev.pagetwin.checker.linux.triage.Bug;
 import dev.pagetwin.checker.linux.triage.cex.KernelCexText;
+import dev.pagetwin.checker.linux.triage.debug.Recording;
 import dev.pagetwin.checker.linux.verdict.ComparisonEvidence.BehaviourChange;
 import dev.pagetwin.checker.linux.verdict.FailureEvidence.BugInLitmusTest;
 import dev.pagetwin.checker.linux.verdict.VerdictTable;
@@ -139,7 +140,7 @@ record SweptTest(
         if (triage.withholdsAny()) {
             debugger.noteWithheld();
         } else {
-            lines.addAll(listings());
+            lines.addAll(kernelLog());
         }
         return lines;
     }
@@ -159,17 +160,16 @@ record SweptTest(
         return triage.withholdsAny() ? List.of() : IdleSettings.of(test(), table.tested(), run.runner());
     }
 
-    /** The kernel log and the trace of one run for each outcome. */
-    private List<String> listings() {
-        List<Program> examples = table.examples();
-        List<String> listings = new ArrayList<>();
-        for (int i = 0; i < examples.size() && !run.context().stop().requested(); i++) {
-            String listing = debugger.listing(List.of(examples.get(i)), null);
-            if (!listing.isEmpty()) {
-                listings.add("  One run with outcome " + (i + 1) + " of " + examples.size() + ":\n" + listing);
+    /** The kernel log of one run for each outcome. */
+    private List<String> kernelLog() {
+        List<Recording> recordings = new ArrayList<>();
+        for (Program example : table.examples()) {
+            if (run.context().stop().requested()) {
+                return List.of();
             }
+            recordings.add(debugger.record(List.of(example)));
         }
-        return listings;
+        return Recording.messagesOf(recordings);
     }
 
     /** The source lines of a preempted call's last shared access before the switch, and of its first after it. Either may be unknown. */

@@ -43,6 +43,6 @@ class RunningProgramTest implements Progress {
         program.at(1).printed("again\n");
 
         assertThat(shown).containsExactly("  | one", "  | two?");
-        assertThat(ProgramReport.quotedEnd(program.output())).containsExactly("  | one", "  | two?", "  | thr");
+        assertThat(ProgramReport.excerpt(program.output())).containsExactly("  | one", "  | two?", "  | thr");
     }
 }

@@ -43,22 +43,53 @@ public record Recording(Program program, List<Hooks.Logged> log) {
         List<String> lines = new ArrayList<>();
         for (int call = 0; call < calls.size(); call++) {
             lines.add(calls.get(call));
-            lines.addAll(logOf(call));
+            logOf(call, " | ").forEach(line -> lines.add(INDENT + line));
         }
         return lines;
     }
 
-    private List<String> logOf(int call) {
+    /**
+     * The log of one run for each outcome of a test, with a line for each message and none for a silent call. A message
+     * that every run has is shown once.
+     */
+    public static List<String> messagesOf(List<Recording> outcomes) {
+        List<List<String>> logs = outcomes.stream().map(Recording::messages).toList();
+        List<String> lines = new ArrayList<>();
+        for (String message : logs.isEmpty() ? List.<String>of() : List.copyOf(logs.get(0))) {
+            if (logs.stream().allMatch(log -> log.contains(message))) {
+                logs.forEach(log -> log.remove(message));
+                lines.add("  kernel log, " + message);
+            }
+        }
+        for (int i = 0; i < logs.size(); i++) {
+            for (String message : logs.get(i)) {
+                lines.add("  kernel log with outcome " + (i + 1) + " of " + logs.size() + ", " + message);
+            }
+        }
+        return lines;
+    }
+
+    /** Each line of the log, after the call that has printed it. */
+    private List<String> messages() {
+        List<String> messages = new ArrayList<>();
+        for (int call = 0; call <= program.calls().size(); call++) {
+            String name = call == 0 ? "setup" : program.calls().get(call - 1).toString();
+            logOf(call, ": ").forEach(line -> messages.add("in " + name + line));
+        }
+        return messages;
+    }
+
+    private List<String> logOf(int call, String prefix) {
         List<String> lines = log.stream()
                 .filter(logged -> logged.call() == call)
                 .flatMap(logged -> logged.text().lines())
-                .map(line -> INDENT + " | " + line)
+                .map(line -> prefix + line)
                 .toList();
         if (lines.size() <= LOG_LINES_PER_CALL) {
             return lines;
         }
         List<String> shown = new ArrayList<>(lines.subList(0, LOG_LINES_PER_CALL));
-        shown.add(INDENT + " and " + Phrases.count(lines.size() - LOG_LINES_PER_CALL, "more line"));
+        shown.add(" and " + Phrases.count(lines.size() - LOG_LINES_PER_CALL, "more line"));
         return shown;
     }
 }

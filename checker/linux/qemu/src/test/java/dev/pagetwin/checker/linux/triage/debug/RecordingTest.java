@@ -25,4 +25,26 @@ class RecordingTest {
         assertThat(recording.upTo(warning).lines())
                 .endsWith("  1  mmap mm=A va=0", "       | mine", "  2  read mm=A va=0", "       | WARNING: here");
     }
+
+    @Test
+    void aMessageOfAPassingTestTakesOneLine() {
+        Recording recording = new Recording(PROGRAM, List.of(new Hooks.Logged(0, "Adding 64k swap")));
+
+        assertThat(Recording.messagesOf(List.of(recording, recording)))
+                .containsExactly("  kernel log, in setup: Adding 64k swap");
+        assertThat(Recording.messagesOf(List.of(new Recording(PROGRAM, List.of()))))
+                .isEmpty();
+    }
+
+    @Test
+    void aMessageThatSomeOutcomesLackNamesItsOutcome() {
+        Hooks.Logged mine = new Hooks.Logged(2, "mine");
+        Recording once = new Recording(PROGRAM, List.of(mine));
+        Recording twice = new Recording(PROGRAM, List.of(mine, mine));
+
+        assertThat(Recording.messagesOf(List.of(once, twice)))
+                .containsExactly(
+                        "  kernel log, in read mm=A va=0: mine",
+                        "  kernel log with outcome 2 of 2, in read mm=A va=0: mine");
+    }
 }
