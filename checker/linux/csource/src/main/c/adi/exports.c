@@ -46,7 +46,7 @@ EXPORT(look) unsigned long pt_look(int mm, int i, int field)
 {
 	tag_storage_desc_t *store = mms[mm].context.tag_store;
 
-	if (!store)
+	if (!store || i >= PAGE_SIZE / sizeof(*store))
 		return 0;
 	if (field == 0)
 		return store[i].tag_users;

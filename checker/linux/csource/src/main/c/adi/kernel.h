@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 OR GPL-2.0-only */
 /*
  * wasm32 stubs for sparc's adi_64.c, used with the tree's asm/adi_64.h and
- * asm/mmu_64.h. Pages and ADI blocks are scaled down: see AdiInC. The first
- * blocks of a page are the model's granules.
+ * asm/mmu_64.h. Pages and ADI blocks are scaled down: see AdiInC. The blocks
+ * of a page repeat the model's granules.
  * Inline assembly becomes calls to pt_asm_*.
  */
 #ifndef PT_KERNEL_H
@@ -59,10 +59,12 @@ struct vm_area_struct;
 struct hv_tsb_descr {
 	int unused;
 };
+#include <pt/user-early.h>
 #include <asm/mmu_64.h>
 struct mm_struct {
 	mm_context_t context;
 };
 #include <asm/adi_64.h>
+#include <pt/user-late.h>
 #undef inline
 #endif

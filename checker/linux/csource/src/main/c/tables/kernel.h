@@ -115,7 +115,8 @@ HOST(cmpxchg) u64 pt_cmpxchg(volatile void *entry, u64 expected, u64 value, size
 HOST(has_bbml3) bool pt_has_bbml3(void);
 HOST(manages_dirty) bool pt_manages_dirty(void);
 HOST(feature) bool pt_feature(const char *function, const char *name, bool present);
-HOST(wrong) void pt_wrong(const char *message); /* does not return */
+HOST(wrong) void pt_wrong(const char *message);           /* does not return */
+HOST(unmodelled) void pt_unmodelled(const char *message); /* does not return */
 HOST(flushed)
 void pt_flushed(int mm, unsigned long first, unsigned long pages, bool local, bool devices);
 HOST(sync_tags) void pt_sync_tags(unsigned long pfn, unsigned int pages);
@@ -201,8 +202,16 @@ static inline void pt_flush(struct mm_struct *mm, unsigned long start, unsigned 
 	_Generic(owner,                      \
 	        struct mm_struct *: (owner), \
 	        default: ((struct vm_area_struct *)(owner))->vm_mm)
+#define PT_PTE_LEVEL 3
+static inline void pt_flush_range(struct mm_struct *mm, unsigned long start, unsigned long end,
+                                  unsigned long stride, int level, int flags)
+{
+	if (stride != PAGE_SIZE || (level != PT_PTE_LEVEL && flags != PT_PTE_LEVEL))
+		pt_unmodelled("a TLB flush with another stride or level than that of PTEs");
+	pt_flush(mm, start, end, flags);
+}
 #define __flush_tlb_range(owner, start, end, stride, level, flags) \
-	pt_flush(PT_MM(owner), start, end, flags)
+	pt_flush_range(PT_MM(owner), start, end, stride, level, flags)
 #define __flush_tlb_range_nosync __flush_tlb_range
 #define flush_tlb_range(vma, start, end) pt_flush((vma)->vm_mm, start, end, TLBF_NONE)
 #define __flush_tlb_page(vma, at, flags) pt_flush((vma)->vm_mm, at, (at) + 1, flags)
@@ -219,10 +228,17 @@ static inline void pt_flush(struct mm_struct *mm, unsigned long start, unsigned 
 #define page_table_check_pte_clear(...) ((void)0)
 #define page_table_check_pmd_clear(...) ((void)0)
 #define page_table_check_pud_clear(...) ((void)0)
-#define VM_BUG_ON(condition) ((void)0) /* only checks upper levels, which are not modelled */
+/* The header's assertions about upper levels shift too far for our long, but never run. */
+#define VM_BUG_ON(condition)                                                    \
+	do {                                                                    \
+		_Pragma("clang diagnostic push");                               \
+		_Pragma("clang diagnostic ignored \"-Wshift-count-overflow\""); \
+		BUG_ON(condition);                                              \
+		_Pragma("clang diagnostic pop");                                \
+	} while (0)
+#include <pt/user-early.h>
 #include <asm/pgtable.h>
-#undef VM_BUG_ON
-#define VM_BUG_ON(condition) BUG_ON(condition)
 #define pte_same(a, b) (pte_val(a) == pte_val(b))
+#include <pt/user-late.h>
 #undef inline
 #endif

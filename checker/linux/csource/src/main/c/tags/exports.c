@@ -21,8 +21,6 @@ HOST(done) void pt_done(void); /* lets the host inspect the C state */
 	} while (0)
 
 #if defined(HAS_mte_save_tags) || defined(HAS_SWAP_HOOK)
-int mte_save_tags(struct page *page);
-
 #ifndef HAS_arch_swap_invalidate_page
 #define arch_swap_invalidate_page mte_invalidate_tags
 #endif
@@ -33,29 +31,34 @@ void arch_swap_invalidate_page(int type, pgoff_t offset);
 #endif
 void arch_swap_invalidate_area(int type);
 
+/*
+ * A folio has the address of its head page, and the host passes a tail page only
+ * to a function that takes a page. So one call serves both signatures. These
+ * names cannot clash with a prototype in the user's header.
+ */
 #ifdef HAS_arch_prepare_to_swap
-int arch_prepare_to_swap(struct folio *folio);
+int pt_save(struct page *page) __asm__("arch_prepare_to_swap");
 #else
-#define arch_prepare_to_swap(folio) mte_save_tags(folio_page(folio, 0))
+int pt_save(struct page *page) __asm__("mte_save_tags");
 #endif
 
 #ifdef HAS_arch_swap_restore
-void arch_swap_restore(swp_entry_t entry, struct folio *folio);
+void pt_restore(swp_entry_t entry, struct page *page) __asm__("arch_swap_restore");
 #elif defined(RETURNS_mte_restore_tags) /* up to 6.2, the caller sets PG_mte_tagged */
-bool mte_restore_tags(swp_entry_t entry, struct page *page);
-static void arch_swap_restore(swp_entry_t entry, struct folio *folio)
+HOST(flag_after_restore) void pt_flag_after_restore(unsigned long pfn);
+bool pt_restore_tags(swp_entry_t entry, struct page *page) __asm__("mte_restore_tags");
+static void pt_restore(swp_entry_t entry, struct page *page)
 {
-	if (mte_restore_tags(entry, folio_page(folio, 0)))
-		set_page_mte_tagged(folio_page(folio, 0));
+	if (pt_restore_tags(entry, page))
+		pt_flag_after_restore(page_to_pfn(page));
 }
 #else
-void mte_restore_tags(swp_entry_t entry, struct page *page);
-#define arch_swap_restore(entry, folio) mte_restore_tags(entry, folio_page(folio, 0))
+void pt_restore(swp_entry_t entry, struct page *page) __asm__("mte_restore_tags");
 #endif
 
 EXPORT(prepare_to_swap) int pt_prepare_to_swap(unsigned long pfn)
 {
-	int error = arch_prepare_to_swap(page_folio(pfn_to_page(pfn)));
+	int error = pt_save(pfn_to_page(pfn));
 
 	pt_done();
 	return error;
@@ -63,7 +66,7 @@ EXPORT(prepare_to_swap) int pt_prepare_to_swap(unsigned long pfn)
 
 EXPORT(swap_restore) void pt_swap_restore(int type, unsigned long offset, unsigned long pfn)
 {
-	LOCKED(arch_swap_restore(swp_entry(type, offset), page_folio(pfn_to_page(pfn))));
+	LOCKED(pt_restore(swp_entry(type, offset), pfn_to_page(pfn)));
 }
 
 EXPORT(invalidate_page) void pt_invalidate_page(int type, unsigned long offset)
@@ -90,6 +93,9 @@ EXPORT(copy_highpage) void pt_copy_highpage(unsigned long to, unsigned long from
 #ifdef OLD_mte_sync_tags /* up to 6.3, it also restores tags from the old swap PTE */
 void mte_sync_tags(pte_t old, pte_t pte);
 #define mte_sync_tags(pte, nr) mte_sync_tags((pte_t){ old }, pte)
+#elif defined(SINGLE_mte_sync_tags) /* before it took a count */
+void mte_sync_tags(pte_t pte);
+#define mte_sync_tags(pte, nr) mte_sync_tags(pte)
 #else
 void mte_sync_tags(pte_t pte, unsigned int nr_pages);
 #endif

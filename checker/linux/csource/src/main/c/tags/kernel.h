@@ -301,6 +301,8 @@ static inline void *page_address(const struct page *p)
 }
 static inline unsigned long pt_pfn_at(const void *address)
 {
+	if ((unsigned long)address % PAGE_SIZE)
+		pt_wrong("accesses the tags of a page through another address than its start");
 	return ((unsigned long)address - PT_LINEAR) / PAGE_SIZE;
 }
 static inline long folio_nr_pages(const struct folio *f)
@@ -475,7 +477,7 @@ typedef struct {
 #define is_swap_pte(entry) (pte_val(entry) >> 63)
 #define pte_to_swp_entry(entry) ((swp_entry_t){ (unsigned long)pte_val(entry) })
 #define non_swap_entry(entry) ((void)(entry), false)
-#define compound_nr(page) folio_nr_pages(page_folio(page))
+#define compound_nr(page) (PageTail(page) ? 1 : folio_nr_pages(page_folio(page)))
 
 /*
  * Up to 6.2, PG_mte_tagged is set with bitops. The address of page->flags
@@ -502,5 +504,9 @@ static inline bool test_and_set_bit(int bit, unsigned long *flags)
 	return was;
 }
 #define set_bit(bit, flags) ((void)test_and_set_bit(bit, flags))
+
+/* The headers of --include. */
+#include <pt/user-early.h>
+#include <pt/user-late.h>
 #undef inline
 #endif

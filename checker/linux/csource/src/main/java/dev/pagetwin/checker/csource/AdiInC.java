@@ -10,6 +10,7 @@ import dev.pagetwin.impl.mm.PteCodec;
 import dev.pagetwin.spec.id.PfnNo;
 import dev.pagetwin.spec.id.SlotNo;
 import dev.pagetwin.spec.id.VpnNo;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -39,6 +40,9 @@ final class AdiInC extends Adi {
     /** A scratch PFN outside the model. Restoring to it reveals the tags saved for an address. */
     private static final int SCRATCH = 1 << 16;
 
+    /** {@code ASI_MCD_REAL}: the tags, by physical address. */
+    private static final int TAG_ASI = 0x90;
+
     /** The heap at boot, and no lock orders. */
     private static final long[] START = {0, 1};
 
@@ -51,6 +55,9 @@ final class AdiInC extends Adi {
     private boolean saving;
     private byte[] packed = new byte[0];
     private byte[] ghost = new byte[0];
+
+    /** The tag of each block of the pages that the running hook has written to, by PFN. */
+    private final Map<Integer, byte[]> written = new HashMap<>();
 
     @SuppressWarnings("nullness:method.invocation") // the texts of locks are read only in a hook
     AdiInC(SourceCompiler compiler) {
@@ -121,6 +128,9 @@ final class AdiInC extends Adi {
     private Map<String, WasmInstance.ImportHandler> answers() {
         Map<String, WasmInstance.ImportHandler> answers = new HashMap<>();
         answers.put("alloc", a -> {
+            if (!saving && !asking) {
+                compiler.coverage().substituted(Substitution.RELIABLE_ALLOCATION);
+            }
             if (saving && !env().allocTagBuffer()) {
                 return 0;
             }
@@ -138,6 +148,7 @@ final class AdiInC extends Adi {
         answers.put("unlock", a -> locks.unlock((int) a[0], (int) a[1]));
         answers.put("done", a -> {
             locks.requireNoneHeld();
+            written.forEach(this::writeBack);
             if (!asking) {
                 state = locks.save(heap().save());
             }
@@ -147,44 +158,85 @@ final class AdiInC extends Adi {
             throw new Trap("NULL pointer dereference");
         });
         answers.put("pt_asm_membar", a -> 0);
-        answers.put("pt_asm_ldxa", a -> tag((int) a[0]));
+        answers.put("pt_asm_ldxa", a -> {
+            requireTagAsi(a[1]);
+            return tag((int) a[0]);
+        });
         answers.put("pt_asm_stxa", a -> {
+            requireTagAsi(a[2]);
             setTag((int) a[1], (int) a[0]);
             return 0;
         });
         return answers;
     }
 
-    /** The ADI version tag at an address; 0 for blocks outside the model. */
+    private static void requireTagAsi(long asi) {
+        if (asi != TAG_ASI) {
+            throw new Unsupported("accesses another address space than ASI_MCD_REAL");
+        }
+    }
+
+    /** The ADI version tag at an address. A page may have more blocks than the model has granules, which then repeat. */
     private long tag(int address) {
-        int shift = shift(env().geometry().granules());
-        int granule = (address & (1 << shift) - 1) / BLOCK;
-        if (granule >= env().geometry().granules()) {
+        byte[] blocks = written.get(pfnOf(address));
+        return blocks != null ? blocks[blockOf(address)] : tagInModel(pfnOf(address), blockOf(address));
+    }
+
+    private byte tagInModel(int pfn, int block) {
+        if (pfn == SCRATCH) {
             return 0;
         }
-        env().readTags(Ids.pfn(address >>> shift), packed);
-        return packed[granule >> 1] >> 4 * (granule & 1) & 15;
+        int granule = block % env().geometry().granules();
+        env().readTags(Ids.pfn(pfn), packed);
+        return (byte) (packed[granule >> 1] >> 4 * (granule & 1) & 15);
+    }
+
+    private int pfnOf(int address) {
+        return address >>> shift(env().geometry().granules());
+    }
+
+    private int blockOf(int address) {
+        return (address & (1 << shift(env().geometry().granules())) - 1) / BLOCK;
     }
 
     private void setTag(int address, int version) {
-        int shift = shift(env().geometry().granules());
-        int granule = (address & (1 << shift) - 1) / BLOCK;
-        int pfn = address >>> shift;
-        if (granule >= env().geometry().granules()) {
-            return;
-        }
-        byte[] page = pfn == SCRATCH ? ghost : packed;
+        written.computeIfAbsent(pfnOf(address), this::blocksOf)[blockOf(address)] = (byte) (version & 15);
+    }
+
+    private byte[] blocksOf(int pfn) {
+        int granules = env().geometry().granules();
+        byte[] blocks = new byte[(1 << shift(granules)) / BLOCK];
         if (pfn != SCRATCH) {
             env().readTags(Ids.pfn(pfn), packed);
+            for (int block = 0; block < blocks.length; block++) {
+                int granule = block % granules;
+                blocks[block] = (byte) (packed[granule >> 1] >> 4 * (granule & 1) & 15);
+            }
         }
-        int at = 4 * (granule & 1);
-        page[granule >> 1] = (byte) (page[granule >> 1] & ~(15 << at) | (version & 15) << at);
-        if (pfn != SCRATCH) {
-            env().writeTags(Ids.pfn(pfn), packed);
+        return blocks;
+    }
+
+    /** Hands a page's new tags to the model. All blocks that stand for one granule must agree. */
+    private void writeBack(int pfn, byte[] blocks) {
+        int granules = env().geometry().granules();
+        byte[] page = pfn == SCRATCH ? ghost : packed;
+        Arrays.fill(page, (byte) 0);
+        for (int granule = 0; granule < granules; granule++) {
+            page[granule >> 1] |= (byte) (blocks[granule] << 4 * (granule & 1));
         }
+        if (pfn == SCRATCH) {
+            return;
+        }
+        for (int block = granules; block < blocks.length; block++) {
+            if (blocks[block] != blocks[block % granules]) {
+                throw new Trap("restores tags that no page had");
+            }
+        }
+        env().writeTags(Ids.pfn(pfn), packed);
     }
 
     private long call(String export, long... arguments) {
+        written.clear();
         return sandbox().export(export).call(arguments);
     }
 
@@ -198,7 +250,8 @@ final class AdiInC extends Adi {
     protected boolean save(int mm, @VpnNo int va, @PfnNo int pfn) {
         saving = true;
         try {
-            return call("save", mm, va, pfn) == 0;
+            // try_to_unmap_one takes only a negative result for a failure.
+            return (int) call("save", mm, va, pfn) >= 0;
         } finally {
             saving = false;
         }
@@ -235,6 +288,7 @@ final class AdiInC extends Adi {
             return false;
         }
         asking = true;
+        Arrays.fill(ghost, (byte) 0);
         heap().rollBack(() -> sandbox().inspect(() -> call("restore", mm, va, SCRATCH)));
         asking = false;
         for (int i = 0; i < out.length; i++) {

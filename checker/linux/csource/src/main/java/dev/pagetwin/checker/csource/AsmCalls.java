@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.csource;
 
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -10,6 +11,11 @@ import java.util.stream.Stream;
 
 /** Replaces each inline assembly statement in LLVM IR with a call to {@code pt_asm_MNEMONIC}. */
 final class AsmCalls {
+    static final String PREFIX = "pt_asm_";
+
+    /** The operands that the host's {@code ldxa} and {@code stxa} expect, without white space. */
+    private static final Map<String, String> OPERANDS = Map.of("ldxa", "[$1]$2,$0", "stxa", "$0,[$1]$2");
+
     private static final String TEXT = "\"((?:[^\"\\\\]|\\\\.)*)\"";
     private static final Pattern ASM = Pattern.compile(
             "((?:tail )?call) (\\S+) asm (?:sideeffect )?" + TEXT + ", " + TEXT + "\\((.*?)\\)(?: #\\d+)?(.*)");
@@ -18,6 +24,20 @@ final class AsmCalls {
     private static final Pattern VALUE = Pattern.compile(" (?:%|@|-?\\d|undef|poison|null|true|false).*");
 
     private AsmCalls() {}
+
+    /** A statement with several instructions, or with other operands, gets a name that the host does not implement. */
+    private static String nameOf(String template) {
+        List<String> mnemonics = new ArrayList<>();
+        for (String instruction : template.replace("\\09", " ").split("\\\\0A|;", -1)) {
+            if (!instruction.isBlank()) {
+                String mnemonic = instruction.strip().split("\\W", 2)[0];
+                String operands = instruction.replace(" ", "").substring(mnemonic.length());
+                boolean usual = operands.equals(OPERANDS.getOrDefault(mnemonic, operands));
+                mnemonics.add(usual ? mnemonic : mnemonic + "_with_other_operands");
+            }
+        }
+        return PREFIX + String.join("_", mnemonics);
+    }
 
     /** Returns the rewritten IR. */
     static String of(String text) {
@@ -28,7 +48,7 @@ final class AsmCalls {
                     if (!asm.find() || String.valueOf(asm.group(3)).isEmpty()) {
                         return line;
                     }
-                    String name = "pt_asm_" + String.valueOf(asm.group(3)).split("\\W", 2)[0];
+                    String name = nameOf(String.valueOf(asm.group(3)));
                     String arguments = String.valueOf(asm.group(5));
                     List<String> types = Stream.of(arguments.split(",\\s*"))
                             .filter(parameter -> !parameter.isEmpty())

@@ -1,9 +1,12 @@
 package dev.pagetwin.checker.csource;
 
 import dev.pagetwin.checker.linux.common.csyntax.Lexer;
+import dev.pagetwin.checker.linux.common.csyntax.SourceFile;
+import dev.pagetwin.checker.linux.common.csyntax.Unit;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -22,7 +25,15 @@ final class CFile {
     private static final Pattern VARIABLE =
             Pattern.compile("(\\w+)\\s*(?:\\[[^\\]]*\\]\\s*)*(?:=.*)?;\\s*$", Pattern.DOTALL);
 
+    private static final Pattern DECLARED =
+            Pattern.compile("[\\w *]+ (\\w+) \\( .*|extern [\\w *]+ (\\w+) (?:\\[.*)?;");
+
+    /** The start of a macro, a type, an enumerator or a static definition. */
+    private static final Pattern NOT_GLOBAL =
+            Pattern.compile("#|typedef |(\\w+ )*static |(struct|union) \\w+ \\{|\\w+( =|$)");
+
     private final List<String> lines;
+    private final SourceFile parsed;
     private final List<Part> parts = new ArrayList<>();
 
     /** A function or variable definition, with its line range, signature and name. */
@@ -30,6 +41,7 @@ final class CFile {
 
     CFile(String text) {
         lines = text.lines().toList();
+        parsed = SourceFile.of("file.c", text);
         int start = 0;
         for (int i = 0; i < lines.size(); i++) {
             String line = lines.get(i);
@@ -71,13 +83,64 @@ final class CFile {
         }
     }
 
-    /** Maps function names to signatures. */
+    /** Maps function names to signatures, which have one space between words. */
     Map<String, String> functions() {
         Map<String, String> heads = new HashMap<>();
-        parts.stream()
-                .filter(Part::function)
-                .forEach(part -> heads.put(part.name(), part.head().strip().replaceAll("\\s+", " ")));
+        // A stray bracket hides functions from the parser. The layout still shows them, so that clang gets to name the
+        // error.
+        parts.stream().filter(Part::function).forEach(part -> heads.put(part.name(), spaced(part.head())));
+        parsed.functions()
+                .forEach(function -> heads.put(
+                        function.name(), String.join(" ", function.signature().words())));
         return heads;
+    }
+
+    private static String spaced(String code) {
+        return String.join(" ", SourceFile.of("file.c", code).words());
+    }
+
+    /** The functions, macros, types and variables that the file defines. */
+    Set<String> definedNames() {
+        Set<String> names = new HashSet<>(functions().keySet());
+        parsed.units().stream().filter(unit -> unit.is(Unit.Kind.DEFINITION)).forEach(unit -> names.add(unit.name()));
+        return names;
+    }
+
+    /** The functions and variables that the file defines for the linker. */
+    List<String> globalNames() {
+        return parsed.units().stream()
+                .filter(unit -> unit.is(Unit.Kind.SIGNATURE, Unit.Kind.DEFINITION))
+                .filter(unit ->
+                        !NOT_GLOBAL.matcher(String.join(" ", unit.words())).lookingAt())
+                .map(Unit::name)
+                .toList();
+    }
+
+    /** The names of the file's prototypes and {@code extern} variables. */
+    Set<String> declaredNames() {
+        Set<String> names = new HashSet<>();
+        for (Unit unit : parsed.units()) {
+            Matcher declared = DECLARED.matcher(String.join(" ", unit.words()));
+            if (unit.is(Unit.Kind.DECLARATION) && declared.matches()) {
+                names.add(
+                        declared.group(1) != null
+                                ? String.valueOf(declared.group(1))
+                                : String.valueOf(declared.group(2)));
+            }
+        }
+        return names;
+    }
+
+    /** All words of the file. */
+    Set<String> words() {
+        return Set.copyOf(parsed.words());
+    }
+
+    /** The words in the bodies of its functions, in the order of their first use. */
+    Set<String> wordsOfCode() {
+        Set<String> words = new LinkedHashSet<>();
+        parsed.functions().forEach(function -> function.body().forEach(unit -> words.addAll(unit.words())));
+        return words;
     }
 
     /** The trimmed text of a line, numbered from 1. */

@@ -34,9 +34,15 @@ final class PatchedSources {
     }
 
     /**
-     * A source file whose code the patch changes: its name in the tree, its patched copy, its new or changed functions, and the words of each basic block before the patch.
+     * A source file whose code the patch changes: its name in the tree, its patched copy, its new or changed functions, the words of each basic block before the patch, and both versions.
      */
-    record Change(String name, Path copy, List<SourceFunction> functions, List<List<String>> oldBlocks) {}
+    record Change(
+            String name,
+            Path copy,
+            List<SourceFunction> functions,
+            List<List<String>> oldBlocks,
+            SourceFile before,
+            SourceFile after) {}
 
     /** The source files in which more than comments and layout changed. */
     List<Change> changes() throws IOException {
@@ -56,7 +62,9 @@ final class PatchedSources {
                         after.functions().stream()
                                 .filter(function -> !old.contains(after.withMacros(function)))
                                 .toList(),
-                        name.endsWith(".S") ? List.of() : blocksOf(before)));
+                        name.endsWith(".S") ? List.of() : blocksOf(before),
+                        before,
+                        after));
             }
         }
         return changes;

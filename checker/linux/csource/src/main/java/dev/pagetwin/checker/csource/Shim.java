@@ -126,8 +126,11 @@ enum Shim {
             if (head.startsWith("bool ")) {
                 options.add("-DRETURNS_" + name);
             }
-            if (hasOldPteArgument(head)) {
+            if (name.equals("mte_sync_tags") && hasOldPteArgument(head)) {
                 options.add("-DOLD_" + name);
+            }
+            if (name.equals("mte_sync_tags") && EntryPoints.parameters(head).equals("pte_t")) {
+                options.add("-DSINGLE_" + name);
             }
         });
         return options;
@@ -140,6 +143,6 @@ enum Shim {
 
     /** Whether the signature also takes the old PTE. */
     static boolean hasOldPteArgument(String head) {
-        return head.matches(".*pte_t \\w+, pte_t \\w+\\)");
+        return EntryPoints.parameters(head).equals("pte_t, pte_t");
     }
 }

@@ -11,14 +11,18 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.BitSet;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.checkerframework.checker.nullness.qual.Nullable;
 import run.endive.runtime.Memory;
 import run.endive.wasm.types.MemoryLimits;
@@ -27,7 +31,7 @@ import run.endive.wasm.types.MemoryLimits;
  * Compiles kernel files with one {@link Shim} to WebAssembly, without writing to the kernel tree.
  *
  * <p>If a whole file does not compile, only its entry points and their dependencies are kept. {@code kernel/mte.c}
- * needs this, because it also handles system registers and ptrace.
+ * needs this, because it also handles system registers and ptrace. The result says so.
  */
 final class SourceCompiler {
     private static final List<String> OPTIONS = List.of(
@@ -53,12 +57,8 @@ final class SourceCompiler {
             "--export=__data_end",
             "--export=__global_base");
 
-    /** arm64's functions that are called where a tag store lacks a hook of core mm, and that hook. */
-    private static final Map<String, String> HOOKS = Map.of(
-            "mte_save_tags", "arch_prepare_to_swap",
-            "mte_restore_tags", "arch_swap_restore",
-            "mte_invalidate_tags", "arch_swap_invalidate_page",
-            "mte_invalidate_tags_area", "arch_swap_invalidate_area");
+    private static final Pattern UNDEFINED = Pattern.compile("undefined symbol: (\\w+)");
+    private static final Pattern MISMATCH = Pattern.compile("function signature mismatch: (\\w+)");
 
     /** The import that coverage probes call. */
     private static final String CALLED = "pt_called";
@@ -72,7 +72,13 @@ final class SourceCompiler {
     private final Map<List<String>, WasmModule> modules = new ConcurrentHashMap<>();
     private final ThreadLocal<@Nullable BitSet> traced = new ThreadLocal<>();
 
-    /** The error from compiling the whole file, if only some of its functions were kept. */
+    /** The headers from the tree and from the user. */
+    private final List<CFile> headers = new ArrayList<>();
+
+    /** The text that was last compiled of each file: all of it, or its entry points. */
+    private final Map<Path, String> compiledTexts = new HashMap<>();
+
+    /** The error from compiling a whole file, if only some of its functions were kept. */
     private @Nullable SourceException whole;
 
     private boolean triesLocks;
@@ -85,23 +91,30 @@ final class SourceCompiler {
      *
      * @param directory a private build directory that outlives this compiler
      * @param sourceFiles the kernel files and any new headers
+     * @param includes the user's headers, which add to the stubs
      * @param trees the kernel trees to search, in order, for headers that the shim needs
      */
     SourceCompiler(
-            Clang clang, Shim shim, Path directory, List<Path> sourceFiles, List<Path> trees, SourceCoverage coverage)
+            Clang clang,
+            Shim shim,
+            Path directory,
+            List<Path> sourceFiles,
+            List<Path> includes,
+            List<Path> trees,
+            SourceCoverage coverage)
             throws IOException, SourceException {
         this.clang = clang;
         this.shim = shim;
         this.directory = directory;
         this.coverage = coverage;
         Files.createDirectories(directory.resolve("pt"));
+        Map<Path, String> headerNames = new LinkedHashMap<>();
         for (Path file : sourceFiles) {
             triesLocks |= Files.readString(file).contains("_trylock");
             if (file.toString().endsWith(".h")) {
-                take(file, file.toString(), directory, coverage);
+                headerNames.put(file, file.toString());
             } else {
                 order.add(file);
-                coverage.add(file);
                 files.put(file, new CFile(Files.readString(file)));
             }
         }
@@ -118,8 +131,45 @@ final class SourceCompiler {
                     .findFirst()
                     .orElseThrow(() -> new SourceException(sourceFiles.get(0) + ": needs " + header
                             + " from its kernel tree; name the tree with --tree"));
-            take(from, header, directory, coverage);
+            headerNames.put(from, header);
         }
+        List<Path> compiled = new ArrayList<>(order);
+        compiled.addAll(headerNames.keySet());
+        coverage.addAll(compiled);
+        for (Map.Entry<Path, String> header : headerNames.entrySet()) {
+            take(header.getKey(), header.getValue(), directory, coverage);
+            headers.add(new CFile(Files.readString(header.getKey())));
+        }
+        for (Path include : includes) {
+            triesLocks |= Files.readString(include).contains("_trylock");
+            coverage.builtWith("the names from " + include.getFileName() + " are yours, not the kernel's");
+        }
+        headers.addAll(include(includes, headers, directory));
+    }
+
+    /**
+     * Lets the stub header include the user's headers: before those of the tree if they need one of its names, and else
+     * after them, so that it can use theirs.
+     */
+    private static List<CFile> include(List<Path> includes, List<CFile> ofTree, Path directory) throws IOException {
+        Set<String> needed = new HashSet<>();
+        ofTree.forEach(header -> needed.addAll(header.words()));
+        ofTree.forEach(header -> needed.removeAll(header.declaredNames()));
+        StringBuilder early = new StringBuilder();
+        StringBuilder late = new StringBuilder();
+        List<CFile> parsed = new ArrayList<>();
+        for (Path include : includes) {
+            CFile header = new CFile(Files.readString(include));
+            StringBuilder place = Collections.disjoint(needed, header.definedNames()) ? late : early;
+            // Each object file gets a copy of what the header defines, and the linker must keep only one.
+            header.globalNames()
+                    .forEach(name -> place.append("#pragma weak ").append(name).append('\n'));
+            place.append("#include \"").append(include.toAbsolutePath()).append("\"\n");
+            parsed.add(header);
+        }
+        Files.writeString(directory.resolve("pt/user-early.h"), early);
+        Files.writeString(directory.resolve("pt/user-late.h"), late);
+        return parsed;
     }
 
     private static void unpack(String from, String name, Path directory) throws IOException {
@@ -132,8 +182,11 @@ final class SourceCompiler {
     private static void take(Path header, String name, Path directory, SourceCoverage coverage) throws IOException {
         Path to = directory.resolve(name.replaceFirst("^.*include/|^.*/", ""));
         Files.createDirectories(to.resolveSibling("."));
-        coverage.add(header);
         Files.writeString(to, coverage.instrument(header, Files.readString(header)));
+    }
+
+    SourceCoverage coverage() {
+        return coverage;
     }
 
     /** Whether one of the files has a trylock. */
@@ -218,10 +271,21 @@ final class SourceCompiler {
         options.add("-I" + directory);
         lines = new LineProbes();
         List<Path> objects = new ArrayList<>();
+        SourceException limit = null;
         for (Path file : order) {
             Path object = directory.resolve(objects.size() + ".o");
-            compile(file, options, object);
+            try {
+                compile(file, options, object);
+            } catch (SourceException e) {
+                if (!e.isLimit()) {
+                    throw e;
+                }
+                limit = e;
+            }
             objects.add(object);
+        }
+        if (limit != null) {
+            throw refusal(limit, options);
         }
         Files.writeString(directory.resolve("pt/lines.c"), lines.counter(coverage.size()));
         options.addAll(Shim.defines(functions()));
@@ -232,44 +296,154 @@ final class SourceCompiler {
             clang.compile(directory.resolve("pt").resolve(name), options, null, object);
             objects.add(object);
         }
+        return link(objects);
+    }
+
+    private WasmModule link(List<Path> objects) throws SourceException, IOException {
         Path module = directory.resolve("code.wasm");
-        clang.link(objects, EXPORTS, module);
+        List<String> options = new ArrayList<>(EXPORTS);
+        // The linker would drop a function that nothing can call, and not say what that function lacks.
+        for (String name : EntryPoints.unknownSignatures(functions()).keySet()) {
+            options.add("--export-if-defined=" + name);
+        }
+        MissingNames missing = unknownSignatures();
+        try {
+            clang.link(objects, options, module);
+        } catch (SourceException failure) {
+            addLinkerErrors(failure, missing);
+            if (missing.isEmpty()) {
+                throw failure;
+            }
+            linkToFindMore(objects, options, module, missing);
+        }
         WasmModule code = new WasmModule(Files.readAllBytes(module), lines);
-        checkCalls(code);
+        addUnknownImports(code, missing);
+        if (!missing.isEmpty()) {
+            throw missing.refusal();
+        }
         return code;
     }
 
-    private void compile(Path file, List<String> options, Path object) throws SourceException, IOException {
+    /** The linker stops at a wrong signature, and then at undefined variables. The module that this leaves never runs. */
+    private void linkToFindMore(List<Path> objects, List<String> options, Path module, MissingNames missing)
+            throws SourceException {
+        List<String> lenient = new ArrayList<>(options);
+        lenient.add("--no-fatal-warnings");
+        try {
+            clang.link(objects, lenient, module);
+        } catch (SourceException failure) {
+            addLinkerErrors(failure, missing);
+            lenient.add("--allow-undefined");
+            clang.link(objects, lenient, module);
+        }
+    }
+
+    private MissingNames unknownSignatures() {
+        MissingNames missing = new MissingNames();
+        EntryPoints.unknownSignatures(functions()).forEach((name, line) -> missing.addOther(where(name) + line));
+        return missing;
+    }
+
+    private void addLinkerErrors(SourceException failure, MissingNames missing) {
+        for (String line : failure.lines()) {
+            Matcher undefined = UNDEFINED.matcher(line);
+            Matcher mismatch = MISMATCH.matcher(line);
+            if (undefined.find()) {
+                String name = String.valueOf(undefined.group(1));
+                missing.add(name, where(name), "uses");
+            } else if (mismatch.find()) {
+                String name = String.valueOf(mismatch.group(1));
+                if (!EntryPoints.unknownSignatures(functions()).containsKey(name)) {
+                    missing.addOther(where(name) + name + " has one signature here, and another in pagetwin's stubs "
+                            + "or in a call. If only its prototype is missing, pass that with --include FILE");
+                }
+            }
+        }
+    }
+
+    /** Names all that the files lack. Nothing can be linked, so the declarations tell what the linker would miss. */
+    private SourceException refusal(SourceException first, List<String> options) throws IOException {
+        List<CFile> allFiles = new ArrayList<>(files.values());
+        allFiles.addAll(headers);
+        Set<String> defined = new HashSet<>();
+        for (String name : shim.sources()) {
+            defined.addAll(new CFile(Files.readString(directory.resolve("pt").resolve(name))).definedNames());
+        }
+        defined.addAll(new CFile(stubs()).words());
+        Set<String> declared = new HashSet<>();
+        for (CFile file : allFiles) {
+            defined.addAll(file.definedNames());
+            declared.addAll(file.declaredNames());
+        }
+        MissingNames missing = unknownSignatures();
+        for (Path file : order) {
+            String text = compiledTexts.getOrDefault(file, "");
+            Path probed = Files.writeString(directory.resolve("probed.c"), coverage.instrument(file, text));
+            missing.addDiagnostics(
+                    clang.diagnose(probed, argumentsFor(file, options), directory), file.toString(), defined);
+            for (String word : new CFile(text).wordsOfCode()) {
+                if (declared.contains(word) && !defined.contains(word)) {
+                    missing.add(word, where(word), "uses");
+                }
+            }
+        }
+        return missing.isEmpty() ? first : missing.refusal();
+    }
+
+    private String stubs() throws IOException {
+        return Files.readString(directory.resolve("pt/kernel.h")) + Files.readString(directory.resolve("pt/locks.h"));
+    }
+
+    private static List<String> argumentsFor(Path file, List<String> options) {
         List<String> arguments = new ArrayList<>(options);
         arguments.addAll(CHECKS);
         arguments.add("-iquote" + file.toAbsolutePath().getParent());
+        return arguments;
+    }
+
+    private void compile(Path file, List<String> options, Path object) throws SourceException, IOException {
+        List<String> arguments = argumentsFor(file, options);
         String source = Files.readString(file);
         while (forward(file, options)) {
             // A header may include further missing headers.
         }
+        if (modules.isEmpty() && !coverage.definitions().isEmpty()) {
+            coverage.definitions().preprocessed(clang.preprocess(file, arguments, directory));
+        }
         try {
             compileAll(file, source, arguments, object);
         } catch (SourceException failure) {
-            String stubs = Files.readString(directory.resolve("pt/kernel.h"))
-                    + Files.readString(directory.resolve("pt/locks.h"));
-            SourceException e = StubLimits.classify(failure, file.toString(), source, stubs);
-            CFile text = part(file);
-            Set<String> called = new HashSet<>(shim.roles());
-            called.retainAll(text.functions().keySet());
+            SourceException e = StubLimits.classify(failure, file.toString(), source, stubs());
+            Set<String> called = calledFromOutside(file);
             if (called.isEmpty()) {
                 throw e;
             }
             whole = e;
             try {
-                compileAll(file, text.only(called), arguments, object);
+                compileAll(file, part(file).only(called), arguments, object);
             } catch (SourceException part) {
-                throw e.isLimit() ? StubLimits.classify(part, file.toString(), source, stubs) : e;
+                throw e.isLimit() ? StubLimits.classify(part, file.toString(), source, stubs()) : e;
             }
+            coverage.builtWith(file.getFileName() + " does not compile as a whole, so only its hooks were built");
         }
+    }
+
+    /** The functions of a file that the export wrappers, the headers or the other files may call. */
+    private Set<String> calledFromOutside(Path file) {
+        Set<String> outside = new HashSet<>(shim.roles());
+        headers.forEach(header -> outside.addAll(header.wordsOfCode()));
+        order.stream()
+                .filter(other -> !other.equals(file))
+                .forEach(other -> outside.addAll(part(other).wordsOfCode()));
+        Map<String, String> allFunctions = functions();
+        Set<String> called = new HashSet<>(part(file).functions().keySet());
+        called.removeIf(name -> !outside.contains(name) && !EntryPoints.isCalled(name, allFunctions));
+        return called;
     }
 
     private void compileAll(Path file, String source, List<String> options, Path object)
             throws SourceException, IOException {
+        compiledTexts.put(file, source);
         Path probed = Files.writeString(directory.resolve("probed.c"), coverage.instrument(file, source));
         if (shim != Shim.ADI) {
             clang.compile(probed, file, options, lines, object);
@@ -304,28 +478,33 @@ final class SourceCompiler {
         return addedHeader;
     }
 
-    private void checkCalls(WasmModule code) throws SourceException {
-        List<String> missing = new ArrayList<>();
+    private void addUnknownImports(WasmModule code, MissingNames missing) throws SourceException {
         for (String name : code.calls()) {
             if (!shim.known().contains(name) && !name.equals(CALLED)) {
                 SourceException left = whole;
                 if (left != null && functions().containsKey(name)) {
                     throw left;
                 }
-                String where = order.stream()
-                        .filter(file -> part(file).lineOf(name) > 0)
-                        .findFirst()
-                        .map(file -> file + ":" + part(file).lineOf(name) + ": ")
-                        .orElse("");
-                String hook = HOOKS.get(name);
-                if (hook != null && where.isEmpty()) {
+                String hook = EntryPoints.FALLBACKS.get(name);
+                if (hook != null && where(name).isEmpty()) {
                     throw new SourceException(order.get(0) + ": a tag store must define " + hook + " or " + name);
                 }
-                missing.add(where + "calls " + name + ", which neither pagetwin's stubs nor the given files define");
+                if (name.startsWith(AsmCalls.PREFIX)) {
+                    missing.addOther(order.get(0) + ": has assembly that is not modelled: "
+                            + name.substring(AsmCalls.PREFIX.length()));
+                } else {
+                    missing.add(name, where(name), "calls");
+                }
             }
         }
-        if (!missing.isEmpty()) {
-            throw StubLimits.limit(missing);
-        }
+    }
+
+    /** The first line with a name, such as {@code mteswap.c:57: }; empty if only a header has it. */
+    private String where(String name) {
+        return order.stream()
+                .filter(file -> part(file).lineOf(name) > 0)
+                .findFirst()
+                .map(file -> file + ":" + part(file).lineOf(name) + ": ")
+                .orElse("");
     }
 }

@@ -3,17 +3,21 @@ package dev.pagetwin.checker.csource;
 import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.linux.common.csyntax.SourceFile;
 import dev.pagetwin.checker.linux.common.csyntax.SourceFunction;
+import dev.pagetwin.checker.linux.common.csyntax.Unit;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.BitSet;
+import java.util.Collections;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.function.BooleanSupplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -31,6 +35,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 final class SourceCoverage {
     /**
      * @param id the number of the function's entry; its other blocks follow
+     * @param listed false for a function of a header that only shows whether a changed definition is used
      * @param changedBlocks the indices of the blocks that the patch adds, or whose code or condition it changes
      * @param count the parameter that counts pages or PTEs, if the function is exported and has one
      */
@@ -39,6 +44,7 @@ final class SourceCoverage {
             Path file,
             SourceFunction function,
             boolean changed,
+            boolean listed,
             List<BasicBlock> blocks,
             BitSet changedBlocks,
             @Nullable String count) {
@@ -73,14 +79,47 @@ final class SourceCoverage {
     private final List<PatchedSources.Change> changes;
     private final Map<Path, List<Probe>> probes = new LinkedHashMap<>();
     private final Set<Integer> called = ConcurrentHashMap.newKeySet();
+    private final ChangedDefinitions definitions;
+    private final Set<Substitution> substitutions = ConcurrentHashMap.newKeySet();
+
+    /** What was compiled differently from the user's files. */
+    private final Set<String> buildNotes = new ConcurrentSkipListSet<>();
 
     /** Takes the changes of the patch; none without a patch. */
     SourceCoverage(List<PatchedSources.Change> changes) {
         this.changes = changes;
+        this.definitions = new ChangedDefinitions(changes);
     }
 
-    /** Registers a file that is compiled. Of a header, only the functions that the patch changes count. */
-    void add(Path file) throws IOException {
+    ChangedDefinitions definitions() {
+        return definitions;
+    }
+
+    /** Records that the harness has acted for the C code; any thread may. */
+    void substituted(Substitution substitution) {
+        if (!substitutions.contains(substitution)) {
+            substitutions.add(substitution);
+        }
+    }
+
+    /** Records that something else than the user's whole files was compiled. */
+    void builtWith(String note) {
+        buildNotes.add(note);
+    }
+
+    /** Registers files that are compiled together. */
+    void addAll(List<Path> files) throws IOException {
+        for (Path file : files) {
+            definitions.learn(SourceFile.of(file.toString(), Files.readString(file)));
+        }
+        Set<String> changedNames = definitions.names();
+        for (Path file : files) {
+            add(file, changedNames);
+        }
+    }
+
+    /** Registers a file. A function in a header counts only if the patch changes it, or a definition that it uses. */
+    private void add(Path file, Set<String> changedNames) throws IOException {
         List<Probe> added = new ArrayList<>();
         List<Integer> changed = changes.stream()
                 .filter(change -> change.copy().equals(file))
@@ -95,8 +134,10 @@ final class SourceCoverage {
         for (SourceFunction function : functions(file, Files.readString(file))) {
             boolean isChanged = changed.contains(function.first());
             List<BasicBlock> blocks = BasicBlock.of(function);
-            if (isChanged || !file.toString().endsWith(".h")) {
-                added.add(new Probe(id, file, function, isChanged, blocks, new BitSet(), countOf(function)));
+            boolean listed = isChanged || !file.toString().endsWith(".h");
+            if (listed
+                    || function.units().stream().anyMatch(unit -> !Collections.disjoint(changedNames, unit.words()))) {
+                added.add(new Probe(id, file, function, isChanged, listed, blocks, new BitSet(), countOf(function)));
                 id += blocks.size() + 1;
             }
             if (!isChanged) {
@@ -128,7 +169,10 @@ final class SourceCoverage {
 
     /** The number of probes. */
     int size() {
-        return allProbes().mapToInt(probe -> probe.blocks().size() + 1).sum();
+        return probes.values().stream()
+                .flatMap(List::stream)
+                .mapToInt(probe -> probe.blocks().size() + 1)
+                .sum();
     }
 
     /** Inserts the probes into the text of a registered file, or into an excerpt with the same line numbers. */
@@ -173,8 +217,10 @@ final class SourceCoverage {
     /** Runs a trial whose failures are not reported, so its calls are no coverage. */
     boolean uncounted(BooleanSupplier trial) {
         Set<Integer> before = Set.copyOf(called);
+        Set<Substitution> substitutedBefore = Set.copyOf(substitutions);
         boolean result = trial.getAsBoolean();
         called.retainAll(before);
+        substitutions.retainAll(substitutedBefore);
         return result;
     }
 
@@ -192,18 +238,47 @@ final class SourceCoverage {
         notes.addAll(line("never called: ", uncalledProbes().map(Probe::label)));
         notes.addAll(line(NO_BATCH, probesWithoutBatch().map(Probe::label)));
         notes.addAll(line("lines that never ran: ", linesNotRun(/* onlyChanged= */ false)));
+        notes.addAll(buildNotes);
+        substitutions.stream().sorted().forEach(substitution -> notes.add(substitution.explanation()));
+        notes.addAll(line("effects that the model cannot see: ", inertCalls()));
         return notes;
     }
 
-    /** The first few functions that were never called, or never with a count above 1, and lines that never ran. */
+    /** What the harness did for the C code, and the first few functions that were never called, or never with a count above 1, and lines that never ran. */
     List<String> reservations() {
         // The exported functions come first: a local one may have no other caller.
         Stream<Probe> uncalled = uncalledProbes()
                 .sorted(Comparator.comparing(probe -> probe.function().local()));
-        List<String> parts = new ArrayList<>(firstFew("never called: ", namesOf(uncalled)));
+        List<String> parts = new ArrayList<>(buildNotes);
+        List<String> replaced = Stream.concat(substitutions.stream().sorted().map(Substitution::label), inertCalls())
+                .toList();
+        if (!replaced.isEmpty()) {
+            parts.add("left to the harness: " + Phrases.first(1, replaced));
+        }
+        parts.addAll(firstFew("never called: ", namesOf(uncalled)));
         parts.addAll(firstFew(NO_BATCH, namesOf(probesWithoutBatch())));
         parts.addAll(firstFew("lines that never ran: ", linesNotRun(/* onlyChanged= */ false)));
         return parts;
+    }
+
+    private Stream<String> inertCalls() {
+        return InertCalls.among(wordsThatRan()).stream().distinct().sorted();
+    }
+
+    /** The words of the blocks that ran, and of the local variables of their functions. */
+    private List<String> wordsThatRan() {
+        List<String> words = new ArrayList<>();
+        for (Probe probe : probes.values().stream().flatMap(List::stream).toList()) {
+            for (int i = 0; i < probe.blocks().size(); i++) {
+                if (called.contains(probe.id() + i)) {
+                    words.addAll(probe.blocks().get(i).words());
+                }
+            }
+            if (called.contains(probe.id())) {
+                probe.function().body().stream().filter(Unit::structural).forEach(unit -> words.addAll(unit.words()));
+            }
+        }
+        return words;
     }
 
     private static Stream<String> namesOf(Stream<Probe> functions) {
@@ -232,7 +307,36 @@ final class SourceCoverage {
                 changes.stream()
                         .filter(change -> !probes.containsKey(change.copy()))
                         .map(PatchedSources.Change::name)));
+        Set<String> used = new HashSet<>(wordsThatRan());
+        // A macro that has the name of a function says that the function exists.
+        allProbes()
+                .filter(probe -> called.contains(probe.id()))
+                .forEach(probe -> used.addAll(probe.function().signature().words()));
+        reasons.addAll(
+                line("changed by the patch but never used: ", definitions.unused(probes.keySet(), used).stream()));
+        reasons.addAll(line(
+                "changed by the patch, but the model cannot see the effect: ",
+                changes.stream()
+                        .filter(change -> probes.containsKey(change.copy()))
+                        .flatMap(SourceCoverage::unseen)));
         return reasons;
+    }
+
+    /** The barriers and the like that a change weakens, and its edits of an {@code #if}: only one configuration is compiled. */
+    private static Stream<String> unseen(PatchedSources.Change change) {
+        List<String> conditions = conditionsOf(change.before());
+        conditionsOf(change.after()).forEach(conditions::remove);
+        return Stream.concat(InertCalls.weakenedBy(change.before(), change.after()).stream(), conditions.stream())
+                .distinct()
+                .map(name -> name + " (" + change.copy().getFileName() + ")");
+    }
+
+    private static List<String> conditionsOf(SourceFile file) {
+        return file.units().stream()
+                .filter(unit ->
+                        unit.is(Unit.Kind.CONDITIONAL) && unit.words().get(1).matches("(el)?if.*"))
+                .map(unit -> "#" + String.join(" ", unit.words()).substring(1).strip())
+                .collect(Collectors.toCollection(ArrayList::new));
     }
 
     /** The blocks that never ran in functions that did, such as {@code mteswap.c:57-59}. */
@@ -247,7 +351,7 @@ final class SourceCoverage {
     }
 
     private Stream<Probe> allProbes() {
-        return probes.values().stream().flatMap(List::stream);
+        return probes.values().stream().flatMap(List::stream).filter(Probe::listed);
     }
 
     private Stream<Probe> uncalledProbes() {

@@ -66,11 +66,18 @@ public final class SourceDesign implements Design {
      *     by the patch
      * @param linux the kernel tree for headers, or null for the tree containing the first file
      * @param patch given the tree, returns the text (ISO 8859-1) of each patched file by its name there; or null
+     * @param includes the user's headers, with names that the stubs lack
      */
     public record Request(
             List<Path> files,
             @Nullable Path linux,
-            @Nullable Function<Path, Map<String, String>> patch) {}
+            @Nullable Function<Path, Map<String, String>> patch,
+            List<Path> includes) {
+        /** A request without headers of the user. */
+        public Request(List<Path> files, @Nullable Path linux, @Nullable Function<Path, Map<String, String>> patch) {
+            this(files, linux, patch, List.of());
+        }
+    }
 
     /**
      * Compiles the files.
@@ -81,6 +88,12 @@ public final class SourceDesign implements Design {
         try {
             Path directory = Files.createTempDirectory("pagetwin-source");
             Runtime.getRuntime().addShutdownHook(new Thread(() -> delete(directory)));
+            List<Path> includes = wanted.includes();
+            for (Path include : includes) {
+                if (!Files.isRegularFile(include)) {
+                    throw new SourceException(include + ": no such file");
+                }
+            }
             Path linux = wanted.linux();
             List<Path> files = wanted.files().stream()
                     .map(file -> resolveSource(file, linux))
@@ -88,20 +101,32 @@ public final class SourceDesign implements Design {
             Path tree = linux == null ? Shim.tree(files.get(0)) : linux;
             Function<Path, Map<String, String>> apply = wanted.patch();
             if (apply == null) {
-                return of(files, tree == null ? List.of() : List.of(tree), directory, null, List.of());
+                return of(files, includes, tree == null ? List.of() : List.of(tree), directory, null, List.of());
             }
             Path root = tree == null ? Path.of("") : tree;
             Path copies = directory.resolve("patched");
             PatchedSources patch = new PatchedSources(apply.apply(root), root, copies);
             List<Path> old = files.stream().filter(Files::exists).toList();
-            SourceDesign before =
-                    old.isEmpty() ? null : of(old, List.of(root), directory.resolve("before"), null, List.of());
+            SourceDesign before = old.isEmpty() ? null : base(old, includes, root, directory);
             List<Path> after =
                     new ArrayList<>(files.stream().map(patch::applied).toList());
             after.addAll(patch.addedFiles(after));
-            return of(after, List.of(copies, root), directory.resolve("after"), before, patch.changes());
+            return of(after, includes, List.of(copies, root), directory.resolve("after"), before, patch.changes());
         } catch (IOException e) {
             throw new SourceException(String.valueOf(e));
+        }
+    }
+
+    /** The user's headers are for the patched files. The base may need them too, or define their names itself. */
+    private static SourceDesign base(List<Path> files, List<Path> includes, Path tree, Path directory)
+            throws IOException, SourceException {
+        try {
+            return of(files, includes, List.of(tree), directory.resolve("before"), null, List.of());
+        } catch (SourceException e) {
+            if (includes.isEmpty() || e.isLimit()) {
+                throw e;
+            }
+            return of(files, List.of(), List.of(tree), directory.resolve("before-alone"), null, List.of());
         }
     }
 
@@ -112,6 +137,7 @@ public final class SourceDesign implements Design {
 
     private static SourceDesign of(
             List<Path> files,
+            List<Path> includes,
             List<Path> trees,
             Path directory,
             @Nullable SourceDesign before,
@@ -124,7 +150,7 @@ public final class SourceDesign implements Design {
             Shim shim = group.getKey();
             List<Path> own = group.getValue();
             SourceCompiler compiler =
-                    new SourceCompiler(clang, shim, directory.resolve(shim.name()), own, trees, coverage);
+                    new SourceCompiler(clang, shim, directory.resolve(shim.name()), own, includes, trees, coverage);
             compiler.make(
                     switch (shim) {
                         case TAGS -> TagCalls.defines(TagCalls.MIN_TAG_BYTES);

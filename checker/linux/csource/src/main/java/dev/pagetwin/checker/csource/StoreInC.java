@@ -7,6 +7,7 @@ import dev.pagetwin.spec.id.PfnNo;
 import dev.pagetwin.spec.id.SlotNo;
 import dev.pagetwin.spec.id.VpnNo;
 import java.util.Arrays;
+import java.util.Map;
 import java.util.function.Consumer;
 import org.checkerframework.checker.nullness.qual.MonotonicNonNull;
 import org.checkerframework.checker.nullness.qual.Nullable;
@@ -15,8 +16,10 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 class StoreInC extends Mte {
     private final SourceCompiler code;
 
-    /** Up to Linux 6.9, {@code arch_prepare_to_swap} takes a page instead of a folio. */
-    private final boolean takesFolios;
+    /** Core mm calls {@code arch_prepare_to_swap} once for a folio, with its head if the hook takes a page. */
+    private final boolean savesFolios;
+
+    private final boolean restoresFolios;
 
     private @MonotonicNonNull TagCalls calls;
 
@@ -27,8 +30,10 @@ class StoreInC extends Mte {
 
     StoreInC(SourceCompiler code) {
         this.code = code;
-        this.takesFolios =
-                code.functions().getOrDefault("arch_prepare_to_swap", "").contains("struct folio");
+        Map<String, String> functions = code.functions();
+        this.savesFolios = functions.containsKey("arch_prepare_to_swap")
+                || EntryPoints.takesFolio(functions, "arch_prepare_to_swap", "mte_save_tags");
+        this.restoresFolios = EntryPoints.takesFolio(functions, "arch_swap_restore", "mte_restore_tags");
     }
 
     /** Whether the C code defines a tag store, rather than only functions for resident pages. */
@@ -68,25 +73,38 @@ class StoreInC extends Mte {
 
     @Override
     public boolean prepareToSwap(@PfnNo int pfn, @SlotNo int slot) {
-        return change().prepare(pfn, slot, 1);
+        return change().prepare(pfn, slot, 1, 0);
     }
 
     @Override
     public boolean prepareToSwapFolio(@PfnNo int head, @SlotNo int slot, int pages) {
-        return takesFolios ? change().prepare(head, slot, pages) : super.prepareToSwapFolio(head, slot, pages);
+        if (savesFolios || pages == 1) {
+            return change().prepare(head, slot, pages, 0);
+        }
+        code.coverage().substituted(Substitution.SAVE_BY_PAGE);
+        for (int i = 0; i < pages; i++) {
+            if (!change().prepare(head, slot, pages, i)) {
+                rollBack(slot, i);
+                return false;
+            }
+        }
+        return true;
     }
 
     @Override
     public void swapRestore(@SlotNo int slot, @PfnNo int pfn) {
-        change().restore(slot, pfn, 1);
+        change().restore(slot, pfn, 1, 0);
     }
 
     @Override
     public void swapRestoreFolio(@SlotNo int slot, @PfnNo int head, int pages) {
-        if (takesFolios) {
-            change().restore(slot, head, pages);
-        } else {
-            super.swapRestoreFolio(slot, head, pages);
+        if (restoresFolios || pages == 1) {
+            change().restore(slot, head, pages, 0);
+            return;
+        }
+        code.coverage().substituted(Substitution.RESTORE_BY_PAGE);
+        for (int i = 0; i < pages; i++) {
+            change().restore(slot, head, pages, i);
         }
     }
 

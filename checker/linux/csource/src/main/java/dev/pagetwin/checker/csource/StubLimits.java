@@ -21,6 +21,11 @@ final class StubLimits {
 
     private StubLimits() {}
 
+    /** Whether a diagnostic is about a type or a global that nothing declares. */
+    static boolean isUndeclaredGlobal(String diagnostic) {
+        return UNDECLARED.matcher(diagnostic).find();
+    }
+
     /** The diagnostics as a limit of pagetwin. */
     static SourceException limit(List<String> diagnostics) {
         List<String> lines = new ArrayList<>(diagnostics);
@@ -49,7 +54,7 @@ final class StubLimits {
                         ? !Pattern.compile("\\b" + member.group(1) + "\\s*\\{|\\}[ \\t]*" + member.group(1) + ";")
                                 .matcher(text)
                                 .find()
-                        : UNDECLARED.matcher(diagnostic).find()
+                        : isUndeclaredGlobal(diagnostic)
                                 || file.equals(error.group(1)) && usesUnknownMacro(text, number, known);
                 return ours ? limit(List.of(diagnostic)) : failure;
             }

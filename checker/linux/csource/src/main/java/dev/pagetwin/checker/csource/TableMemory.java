@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.csource;
 
+import dev.pagetwin.checker.common.stop.Unsupported;
 import run.endive.runtime.ByteArrayMemory;
 import run.endive.runtime.Instance;
 import run.endive.runtime.Memory;
@@ -32,11 +33,20 @@ final class TableMemory implements Memory {
         this.entries = entries;
     }
 
-    private long part(int at) {
+    /** @throws Unsupported if an access of this size would span two words */
+    private static void requireOneWord(int at, int bytes) {
+        if ((at & 7) + bytes > Long.BYTES) {
+            throw new Unsupported("an unaligned access to a PTE or to struct page");
+        }
+    }
+
+    private long part(int at, int bytes) {
+        requireOneWord(at, bytes);
         return entries.read(at - TABLES >> 3) >>> 8 * (at & 7);
     }
 
     private void put(int at, long value, long mask) {
+        requireOneWord(at, Long.bitCount(mask) / Byte.SIZE);
         int index = at - TABLES >> 3;
         int shift = 8 * (at & 7);
         long kept = mask == -1 ? 0 : entries.read(index) & ~(mask << shift);
@@ -45,27 +55,27 @@ final class TableMemory implements Memory {
 
     @Override
     public long readLong(int at) {
-        return at < TABLES ? ram.readLong(at) : part(at);
+        return at < TABLES ? ram.readLong(at) : part(at, Long.BYTES);
     }
 
     @Override
     public int readInt(int at) {
-        return at < TABLES ? ram.readInt(at) : (int) part(at);
+        return at < TABLES ? ram.readInt(at) : (int) part(at, Integer.BYTES);
     }
 
     @Override
     public short readShort(int at) {
-        return at < TABLES ? ram.readShort(at) : (short) part(at);
+        return at < TABLES ? ram.readShort(at) : (short) part(at, Short.BYTES);
     }
 
     @Override
     public long readU16(int at) {
-        return at < TABLES ? ram.readU16(at) : part(at) & 0xffff;
+        return at < TABLES ? ram.readU16(at) : part(at, Short.BYTES) & 0xffff;
     }
 
     @Override
     public byte read(int at) {
-        return at < TABLES ? ram.read(at) : (byte) part(at);
+        return at < TABLES ? ram.read(at) : (byte) part(at, Byte.BYTES);
     }
 
     @Override

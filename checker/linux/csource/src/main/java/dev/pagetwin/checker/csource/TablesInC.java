@@ -35,6 +35,7 @@ final class TablesInC extends ContpteTables implements TableMemory.Entries {
     /** {@code CONT_PTES} with 4 KB pages. */
     private static final int REAL_BLOCK = 16;
 
+    private final SourceCoverage coverage;
     private final WasmInstance instance;
     private final WasmInstance.Export get;
     private final WasmInstance.Export getLockless;
@@ -54,6 +55,7 @@ final class TablesInC extends ContpteTables implements TableMemory.Entries {
     static Set<String> knownImports() {
         return Set.of(
                 "wrong",
+                "unmodelled",
                 "xchg",
                 "cmpxchg",
                 "has_bbml3",
@@ -79,12 +81,13 @@ final class TablesInC extends ContpteTables implements TableMemory.Entries {
     @SuppressWarnings("nullness") // no callback runs before construction completes
     TablesInC(SourceCompiler compiler, SourceCoverage coverage, Geometry geometry, Frames frames, ArchHooks arch) {
         super(geometry, frames, arch);
+        this.coverage = coverage;
         if (geometry.mms() > MMS || geometry.vas() > STRIDE) {
             throw new IllegalArgumentException(
                     "the C shim supports " + MMS + " address spaces of " + STRIDE + " pages");
         }
         Map<String, WasmInstance.ImportHandler> answers = kernelImports(frames, arch);
-        answers.putAll(hardwareImports(coverage));
+        answers.putAll(hardwareImports());
         instance = compiler.sandbox(defines(geometry.cont()), PAGES, answers, limits -> new TableMemory(limits, this));
         get = instance.export("get");
         getLockless = instance.export("get_lockless");
@@ -109,7 +112,11 @@ final class TablesInC extends ContpteTables implements TableMemory.Entries {
         answers.put("__ubsan_handle_type_mismatch_v1_abort", a -> {
             throw new Trap("NULL pointer dereference");
         });
+        answers.put("unmodelled", a -> {
+            throw new Unsupported(stringAt(a[0]));
+        });
         answers.put("sync_tags", a -> {
+            coverage.substituted(Substitution.TAGS_BEFORE_SET);
             for (int i = 0; i < a[1]; i++) {
                 arch.setPte(
                         0,
@@ -123,15 +130,15 @@ final class TablesInC extends ContpteTables implements TableMemory.Entries {
         return answers;
     }
 
-    private Map<String, WasmInstance.ImportHandler> hardwareImports(SourceCoverage coverage) {
+    private Map<String, WasmInstance.ImportHandler> hardwareImports() {
         Map<String, WasmInstance.ImportHandler> answers = new HashMap<>();
         answers.put("xchg", a -> {
             int index = indexForAtomic(a[0], a[2]);
-            return exchange(index / STRIDE, index % STRIDE, stored(a[1]));
+            return exchange(index / STRIDE, index % STRIDE, a[1]);
         });
         answers.put("cmpxchg", a -> {
             int index = indexForAtomic(a[0], a[3]);
-            return compareAndExchange(index / STRIDE, index % STRIDE, a[1], stored(a[2]));
+            return compareAndExchange(index / STRIDE, index % STRIDE, a[1], a[2]);
         });
         answers.put("flushed", a -> {
             flush((int) a[0], (int) a[1] - USER, (int) a[2], /* local= */ a[3] != 0, /* devices= */ a[4] != 0);
@@ -175,12 +182,7 @@ final class TablesInC extends ContpteTables implements TableMemory.Entries {
     /** @throws Trap if the index is outside the page tables */
     @Override
     public void write(int index, long value) {
-        write(checked(index) / STRIDE, index % STRIDE, stored(value));
-    }
-
-    /** Newer kernels leave PTE_CONT set in invalid PTEs; the model drops it. */
-    private static long stored(long pte) {
-        return PteCodec.isValid(pte) ? pte : PteCodec.withoutCont(pte);
+        write(checked(index) / STRIDE, index % STRIDE, value);
     }
 
     private int indexForAtomic(long address, long size) {
@@ -199,6 +201,11 @@ final class TablesInC extends ContpteTables implements TableMemory.Entries {
 
     // ---- the accessors
 
+    private void flushAsCaller(int mm, int va, int count) {
+        coverage.substituted(Substitution.CALLERS_FLUSH);
+        flushed(mm, va, count);
+    }
+
     @Override
     public long get(int mm, @VpnNo int va) {
         return PteCodec.canonical(get.call(mm, va));
@@ -213,37 +220,39 @@ final class TablesInC extends ContpteTables implements TableMemory.Entries {
     public void set(int mm, @VpnNo int va, long pte) {
         if (pte == PteCodec.NONE) {
             clear.call(mm, va);
-            flushed(mm, va, 1);
+            flushAsCaller(mm, va, 1);
             return;
         }
         if (PteCodec.isMapped(words()[at(mm, va)])) {
+            coverage.substituted(Substitution.CLEAR_BEFORE_SET);
             getAndClear(mm, va);
         }
-        set.call(mm, va, PteCodec.withoutCont(pte), 1);
-        flushed(mm, va, 1);
+        set.call(mm, va, pte, 1);
+        flushAsCaller(mm, va, 1);
     }
 
     @Override
     public void setAll(int mm, @VpnNo int va, long pte, int count) {
-        set.call(mm, va, PteCodec.withoutCont(pte), count);
+        set.call(mm, va, pte, count);
     }
 
     @Override
     public long getAndClear(int mm, @VpnNo int va) {
         long pte = take.call(mm, va);
-        flushed(mm, va, 1);
-        return PteCodec.canonical(PteCodec.withoutCont(pte));
+        flushAsCaller(mm, va, 1);
+        return PteCodec.canonical(pte);
     }
 
     @Override
     public long getAndClearAll(int mm, @VpnNo int va, int count) {
         long pte = cpu().managesDirty() ? takeAll.call(mm, va, count) : readThenClear(mm, va, count);
-        flushed(mm, va, count);
-        return PteCodec.canonical(PteCodec.withoutCont(pte));
+        flushAsCaller(mm, va, count);
+        return PteCodec.canonical(pte);
     }
 
     /** The model always wants the flags, so {@code clear_full_ptes} is tested on the CPUs that never change them. */
     private long readThenClear(int mm, @VpnNo int va, int count) {
+        coverage.substituted(Substitution.FLAGS_BEFORE_CLEAR);
         long pte = get(mm, va);
         for (int i = va + 1; i < va + count; i++) {
             pte = PteCodec.withFlagsOf(pte, word(mm, i));
@@ -256,19 +265,20 @@ final class TablesInC extends ContpteTables implements TableMemory.Entries {
     @Override
     public void wrprotectAll(int mm, @VpnNo int va, int count) {
         wrprotect.call(mm, va, count);
-        flushed(mm, va, count);
+        flushAsCaller(mm, va, count);
     }
 
     @Override
     public void setAccessFlags(int mm, @VpnNo int va, long pte) {
-        access.call(mm, va, PteCodec.withoutCont(pte), PteCodec.isDirty(pte) ? 1 : 0);
-        flushed(mm, va, 1);
+        coverage.substituted(Substitution.ACCESS_FLAGS_RESULT);
+        access.call(mm, va, pte, PteCodec.isDirty(pte) ? 1 : 0);
+        flushAsCaller(mm, va, 1);
     }
 
     @Override
     public void clearYoungDirtyAll(int mm, @VpnNo int va, int count, int flags) {
         clean.call(mm, va, count, flags);
-        flushed(mm, va, count);
+        flushAsCaller(mm, va, count);
     }
 
     @Override
@@ -279,13 +289,14 @@ final class TablesInC extends ContpteTables implements TableMemory.Entries {
     @Override
     public long modifyProtStart(int mm, @VpnNo int va, int count) {
         long pte = startProtect.call(mm, va, count);
-        flushed(mm, va, count);
-        return PteCodec.canonical(PteCodec.withoutCont(pte));
+        flushAsCaller(mm, va, count);
+        return PteCodec.canonical(pte);
     }
 
     @Override
     public void modifyProtCommit(int mm, @VpnNo int va, long oldPte, long newPte, int count) {
-        commitProtect.call(mm, va, oldPte, PteCodec.withoutCont(newPte), count);
-        flushed(mm, va, count);
+        // Linux derives the new PTE with pte_modify, which keeps PTE_CONT.
+        commitProtect.call(mm, va, oldPte, PteCodec.isCont(oldPte) ? PteCodec.withCont(newPte) : newPte, count);
+        flushAsCaller(mm, va, count);
     }
 }

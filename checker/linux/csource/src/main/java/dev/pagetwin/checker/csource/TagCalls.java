@@ -57,6 +57,7 @@ final class TagCalls {
     }
 
     private final ArchEnv env;
+    private final SourceCoverage coverage;
     private final Heap heap;
     private final LocksInC locks;
     private final Map<String, WasmInstance.Export> exports = new HashMap<>();
@@ -105,6 +106,7 @@ final class TagCalls {
                 "set_tagged",
                 "try_lock",
                 "own_lock",
+                "flag_after_restore",
                 "lock",
                 "unlock",
                 "warn",
@@ -147,6 +149,7 @@ final class TagCalls {
     @SuppressWarnings("nullness:method.invocation") // no callback runs before construction completes
     TagCalls(SourceCompiler compiler, ArchEnv env) {
         this.env = env;
+        this.coverage = compiler.coverage();
         this.copies = compiler.functions().containsKey("copy_highpage");
         String sync = compiler.functions().get("mte_sync_tags");
         this.syncs = sync != null;
@@ -160,17 +163,21 @@ final class TagCalls {
         answers.put("free", a -> free((int) a[0]));
         answers.put("wrong", a -> trap((int) a[0]));
         answers.put("warn", a -> warn((int) a[0]));
-        answers.put("node_fails", a -> hook == Hook.SAVE && allocationFails() ? 1 : 0);
+        answers.put("node_fails", a -> nodeFails() ? 1 : 0);
         answers.put("lock", a -> lock((int) a[0], (int) a[1], (int) a[2]));
         answers.put("unlock", a -> locks().unlock((int) a[0], (int) a[1]));
         answers.put("done", a -> endHook());
         answers.put("__ubsan_handle_type_mismatch_v1_abort", a -> {
             throw new Trap("NULL pointer dereference");
         });
-        answers.put("swap_entry", a -> swapEntry(Ids.slot(slot + (int) a[0] - head)));
-        answers.put("folio_head", a -> a[0] >= head && a[0] < head + pages ? head : a[0]);
-        answers.put("folio_nr_pages", a -> pages);
-        answers.put("page_flag", a -> has((int) a[0], flag((int) a[1])) ? 1 : 0);
+        answers.put("swap_entry", a -> swapEntryOf((int) a[0]));
+        answers.put("folio_head", a -> isInFolio((int) a[0]) ? head : env.folioHead(Ids.pfn((int) a[0])));
+        answers.put("folio_nr_pages", a -> isInFolio((int) a[0]) ? pages : env.folioPages(Ids.pfn((int) a[0])));
+        answers.put("page_flag", a -> pageFlag((int) a[0], flag((int) a[1])) ? 1 : 0);
+        answers.put("flag_after_restore", a -> {
+            substituted(Substitution.FLAG_AFTER_RESTORE);
+            return setTagged((int) a[0]);
+        });
         answers.put("set_tagged", a -> setTagged((int) a[0]));
         answers.put("try_lock", a -> tryLock((int) a[0]));
         answers.put("own_lock", a -> {
@@ -179,10 +186,7 @@ final class TagCalls {
         });
         answers.put("read_tags", a -> readTags((int) a[0], (int) a[1]));
         answers.put("write_tags", a -> writeTags((int) a[0], (int) a[1]));
-        answers.put("zero_tags", a -> {
-            env.zeroTags(Ids.pfn((int) a[0]));
-            return 0;
-        });
+        answers.put("zero_tags", a -> zeroTags((int) a[0]));
         answers.put("copy_tags", a -> {
             env.copyTags(Ids.pfn((int) a[0]), Ids.pfn((int) a[1]));
             return 0;
@@ -208,10 +212,10 @@ final class TagCalls {
         /** @throws Unsupported if the word is not {@code folio->swap} of the folio passed in */
         @Override
         public long read(int index) {
-            if (index != head * PAGE_WORDS + SWAP_WORD) {
+            if (hook == Hook.NONE || index != head * PAGE_WORDS + SWAP_WORD) {
                 throw new Unsupported("reads struct page, where only folio->swap of the folio passed in is modelled");
             }
-            return swapEntry(slot);
+            return swapEntryOf(head);
         }
 
         /** @throws Unsupported always: writes to {@code struct page} are not modelled */
@@ -221,7 +225,43 @@ final class TagCalls {
         }
     }
 
+    /** The checker's own calls on the scratch pages do not count. */
+    private void substituted(Substitution substitution) {
+        if (hook == Hook.NONE || head != SCRATCH && head != SOURCE) {
+            coverage.substituted(substitution);
+        }
+    }
+
+    /** Whether a page belongs to the folio of the running swap hook. */
+    private boolean isInFolio(int pfn) {
+        return hook != Hook.NONE && pfn >= head && pfn < head + pages;
+    }
+
+    private long swapEntryOf(int pfn) {
+        if (hook == Hook.NONE) {
+            throw new Unsupported("reads the swap entry of a page, which is only modelled in a save or a restore");
+        }
+        if (!isInFolio(pfn)) {
+            throw new Trap("reads the swap entry of a page outside the folio that it was given");
+        }
+        if (hook == Hook.RESTORE && !modelHas(pfn, PageFlag.SWAPCACHE)) {
+            substituted(Substitution.SWAP_ENTRY_WITHOUT_CACHE);
+        }
+        return swapEntry(Ids.slot(slot + pfn - head));
+    }
+
+    private boolean nodeFails() {
+        if (hook != Hook.SAVE) {
+            substituted(Substitution.RELIABLE_ALLOCATION);
+            return false;
+        }
+        return allocationFails();
+    }
+
     private long alloc(int bytes, boolean mayFail) {
+        if (mayFail && hook != Hook.SAVE) {
+            substituted(Substitution.RELIABLE_ALLOCATION);
+        }
         if (mayFail && allocationFails()) {
             return 0;
         }
@@ -252,6 +292,7 @@ final class TagCalls {
             return trap(text);
         }
         mayWarn = false;
+        substituted(Substitution.EXPECTED_WARNING);
         return 0;
     }
 
@@ -296,12 +337,20 @@ final class TagCalls {
         return FLAGS.get(bit);
     }
 
+    private boolean pageFlag(int pfn, PageFlag flag) {
+        boolean answer = has(pfn, flag);
+        if (answer != modelHas(pfn, flag)) {
+            substituted(Substitution.PAGE_FLAGS);
+        }
+        return answer;
+    }
+
     /**
      * A flag as the kernel has it during the hook. The model skips states that last for less than a step, such as the
      * folio lock of a swap-in, and its bulk operations skip the swap cache.
      */
     private boolean has(int pfn, PageFlag flag) {
-        if (hook == Hook.NONE || pfn < head || pfn >= head + pages) {
+        if (!isInFolio(pfn)) {
             return env.has(Ids.pfn(pfn), flag);
         }
         return switch (flag) {
@@ -355,6 +404,15 @@ final class TagCalls {
     }
 
     // ---- copying tags between the model and C
+
+    private long zeroTags(int pfn) {
+        if (pfn == SCRATCH) {
+            Arrays.fill(ghost, (byte) 0);
+        } else {
+            env.zeroTags(Ids.pfn(pfn));
+        }
+        return 0;
+    }
 
     private long readTags(int pfn, int to) {
         if (pfn == SOURCE) {
@@ -420,7 +478,6 @@ final class TagCalls {
         if (!copies) {
             return false;
         }
-        pages = 1;
         call("copy_highpage", to, from);
         return true;
     }
@@ -436,9 +493,9 @@ final class TagCalls {
         long old = env.pte(mm, va);
         boolean swapped = syncRestores && PteCodec.isSwap(old);
         if (PteCodec.exposesTags(pte) && env.tagsLocked(PteCodec.pfn(pte))) {
+            coverage.substituted(Substitution.TAGS_IN_TWO_STEPS);
             env.setTagged(PteCodec.pfn(pte));
         } else if (PteCodec.exposesTags(pte) || swapped && PteCodec.isValid(pte)) {
-            pages = 1;
             call(
                     "sync_tags",
                     pte,
@@ -449,31 +506,32 @@ final class TagCalls {
         return true;
     }
 
-    /** Calls {@code arch_prepare_to_swap}. Returns whether it succeeded. */
-    boolean prepare(int pfn, @SlotNo int at, int count) {
-        head = pfn;
-        slot = at;
+    /** Calls the save hook for the page at {@code index} in a folio of {@code count} pages. Returns whether it succeeded. */
+    boolean prepare(int folio, @SlotNo int first, int count, int index) {
+        head = folio;
+        slot = first;
         pages = count;
-        return call(Hook.SAVE, "prepare_to_swap", pfn) == 0;
+        return call(Hook.SAVE, "prepare_to_swap", folio + index) == 0;
     }
 
-    /** {@code arch_swap_restore}. */
-    void restore(@SlotNo int at, int pfn, int count) {
-        head = pfn;
-        slot = at;
+    /** Calls the restore hook for the page at {@code index} in a folio of {@code count} pages. */
+    void restore(@SlotNo int first, int folio, int count, int index) {
+        head = folio;
+        slot = first;
         pages = count;
+        @SlotNo int at = Ids.slot(first + index);
         call(
                 Hook.RESTORE,
                 "swap_restore",
                 env.geometry().swapDeviceOf(at),
                 env.geometry().offsetOnDevice(at),
-                pfn);
+                folio + index);
     }
 
     /** Reads the slot's saved tags, or null, without changing the C state. */
     byte @Nullable [] peekSavedTags(@SlotNo int at) {
         ghostHas = false;
-        heap.rollBack(() -> sandbox.inspect(() -> restore(at, SCRATCH, 1)));
+        heap.rollBack(() -> sandbox.inspect(() -> restore(at, SCRATCH, 1, 0)));
         head = 0;
         return ghostHas ? ghost.clone() : null;
     }
@@ -496,7 +554,7 @@ final class TagCalls {
             byte[] tags = savedTags.get(at);
             if (tags != null) {
                 System.arraycopy(tags, 0, source, 0, source.length);
-                prepare(SOURCE, Ids.slot(at), 1);
+                prepare(SOURCE, Ids.slot(at), 1, 0);
             }
         }
         head = 0;

@@ -1,7 +1,9 @@
 package dev.pagetwin.checker.csource;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.pagetwin.checker.common.stop.Unsupported;
 import dev.pagetwin.checker.model.fixture.Needs;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Run;
@@ -19,10 +21,13 @@ import dev.pagetwin.spec.state.Pfn;
 import dev.pagetwin.spec.state.SlotId;
 import dev.pagetwin.spec.state.Va;
 import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -33,7 +38,46 @@ class AdiInCTest {
     @ValueSource(ints = {1, 256, 4096})
     @Tag("slow")
     void tagBufferFitsAtEveryPageSize(int granules, @TempDir Path tree) throws Exception {
-        SourceDesign design = compileStore(tree);
+        SourceDesign design = compileStore(tree, UnaryOperator.identity());
+        Run run = swapOut(design, granules);
+
+        assertThat(run.divergence()).isNull();
+        assertThat(run.results()).containsOnly(Result.OK);
+    }
+
+    @Test
+    @Tag("slow")
+    void onlyANegativeResultFailsASave(@TempDir Path tree) throws Exception {
+        Run run = swapOut(compileStore(tree, text -> text.replace("return 0;", "return 1;")), 1);
+
+        assertThat(run.divergence()).isNull();
+        assertThat(run.results()).containsOnly(Result.OK);
+    }
+
+    @Test
+    @Tag("slow")
+    void aWriteToTheLastBlockOfAPageIsNotDropped(@TempDir Path tree) throws Exception {
+        SourceDesign design = compileStore(tree, text -> text.replace("return 0;", setLastTag("ASI_MCD_REAL")));
+
+        assertThat(swapOut(design, 1).divergence().differences().get(0).impl()).contains("tags that no page had");
+    }
+
+    @Test
+    @Tag("slow")
+    void anotherAddressSpaceIsNotTakenForTheTags(@TempDir Path tree) throws Exception {
+        SourceDesign design = compileStore(tree, text -> text.replace("return 0;", setLastTag("0x80")));
+
+        assertThatThrownBy(() -> swapOut(design, 1))
+                .isInstanceOf(Unsupported.class)
+                .hasMessageContaining("ASI_MCD_REAL");
+    }
+
+    private static String setLastTag(String asi) {
+        return "asm volatile(\"stxa %0, [%1] %2\" : : \"r\"(5), \"r\"(pte_val(pte) + PAGE_SIZE - 1), \"i\"(" + asi
+                + ")); return 0;";
+    }
+
+    private static Run swapOut(SourceDesign design, int granules) {
         Bounds bounds = Presets.get("tiny-adi").bounds().withGranules(granules);
         MmId mm = new MmId(0);
         Va va = new Va(0);
@@ -44,13 +88,10 @@ class AdiInCTest {
                 new Reclaim.AddToSwap(page, new SlotId(0)),
                 new Reclaim.Unmap(mm, va, Alloc.OK, Alloc.OK));
 
-        Run run = Run.of(bounds, design, Compare.STATE, swapOut);
-
-        assertThat(run.divergence()).isNull();
-        assertThat(run.results()).containsOnly(Result.OK);
+        return Run.of(bounds, design, Compare.STATE, swapOut);
     }
 
-    private static SourceDesign compileStore(Path tree) throws Exception {
+    private static SourceDesign compileStore(Path tree, UnaryOperator<String> edit) throws Exception {
         Path headers = Files.createDirectories(tree.resolve("arch/sparc/include/asm"));
         Files.writeString(headers.resolve("adi_64.h"), """
                 extern struct toy_state { bool enabled; struct { int blksz; } caps; } adi_state;
@@ -64,7 +105,7 @@ class AdiInCTest {
             if (in == null) {
                 throw new IllegalStateException("store.c is missing");
             }
-            Files.copy(in, store);
+            Files.writeString(store, edit.apply(new String(in.readAllBytes(), StandardCharsets.UTF_8)));
         }
         return SourceDesign.of(new SourceDesign.Request(List.of(store), tree, null));
     }

@@ -19,6 +19,15 @@ class AsmCallsTest {
     }
 
     @Test
+    void dropsNoInstructionAndNoOrderOfOperands() {
+        String call = "call void asm sideeffect \"%s\", \"r,r,i\"(i32 1, i32 2, i32 3)";
+
+        assertThat(AsmCalls.of(call.formatted("stxa $0, [$1] $2\\0A\\09"))).contains("@pt_asm_stxa(");
+        assertThat(AsmCalls.of(call.formatted("stxa $0, [$1] $2\\0A\\09nop"))).contains("@pt_asm_stxa_nop(");
+        assertThat(AsmCalls.of(call.formatted("stxa $1, [$0] $2"))).contains("@pt_asm_stxa_with_other_operands(");
+    }
+
+    @Test
     void keepsCompilerBarriers() {
         String barrier = "call void asm sideeffect \"\", \"~{memory}\"()";
         assertThat(AsmCalls.of(barrier).strip()).isEqualTo(barrier);

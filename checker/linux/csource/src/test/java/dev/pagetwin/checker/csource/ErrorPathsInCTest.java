@@ -170,6 +170,7 @@ class ErrorPathsInCTest {
         assertThat(search(design)).isNull();
         assertThat(design.reservations())
                 .containsExactly(
+                        "left to the harness: an expected WARN",
                         "never called: unused, mte_invalidate_tags_area and 1 more",
                         "never called with a count above 1: single");
     }

@@ -46,7 +46,7 @@ final class KernelTestRunner implements TestRunner {
     private UserTests readAndValidate(List<Path> files) {
         UserTests read = target.tests(files, settings.exhaustive);
         if (read.litmus().isEmpty()) {
-            command.reject("without a litmus test", "--design", "--source");
+            command.reject("without a litmus test", "--design", "--source", "--include");
         }
         validateOptions();
         return read;

@@ -44,7 +44,7 @@ import picocli.CommandLine.Parameters;
         })
 final class ShowCommand extends Command {
     private static final String[] DESIGN_OPTIONS = {
-        "--design", "--classpath", "--strict", "--source", "--tree", "--patch"
+        "--design", "--classpath", "--strict", "--source", "--include", "--tree", "--patch"
     };
 
     @Parameters(

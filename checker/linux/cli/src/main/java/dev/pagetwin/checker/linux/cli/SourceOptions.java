@@ -32,6 +32,13 @@ final class SourceOptions {
     private List<Path> sources = new ArrayList<>();
 
     @Option(
+            names = "--include",
+            paramLabel = "FILE",
+            description = "With --source: a header of your own that defines the names which pagetwin's stubs lack. "
+                    + "May be given several times.")
+    private List<Path> includes = new ArrayList<>();
+
+    @Option(
             names = "--tree",
             paramLabel = "TREE",
             description = "The kernel tree. Commands that test a whole kernel build a copy of it.")
@@ -82,6 +89,9 @@ final class SourceOptions {
         if (hasFiles()) {
             return design();
         }
+        if (!includes.isEmpty()) {
+            throw new BadInput("--include: needs --source");
+        }
         if (tree != null) {
             throw new BadInput("--tree: needs --source, since this command builds no kernel");
         }
@@ -103,7 +113,7 @@ final class SourceOptions {
             Design loaded = compiled != null
                     ? compiled
                     : SourceDesign.of(new SourceDesign.Request(
-                            sources, tree, series == null ? null : top -> patched(top, series)));
+                            sources, tree, series == null ? null : top -> patched(top, series), includes));
 
             compiled = loaded;
             return loaded;

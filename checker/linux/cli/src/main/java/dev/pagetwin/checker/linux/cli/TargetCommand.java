@@ -22,7 +22,7 @@ abstract class TargetCommand extends Command {
                             + "--cache --mirror --allow-expired --no-sandbox"),
             new Group(
                     "On the model",
-                    "--source --design --classpath --strict --features --preset --symmetry --max-states"),
+                    "--source --include --design --classpath --strict --features --preset --symmetry --max-states"),
             new Group(
                     "Search", "--steps --exhaustive --depth --seed --counterexamples --threads --checkpoint --resume"),
             OptionGroups.CLUSTER,

@@ -61,7 +61,7 @@ final class TargetOptions {
             command.reject("with --kernel", "--source", "--tree", "--patch");
         }
         if (wholeKernel()) {
-            command.reject("without --source", "--strict");
+            command.reject("without --source", "--strict", "--include");
             command.reject("without --source", onlyForSource);
         }
         validate(command);

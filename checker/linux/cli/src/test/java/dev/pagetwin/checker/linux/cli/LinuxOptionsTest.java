@@ -28,7 +28,7 @@ import picocli.CommandLine.ParseResult;
 class LinuxOptionsTest {
     private static final String UNUSE = "unuse-forgets-restore";
     private static final List<String> TARGET_OPTIONS =
-            List.of("--design", "--classpath", "--source", "--tree", "--patch", "--kernel", "--modules");
+            List.of("--design", "--classpath", "--source", "--include", "--tree", "--patch", "--kernel", "--modules");
 
     /** Valid arguments for each mode of a command. A command that is not listed runs without arguments. */
     private static final Map<String, List<String>> MODES = Map.of(
@@ -60,8 +60,8 @@ class LinuxOptionsTest {
             for (String mode : MODES.getOrDefault(command, List.of(""))) {
                 for (String option : TARGET_OPTIONS) {
                     // Without a target, these commands would only say that the current directory is no kernel tree.
-                    boolean needsTarget =
-                            command.matches("check|replay|shrink|explore") && option.matches("--patch|--modules");
+                    boolean needsTarget = command.matches("check|replay|shrink|explore")
+                            && option.matches("--patch|--include|--modules");
                     String target = needsTarget ? " --tree TEMP --source a.c" : "";
                     tests.add(rejected(command + " " + mode + target, option, "nonexistent"));
                 }

@@ -117,6 +117,17 @@ class SourceTest {
     }
 
     @Test
+    void aHeaderOfTheUserSuppliesAName() throws Exception {
+        Path file = store("kfree\\(tags\\);", "kfree_later(tags);");
+        Path header = Files.writeString(temp.resolve("mine.h"), "#define kfree_later kfree\n");
+
+        assertThat(check(file).err()).contains("missing: kfree_later", "--include FILE");
+        assertThat(LinuxCli.of("replay", "unuse-forgets-restore", "--source", file, "--include", header)
+                        .code())
+                .isEqualTo(ExitCode.PASS);
+    }
+
+    @Test
     void aLimitMetAtRunTimeIsNotACrash() throws Exception {
         for (String use : List.of("(void)READ_ONCE(page->flags);", "page->flags = 0;", "kfree(kmalloc(1 << 22, 0));")) {
             CliRun result = check(store("return xa_err", use + " return xa_err"));
@@ -139,7 +150,7 @@ class SourceTest {
                 VM_BUG_ON_FOLIO(!folio_test_locked(f) || !folio_test_swapcache(f) || !folio_test_swapbacked(f), f);
                 VM_BUG_ON_PAGE(!PageLocked(page) || !PageSwapCache(page) || !PageUptodate(page), page);
                 BUG_ON(folio_test_dirty(f) || folio_test_writeback(f) || folio_mapped(f) || folio_test_ksm(f));
-                BUG_ON(folio_maybe_dma_pinned(f) || folio_test_large(f) || PageTail(page));
+                BUG_ON(folio_maybe_dma_pinned(f) || PageTail(page) && !folio_test_large(f));
                 BUG_ON(!test_bit(PG_locked, &f->flags) || test_bit(PG_mte_lock, &page->flags) != page_mte_tagged(page));
                 if (!test_bit(PG_mte_tagged, &page->flags))""";
         CliRun result = check(store("if \\(!page_mte_tagged\\(page\\)\\)", atSave));
@@ -221,8 +232,11 @@ class SourceTest {
     @Test
     void aStoreMayReadFolioSwap() throws Exception {
         String key = "page_swap_entry\\(page\\).val";
-        assertThat(check(store(key, "page_folio(page)->swap.val")).code()).isEqualTo(ExitCode.PASS);
-        assertThat(check(store(key, "page_folio(page)->swap.val + 64")).code()).isEqualTo(ExitCode.FAIL);
+        String ofFolio = "page_folio(page)->swap.val";
+        assertThat(check(store(key, ofFolio + " + folio_page_idx(page_folio(page), page)"))
+                        .code())
+                .isEqualTo(ExitCode.PASS);
+        assertThat(check(store(key, ofFolio)).code()).isEqualTo(ExitCode.FAIL);
     }
 
     @Test

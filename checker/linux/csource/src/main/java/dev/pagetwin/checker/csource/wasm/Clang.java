@@ -103,6 +103,33 @@ public record Clang(Path clang, Path linker) {
     }
 
     /**
+     * The preprocessed text of a file, with its {@code #define} lines.
+     *
+     * @throws SourceException if preprocessing fails
+     */
+    public String preprocess(Path source, List<String> options, Path scratch) throws SourceException, IOException {
+        List<String> arguments = new ArrayList<>(options);
+        Path text = scratch.resolve("preprocessed");
+        arguments.addAll(List.of("-E", "-dD", source.toAbsolutePath().toString(), "-o", text.toString()));
+        run(clang, arguments, text);
+        return Files.readString(text);
+    }
+
+    /** All errors in a file, and a warning for each call of an undeclared function. */
+    public List<String> diagnose(Path source, List<String> options, Path scratch) {
+        List<String> command = new ArrayList<>(List.of(clang.toString()));
+        command.addAll(options);
+        command.addAll(List.of(
+                "-fsyntax-only",
+                "-ferror-limit=0",
+                "-fno-spell-checking",
+                "-Wimplicit-function-declaration",
+                "-Wno-error=implicit-function-declaration",
+                source.toString()));
+        return new Subprocess(command).run(scratch, LIMIT).err().lines().toList();
+    }
+
+    /**
      * The included headers that cannot be found, as spelled in the source.
      *
      * @throws SourceException if preprocessing fails for another reason than a missing header
@@ -129,7 +156,12 @@ public record Clang(Path clang, Path linker) {
      */
     public void link(List<Path> objects, List<String> options, Path module) throws SourceException {
         List<String> arguments = new ArrayList<>(List.of(
-                "--no-entry", "--stack-first", "--import-undefined", "--fatal-warnings", "--export=__stack_pointer"));
+                "--no-entry",
+                "--stack-first",
+                "--import-undefined",
+                "--fatal-warnings",
+                "--error-limit=0",
+                "--export=__stack_pointer"));
         arguments.addAll(options);
         objects.forEach(object -> arguments.add(object.toString()));
         arguments.addAll(List.of("-o", module.toString()));

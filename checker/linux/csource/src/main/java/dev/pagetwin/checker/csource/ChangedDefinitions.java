@@ -1,0 +1,110 @@
+package dev.pagetwin.checker.csource;
+
+import dev.pagetwin.checker.linux.common.csyntax.SourceFile;
+import dev.pagetwin.checker.linux.common.csyntax.Unit;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+
+/** The macros, constants and variables that a patch adds or changes. They have no code of their own, so their uses count. */
+final class ChangedDefinitions {
+    private record Definition(Path file, Unit unit) {}
+
+    private final List<Definition> changed = new ArrayList<>();
+
+    /** The definitions of all compiled files. */
+    private final List<Unit> known = new ArrayList<>();
+
+    /** The macros that the preprocessor has met, without white space. Those behind a false {@code #if} are absent. */
+    private final Set<String> activeMacros = new HashSet<>();
+
+    ChangedDefinitions(List<PatchedSources.Change> changes) {
+        for (PatchedSources.Change change : changes) {
+            List<List<String>> old = new ArrayList<>();
+            change.before().units().forEach(unit -> old.add(unit.words()));
+            List<Unit> units = change.after().units();
+            for (int i = 0; i < units.size(); i++) {
+                Unit unit = units.get(i);
+                boolean isGuard = i > 0 && isIncludeGuard(units.get(i - 1), unit);
+                if (unit.is(Unit.Kind.DEFINITION) && !old.remove(unit.words()) && !isType(unit) && !isGuard) {
+                    changed.add(new Definition(change.copy(), unit));
+                }
+            }
+        }
+    }
+
+    private static boolean isMacro(Unit unit) {
+        return unit.words().get(0).equals("#");
+    }
+
+    private static boolean isType(Unit unit) {
+        List<String> words = unit.words();
+        return !isMacro(unit) && (words.contains("typedef") || words.contains("{") && !words.contains("="));
+    }
+
+    private static boolean isIncludeGuard(Unit previous, Unit unit) {
+        return compact(previous).equals("#ifndef" + unit.name())
+                && compact(unit).equals("#define" + unit.name());
+    }
+
+    private static String compact(Unit unit) {
+        return compact(String.join("", unit.words()));
+    }
+
+    private static String compact(String code) {
+        return code.replaceAll("[\\s\\\\]", "");
+    }
+
+    boolean isEmpty() {
+        return changed.isEmpty();
+    }
+
+    /** Learns the definitions of a file that is compiled, since one may use another. */
+    void learn(SourceFile file) {
+        file.units().stream().filter(unit -> unit.is(Unit.Kind.DEFINITION)).forEach(known::add);
+    }
+
+    /** Takes the output of the preprocessor, with its {@code #define} lines. */
+    void preprocessed(String text) {
+        text.lines().filter(line -> line.startsWith("#define")).forEach(line -> activeMacros.add(compact(line)));
+    }
+
+    /** The names through which code can use a changed definition. */
+    Set<String> names() {
+        Set<String> names = new HashSet<>();
+        changed.forEach(definition -> names.addAll(namesOf(definition)));
+        return names;
+    }
+
+    /** The definition's name, and those of all definitions that use it, directly or not. */
+    private Set<String> namesOf(Definition definition) {
+        Set<String> names = new HashSet<>(Set.of(definition.unit().name()));
+        boolean grew = true;
+        while (grew) {
+            grew = false;
+            for (Unit unit : known) {
+                if (unit.words().stream().anyMatch(names::contains)) {
+                    grew |= names.add(unit.name());
+                }
+            }
+        }
+        return names;
+    }
+
+    /** The changed definitions of these files that no code has used, such as {@code PTE_MASK (pgtable.h:40)}. */
+    List<String> unused(Set<Path> files, Set<String> wordsThatRan) {
+        List<String> labels = new ArrayList<>();
+        for (Definition definition : changed) {
+            Unit unit = definition.unit();
+            boolean active = !isMacro(unit) || activeMacros.contains(compact(unit));
+            boolean used = active && !Collections.disjoint(namesOf(definition), wordsThatRan);
+            if (!used && files.contains(definition.file())) {
+                labels.add(unit.name() + " (" + definition.file().getFileName() + ":" + unit.first() + ")");
+            }
+        }
+        return labels;
+    }
+}

@@ -1,0 +1,79 @@
+package dev.pagetwin.checker.csource;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+
+/**
+ * The signatures with which the export wrappers call the user's functions. To WebAssembly a page, a folio, a swap entry
+ * and a count are all the same type, so the linker would let a wrong call through.
+ */
+final class EntryPoints {
+    /** arm64's functions that are called where a tag store lacks a hook of core mm, and that hook. */
+    static final Map<String, String> FALLBACKS = Map.of(
+            "mte_save_tags", "arch_prepare_to_swap",
+            "mte_restore_tags", "arch_swap_restore",
+            "mte_invalidate_tags", "arch_swap_invalidate_page",
+            "mte_invalidate_tags_area", "arch_swap_invalidate_area");
+
+    private static final List<String> SAVE = List.of("struct folio *", "struct page *");
+    private static final List<String> RESTORE = List.of("swp_entry_t, struct folio *", "swp_entry_t, struct page *");
+    private static final List<String> ADI = List.of("struct mm_struct *, struct vm_area_struct *, int, pte_t");
+
+    private static final Map<String, List<String>> PARAMETERS = Map.ofEntries(
+            Map.entry("arch_prepare_to_swap", SAVE),
+            Map.entry("mte_save_tags", SAVE),
+            Map.entry("arch_swap_restore", RESTORE),
+            Map.entry("mte_restore_tags", RESTORE),
+            Map.entry("arch_swap_invalidate_page", List.of("int, int")),
+            Map.entry("mte_invalidate_tags", List.of("int, int")),
+            Map.entry("arch_swap_invalidate_area", List.of("int")),
+            Map.entry("mte_invalidate_tags_area", List.of("int")),
+            Map.entry("copy_highpage", List.of("struct page *, struct page *")),
+            Map.entry("mte_sync_tags", List.of("pte_t, int", "pte_t, pte_t", "pte_t")),
+            Map.entry("adi_save_tags", ADI),
+            Map.entry("adi_restore_tags", ADI));
+
+    private EntryPoints() {}
+
+    /** The types of a signature's parameters, such as {@code int, struct page *}. Every integer type is {@code int}. */
+    static String parameters(String signature) {
+        String list = signature.substring(signature.lastIndexOf('(') + 1, signature.lastIndexOf(')'));
+        List<String> types = new ArrayList<>();
+        for (String parameter : list.split(",", -1)) {
+            String type = parameter
+                    .replaceAll("\\b(const|__\\w+_unused) ", "")
+                    .strip()
+                    .replaceFirst(" \\w+$", "");
+            types.add(type.matches("((unsigned|int|long|pgoff_t|size_t|u32) ?)+") ? "int" : type);
+        }
+        return String.join(", ", types);
+    }
+
+    /** Whether the function that serves as a hook takes a folio. */
+    static boolean takesFolio(Map<String, String> functions, String hook, String fallback) {
+        String signature = functions.getOrDefault(hook, functions.getOrDefault(fallback, "()"));
+        return parameters(signature).endsWith("struct folio *");
+    }
+
+    /** Whether an export wrapper calls this function, if the files define these. */
+    static boolean isCalled(String name, Map<String, String> functions) {
+        return PARAMETERS.containsKey(name) && !functions.containsKey(FALLBACKS.getOrDefault(name, ""));
+    }
+
+    /** A line for each entry point whose parameters the wrappers cannot supply, by its name. */
+    static Map<String, String> unknownSignatures(Map<String, String> functions) {
+        Map<String, String> lines = new TreeMap<>();
+        functions.forEach((name, signature) -> {
+            List<String> expected = PARAMETERS.get(name);
+            if (expected != null && isCalled(name, functions) && !expected.contains(parameters(signature))) {
+                lines.put(
+                        name,
+                        name + " takes (" + parameters(signature) + "), but pagetwin can only call it with ("
+                                + String.join(") or (", expected) + ")");
+            }
+        });
+        return lines;
+    }
+}

@@ -1,0 +1,74 @@
+package dev.pagetwin.checker.csource;
+
+import dev.pagetwin.checker.csource.wasm.SourceException;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/** Collects all that keeps the user's files from building with our stubs, so that one refusal names it all. */
+final class MissingNames {
+    private static final Pattern NAMED = Pattern.compile("error: (?:unknown type name|use of undeclared identifier"
+            + "|[^']*(?:incomplete|never completed)[^']*|tentative definition has type) '(?:const )?([\\w ]+?)[ *]*'");
+    private static final Pattern MEMBER = Pattern.compile("error: no member named '(\\w+)' in '([\\w ]+)'");
+    private static final Pattern IMPLICIT =
+            Pattern.compile("(.*:\\d+):\\d+: warning: call to undeclared \\w* ?function '(\\w+)'.*");
+
+    /** The first line about each name that a header can supply. */
+    private final Map<String, String> names = new LinkedHashMap<>();
+
+    /** The lines about what no header can supply. */
+    private final Set<String> others = new LinkedHashSet<>();
+
+    /** @param where such as {@code mteswap.c:57: }, or empty */
+    void add(String name, String where, String verb) {
+        names.putIfAbsent(
+                name, where + verb + " " + name + ", which neither pagetwin's stubs nor the given files define");
+    }
+
+    void addOther(String line) {
+        others.add(line);
+    }
+
+    /**
+     * Takes the names from the compiler's errors and warnings.
+     *
+     * @param file the user's file. The tree's headers have many calls in functions that nothing uses
+     * @param defined the functions that the linker will find
+     */
+    void addDiagnostics(List<String> diagnostics, String file, Set<String> defined) {
+        for (String line : diagnostics) {
+            Matcher named = NAMED.matcher(line);
+            Matcher implicit = IMPLICIT.matcher(line);
+            if (named.find() && StubLimits.isUndeclaredGlobal(line)) {
+                names.putIfAbsent(String.valueOf(named.group(1)), line);
+            } else if (MEMBER.matcher(line).find()) {
+                others.add(line);
+            } else if (implicit.matches() && line.startsWith(file + ":")) {
+                String name = String.valueOf(implicit.group(2));
+                if (!defined.contains(name)) {
+                    add(name, implicit.group(1) + ": ", "calls");
+                }
+            }
+        }
+    }
+
+    boolean isEmpty() {
+        return names.isEmpty() && others.isEmpty();
+    }
+
+    SourceException refusal() {
+        List<String> lines = new ArrayList<>(names.values());
+        lines.addAll(others);
+        if (!names.isEmpty()) {
+            lines.add(
+                    "missing: " + String.join(", ", names.keySet())
+                            + ". Add their C file to --source, or define them in a header of your own and pass it with --include FILE");
+        }
+        return StubLimits.limit(lines);
+    }
+}
