@@ -49,6 +49,7 @@ final class AdiInC extends Adi {
     private long[] state = START;
     private boolean asking;
     private boolean saving;
+    private boolean judgesLeaks = true;
     private byte[] packed = new byte[0];
     private byte[] ghost = new byte[0];
 
@@ -106,6 +107,9 @@ final class AdiInC extends Adi {
                     instance.variablesEnd(),
                     heapBytes(),
                     Heap.Links.TO_START);
+            if (!judgesLeaks) {
+                heap.ignoreLeaks();
+            }
         }
         return instance;
     }
@@ -261,6 +265,9 @@ final class AdiInC extends Adi {
     /** @throws Trap if the C code crashes or hangs */
     @Override
     public void leakedTags(Consumer<String> report) {
+        if (!judgesLeaks) {
+            return;
+        }
         for (int mm = 0; mm < env().geometry().mms(); mm++) {
             for (int i = 0; i < descriptors(); i++) {
                 long users = call("look", mm, i, 0);
@@ -278,6 +285,12 @@ final class AdiInC extends Adi {
                 }
             }
         }
+    }
+
+    /** Lets a run go on past a leak. Call before the first hook. */
+    AdiInC ignoringLeaks() {
+        judgesLeaks = false;
+        return this;
     }
 
     // ---- snapshots

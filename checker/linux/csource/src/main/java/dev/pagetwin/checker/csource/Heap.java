@@ -49,6 +49,7 @@ final class Heap {
     private int[] order = new int[16];
     private int found;
     private int next;
+    private boolean judgesLeaks = true;
 
     /**
      * Creates the heap of a fresh sandbox.
@@ -164,15 +165,23 @@ final class Heap {
                 out[at++] = high << 32 | word(start, i, bytes) & 0xffffffffL;
             }
         }
-        if (found != used) {
+        while (found != used) {
             int lost = 0;
             while (size[lost] <= 0 || moved[lost] != 0) {
                 lost++;
             }
-            throw new Trap(
-                    "a block of " + size[lost] + " bytes is leaked: unreachable and never freed", new LostMemory());
+            if (judgesLeaks) {
+                throw new Trap(
+                        "a block of " + size[lost] + " bytes is leaked: unreachable and never freed", new LostMemory());
+            }
+            free(address(lost));
         }
         return Arrays.copyOf(out, at);
+    }
+
+    /** Makes {@link #save} free an unreachable allocation, and not throw. */
+    void ignoreLeaks() {
+        judgesLeaks = false;
     }
 
     private static long[] room(long[] out, int at) {

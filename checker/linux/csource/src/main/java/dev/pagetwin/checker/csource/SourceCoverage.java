@@ -73,6 +73,10 @@ final class SourceCoverage {
     private final List<PatchedSources.Change> changes;
     private final Map<Path, List<Probe>> probes = new LinkedHashMap<>();
     private final Set<Integer> called = ConcurrentHashMap.newKeySet();
+    private final Set<Integer> calledInPassingRun = ConcurrentHashMap.newKeySet();
+
+    @SuppressWarnings("nullness:type.argument") // it has an initial value
+    private final ThreadLocal<BitSet> calledInThisRun = ThreadLocal.withInitial(BitSet::new);
 
     /** Takes the changes of the patch; none without a patch. */
     SourceCoverage(List<PatchedSources.Change> changes) {
@@ -161,6 +165,20 @@ final class SourceCoverage {
     /** Records that a block has run; any thread may. */
     void hit(int id) {
         called.add(id);
+        calledInThisRun.get().set(id);
+    }
+
+    /** Ends the run of this thread. */
+    void runEnded(boolean passed) {
+        if (passed) {
+            calledInThisRun.get().stream().forEach(calledInPassingRun::add);
+        }
+        calledInThisRun.remove();
+    }
+
+    /** Forgets the blocks that ran only in failed runs. A failure of the base may have hidden what they did wrong. */
+    void keepOnlyPassingRuns() {
+        called.retainAll(calledInPassingRun);
     }
 
     /** Records that a function has asked whether the CPU has a feature; any thread may. */

@@ -45,6 +45,9 @@ public final class SourceDesign implements Design {
     private final List<SourceCompiler> allCompilers;
     private final @Nullable SourceDesign before;
     private final SourceCoverage coverage;
+    private final Map<Shim, SourceCompiler> compilers;
+    private final @Nullable InheritedFailures inheritedFailures;
+    private boolean judgesLeaks = true;
     private volatile @Nullable Boolean savedTagsOnly;
     private volatile @Nullable List<Cpu> cpus;
 
@@ -54,6 +57,8 @@ public final class SourceDesign implements Design {
         this.name = name;
         this.allCompilers = List.copyOf(compilers.values());
         this.before = before;
+        this.compilers = compilers;
+        this.inheritedFailures = before == null ? null : new InheritedFailures(before);
         this.tags = compilers.get(Shim.TAGS);
         this.tables = compilers.get(Shim.TABLES);
         this.adi = compilers.get(Shim.ADI);
@@ -263,7 +268,7 @@ public final class SourceDesign implements Design {
 
     private ArchHooks hooks(Bounds bounds) {
         if (adi != null) {
-            return new AdiInC(adi);
+            return judgesLeaks ? new AdiInC(adi) : new AdiInC(adi).ignoringLeaks();
         }
         if (tags == null) {
             return Reference.hooks(bounds.profile());
@@ -271,17 +276,34 @@ public final class SourceDesign implements Design {
         if (!StoreInC.isIn(tags)) {
             return new PagesInC(tags);
         }
+        if (!judgesLeaks) {
+            return new StoreInC(tags).ignoringLeaks();
+        }
         return Boolean.TRUE.equals(savedTagsOnly) ? new PerSlotStoreInC(tags) : new StoreInC(tags);
     }
 
-    /** The same files without the patch; null if there is no patch, or if it adds them all. */
-    public @Nullable SourceDesign unpatched() {
-        return before;
+    /** The failures so far that the files have without the patch too; null if there is no patch, or it adds them all. */
+    public @Nullable InheritedFailures inheritedFailures() {
+        return inheritedFailures;
     }
 
-    /** The headers that {@code contpte.c} takes from its tree. All others are stubs. */
-    public static List<String> contpteHeaders() {
-        return Shim.TABLES.headers();
+    /** The same code and the same base, whose runs go on past a leak. The two designs share their coverage. */
+    public SourceDesign ignoringLeaks() {
+        SourceDesign design =
+                new SourceDesign(name, compilers, before == null ? null : before.ignoringLeaks(), coverage);
+        design.judgesLeaks = false;
+        return design;
+    }
+
+    @Override
+    public boolean failsWithoutPatch(Bounds bounds, Compare compare, Run failed) {
+        return inheritedFailures != null
+                && inheritedFailures.setsAside(bounds, compare, failed.ops(), failed.failure());
+    }
+
+    @Override
+    public void runEnded(boolean passed) {
+        coverage.runEnded(passed);
     }
 
     @Override
@@ -303,7 +325,16 @@ public final class SourceDesign implements Design {
     /** Why the runs so far leave the patch untested; empty if every branch that it changes ran. */
     @Override
     public List<String> untested() {
-        return coverage.untested();
+        if (inheritedFailures == null || inheritedFailures.names().isEmpty()) {
+            return coverage.untested();
+        }
+        coverage.keepOnlyPassingRuns();
+        List<String> reasons = new ArrayList<>(coverage.untested());
+        if (!reasons.isEmpty()) {
+            reasons.add("the runs that the base fails too do not count");
+        }
+        reasons.addAll(inheritedFailures.undecided());
+        return reasons;
     }
 
     /** Explains a failing trace: the C lines involved, and the result without the patch. */

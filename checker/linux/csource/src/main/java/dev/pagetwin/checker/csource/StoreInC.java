@@ -24,6 +24,7 @@ class StoreInC extends Mte {
     private byte[] @Nullable [] savedTagsCache = new byte[0][];
 
     private boolean[] known = new boolean[0];
+    private boolean judgesLeaks = true;
 
     StoreInC(SourceCompiler code) {
         this.code = code;
@@ -42,6 +43,9 @@ class StoreInC extends Mte {
         TagCalls tagCalls = calls;
         if (tagCalls == null) {
             tagCalls = new TagCalls(code, env());
+            if (!judgesLeaks) {
+                tagCalls.ignoreLeaks();
+            }
             savedTagsCache = new byte[env().geometry().slots()][];
             known = new boolean[savedTagsCache.length];
             calls = tagCalls;
@@ -147,8 +151,14 @@ class StoreInC extends Mte {
         }
     }
 
+    /** Lets a run go on past a leak. Call before the first hook. */
+    StoreInC ignoringLeaks() {
+        judgesLeaks = false;
+        return this;
+    }
+
     private boolean hasLeakedTags(@SlotNo int slot) {
-        return env().slotFree(slot) && savedTags(slot) != null;
+        return judgesLeaks && env().slotFree(slot) && savedTags(slot) != null;
     }
 
     // ---- snapshots

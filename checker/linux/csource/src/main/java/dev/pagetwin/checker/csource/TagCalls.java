@@ -199,6 +199,10 @@ final class TagCalls {
                 Heap.Links.ANYWHERE);
     }
 
+    void ignoreLeaks() {
+        heap.ignoreLeaks();
+    }
+
     private MemMap memMap() {
         return new MemMap();
     }

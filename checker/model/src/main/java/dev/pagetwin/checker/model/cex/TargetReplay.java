@@ -40,10 +40,15 @@ public record TargetReplay(
         cex.allOps().forEach(run::take);
         Cleanup.end(run);
         if (!run.hasFailed()) {
+            design.runEnded(/* passed= */ true);
             return new TargetReplay(null, whyAnotherBugRun(cex, run), null);
         }
         Run failed = run.replayFailure(design);
+        design.runEnded(/* passed= */ false);
         ReferenceBug.ruleOut(bounds, design, failed.ops());
+        if (design.failsWithoutPatch(bounds, judged, failed)) {
+            return new TargetReplay(null, "the steps fail without the patch too", null);
+        }
         Minimal unshrunk = new Minimal(failed.ops().size(), null, Minimal.Claim.UNFINISHED);
         return new TargetReplay(
                 failed.failure(),

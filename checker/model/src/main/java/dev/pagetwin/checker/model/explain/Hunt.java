@@ -249,7 +249,7 @@ public final class Hunt {
         SizedRun smaller = shrinker(design, compare, found, allowed, stop).shrink();
         Run replay = Run.of(smaller.bounds(), design, compare, smaller.ops());
         Divergence divergence = replay.divergence();
-        return divergence == null
+        return divergence == null || design.failsWithoutPatch(smaller.bounds(), compare, replay)
                 ? found
                 : new RandomSearch.Found(found.preset().withBounds(smaller.bounds()), replay.ops(), divergence);
     }

@@ -49,6 +49,7 @@ public record RunBatch(long seed, long first, int runs, long maxSteps) implement
             Twin twin = planned.boot(coverage);
             LiveRun run = new LiveRun(twin).limitedTo(Math.min(planned.maxSteps(), maxSteps - coverage.steps()));
             RandomSearch.Found failure = planned.execute(run);
+            planned.design().runEnded(/* passed= */ failure == null);
             twin.report();
             rows.add(new PresetRow(planned.preset().name(), 1, run.ops().size(), System.nanoTime() - startNanos));
             if (failure != null && wanted.test(failure)) {

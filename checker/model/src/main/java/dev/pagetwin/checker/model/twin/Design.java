@@ -88,6 +88,17 @@ public interface Design {
         return List.of();
     }
 
+    /**
+     * Whether the design is patched code that fails these steps without its patch too. Such a failure is not reported,
+     * and no other shrinks into it. Any thread may ask.
+     */
+    default boolean failsWithoutPatch(Bounds bounds, Compare compare, Run failed) {
+        return false;
+    }
+
+    /** Called by the thread that has just ended a random run or a replay, so that coverage can leave out failed runs. */
+    default void runEnded(boolean passed) {}
+
     /** Lines that show the author how to close a gap of {@link #untested}. */
     default List<String> remedy() {
         return List.of();

@@ -8,15 +8,14 @@ import dev.pagetwin.checker.cli.options.PresetOptions;
 import dev.pagetwin.checker.cli.options.Reports;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.result.Output;
+import dev.pagetwin.checker.csource.SourceDesign;
 import dev.pagetwin.checker.linux.oracle.LinuxCounterexamples;
 import dev.pagetwin.checker.linux.run.SearchSettings;
 import dev.pagetwin.checker.linux.run.UserTests;
 import dev.pagetwin.checker.linux.search.Strategy;
 import dev.pagetwin.checker.model.bug.input.CexFiles;
-import dev.pagetwin.checker.model.check.DesignTarget;
 import dev.pagetwin.checker.model.check.RandomCheck;
 import dev.pagetwin.checker.model.random.cluster.SearchCluster;
-import dev.pagetwin.checker.model.twin.Design;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.EnumSet;
@@ -133,9 +132,9 @@ final class CheckCommand extends TargetCommand {
         reject("unless a kernel is booted", "--run", "--resume", "--strategy", "--fail-fast");
         reject("with --source, whose files are only here", "--engine", "--master", "--conf");
         return reports.run(this, budgetOptions.budget(), seed == null ? 0 : seed, threads, out, context -> {
-            Design design = target.sources().design();
+            SourceDesign design = target.sources().design();
             RandomCheck.Settings settings = new RandomCheck.Settings(presets.names(), counterexamples, verbose, null);
-            return new DesignTarget(design, comparison.of(design), settings, null).check(context);
+            return new SourceVerdict(design, comparison.of(design), context).check(settings);
         });
     }
 

@@ -9,13 +9,13 @@ import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.result.Budget;
 import dev.pagetwin.checker.common.result.Output;
 import dev.pagetwin.checker.common.text.Phrases;
+import dev.pagetwin.checker.csource.SourceDesign;
 import dev.pagetwin.checker.linux.run.ExploreRequest;
+import dev.pagetwin.checker.model.check.ExhaustiveCheck;
 import dev.pagetwin.checker.model.check.Explorer;
-import dev.pagetwin.checker.model.check.Failures;
 import dev.pagetwin.checker.model.explore.Question;
 import dev.pagetwin.checker.model.explore.engine.Options;
 import dev.pagetwin.checker.model.random.cluster.SearchCluster;
-import dev.pagetwin.checker.model.twin.Design;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -109,15 +109,16 @@ final class ExploreCommand extends TargetCommand {
         int workers = threads == null ? Options.defaults().workers() : threads;
         int mostSteps = depth == null ? Question.ANY : depth;
         return reports.run(this, Budget.DEFAULT, 0, null, out, context -> {
-            Design design = target.sources().design();
-            return search.check(design, comparison.of(design), null, /* specOnly= */ false, mostSteps)
-                    .run(
+            SourceDesign design = target.sources().design();
+            ExhaustiveCheck check = search.check(design, comparison.of(design), null, /* specOnly= */ false, mostSteps);
+            return new SourceVerdict(design, comparison.of(design), context)
+                    .explore(writer -> check.run(
                             new Explorer(Options.defaults().withWorkers(workers)),
                             null,
                             Phrases.count(workers, "thread"),
                             verbose,
-                            Failures.writer(context),
-                            context);
+                            writer,
+                            context));
         });
     }
 

@@ -4,12 +4,11 @@ import dev.pagetwin.checker.cli.options.CompareOptions;
 import dev.pagetwin.checker.cli.options.Reports;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.result.Budget;
+import dev.pagetwin.checker.csource.SourceDesign;
 import dev.pagetwin.checker.linux.run.DebugRequest;
 import dev.pagetwin.checker.model.bug.input.CexFiles;
-import dev.pagetwin.checker.model.check.FileCheck;
 import dev.pagetwin.checker.model.check.StepFileRunner;
 import dev.pagetwin.checker.model.script.steps.StepFile;
-import dev.pagetwin.checker.model.twin.Design;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -92,8 +91,8 @@ final class ReplayCommand extends TargetCommand {
             if (target.wholeKernel()) {
                 return target.openKernel(this, context, KernelSearchChoice.NONE).replay(inputs, debug, context);
             }
-            Design design = target.sources().design();
-            return new FileCheck(design, comparison.of(design), context).run(inputs);
+            SourceDesign design = target.sources().design();
+            return new SourceVerdict(design, comparison.of(design), context).replay(inputs);
         });
     }
 

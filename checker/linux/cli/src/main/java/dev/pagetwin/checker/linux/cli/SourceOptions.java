@@ -47,7 +47,7 @@ final class SourceOptions {
     @Spec(Spec.Target.MIXEE)
     private @Nullable CommandSpec command;
 
-    private @Nullable Design compiled;
+    private @Nullable SourceDesign compiled;
 
     /** Whether {@code --source} is given. */
     boolean hasFiles() {
@@ -97,10 +97,10 @@ final class SourceOptions {
      * @throws BadInput if they do not compile
      * @throws Unsupported if they need something that the stubs lack
      */
-    Design design() {
+    SourceDesign design() {
         try {
             Path series = patch;
-            Design loaded = compiled != null
+            SourceDesign loaded = compiled != null
                     ? compiled
                     : SourceDesign.of(new SourceDesign.Request(
                             sources, tree, series == null ? null : top -> patched(top, series)));

@@ -100,7 +100,7 @@ final class TargetOptions {
                 kernel.setup(cache.cache(), command, context.progress()).buildingWith(linux.llvm()),
                 searchSettings(command, search),
                 search.regressions(),
-                new ContpteInModel());
+                new SourcesInModel(sources.patch()));
     }
 
     /** The kernel of {@code run}, or the kernels that it compares with each other and with these designs. */

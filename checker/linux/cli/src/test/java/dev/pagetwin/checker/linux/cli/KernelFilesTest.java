@@ -11,12 +11,12 @@ import dev.pagetwin.checker.common.result.RunResult;
 import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.common.stop.Stop;
 import dev.pagetwin.checker.common.stop.Unsupported;
+import dev.pagetwin.checker.csource.KernelSource;
 import dev.pagetwin.checker.csource.SourceDesign;
 import dev.pagetwin.checker.csource.wasm.SourceException;
 import dev.pagetwin.checker.linux.guest.setup.KernelCache;
 import dev.pagetwin.checker.linux.guest.setup.Mirror;
 import dev.pagetwin.checker.linux.guest.setup.Setup;
-import dev.pagetwin.checker.linux.run.ModelCheck;
 import dev.pagetwin.checker.linux.series.patch.Overlay;
 import dev.pagetwin.checker.linux.series.patch.Series;
 import dev.pagetwin.checker.model.design.DesignPresets;
@@ -104,15 +104,18 @@ class KernelFilesTest {
 
     private String contpte() throws IOException {
         fetch("6.12");
-        return Files.readString(tree.resolve(ModelCheck.FILE));
+        return Files.readString(tree.resolve(KernelSource.CONTPTE.path()));
     }
 
     /** The model's part of {@code linux check --tree}, for a series between these two versions of contpte.c. */
     private RunResult checkSeries(String before, String after) {
-        Overlay base =
-                new Overlay(new TreeMap<>(Map.of(ModelCheck.FILE, new Overlay.Entry(Overlay.Kind.FILE, before))));
+        Overlay base = new Overlay(
+                new TreeMap<>(Map.of(KernelSource.CONTPTE.path(), new Overlay.Entry(Overlay.Kind.FILE, before))));
         Series series = new Series(
-                "test", base, List.of(), List.of(new Series.FileChange(ModelCheck.FILE, before, after, List.of())));
+                "test",
+                base,
+                List.of(),
+                List.of(new Series.FileChange(KernelSource.CONTPTE.path(), before, after, List.of())));
         RunContext context = new RunContext(
                 Budget.DEFAULT,
                 0,
@@ -123,7 +126,7 @@ class KernelFilesTest {
                 Stop.NEVER,
                 Baseline.NONE,
                 error -> {});
-        return new ContpteInModel().check(tree, series, context);
+        return new SourcesInModel(null).check(KernelSource.CONTPTE.path(), tree, series, context);
     }
 
     @ParameterizedTest
@@ -174,7 +177,7 @@ class KernelFilesTest {
     @Test
     void in73AgingMustHeedItsCount() throws IOException, SourceException {
         fetch("7.3");
-        String original = Files.readString(tree.resolve(ModelCheck.FILE));
+        String original = Files.readString(tree.resolve(KernelSource.CONTPTE.path()));
         String edited = original.replaceFirst("(?s)(bool contpte_test_and_clear_young_ptes\\(.*?\\{)", "$1 nr = 1;");
 
         assertThat(check("arm64/mm/contpte.c")).isEqualTo("PASS");

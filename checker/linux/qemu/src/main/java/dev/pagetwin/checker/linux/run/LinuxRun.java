@@ -27,9 +27,9 @@ import java.util.function.UnaryOperator;
  * The commands on a series. Each is a pipeline, whose stages pass along {@link SeriesResults}:
  *
  * <ol>
+ *   <li>model: {@link ModelStage}, in a check
  *   <li>build: {@link BuiltSeries} has the kernels, and {@link KernelPair} boots them
  *   <li>search: {@link KernelSearch}, and again in {@link LockdepStage}
- *   <li>model: {@link ModelStage}
  *   <li>coverage: {@link CoverageStage}
  *   <li>blame: {@link Blame}, after each search, while its guests are still booted
  *   <li>report: {@link KernelSummary}
@@ -46,7 +46,11 @@ final class LinuxRun {
     private final KernelSummary summary;
     private final Guests guests;
 
-    LinuxRun(Session session, Guests guests) {
+    /** The failures that the {@link ModelStage} has found. */
+    private final List<TestResult> ofModel;
+
+    LinuxRun(Session session, Guests guests, List<TestResult> ofModel) {
+        this.ofModel = ofModel;
         this.session = session;
         this.kernels = session.kernels();
         this.summary = session.summary();
@@ -71,7 +75,7 @@ final class LinuxRun {
         SeriesResults results = firstSearch(pair.withBudget(budgets.first()), tests, budgets);
         results = coverageStage.runSamplesOnBase(results);
         results = coverageStage.searchDeletedLines(results, budgets);
-        results = results.plusTests(testInModel(results));
+        results = results.plusTests(ofModel);
         results = lockdep.run(results, coverage.measure(results.ran()), tests, budgets);
         return report(results.tests(), coverageStage.measure(results), PASSED);
     }
@@ -139,9 +143,7 @@ final class LinuxRun {
     private KernelReport notBooted(PatchCoverage coverage) {
         summary.line(Topic.KERNEL, "Linux " + kernels.patched().release() + ", not booted");
         return report(
-                List.of(),
-                coverage.lines(new BitSet()),
-                "no code changed; the series builds, and no search was needed");
+                ofModel, coverage.lines(new BitSet()), "no code changed; the series builds, and no search was needed");
     }
 
     private Budgets planBudgets(KernelPair pair, LockdepStage lockdep) {
@@ -173,17 +175,13 @@ final class LinuxRun {
         });
     }
 
-    private List<TestResult> testInModel(SeriesResults earlier) {
-        return new ModelStage(kernels.target().model(), summary)
-                .run(session.request().tree(), session.series(), earlier.tests(), session.context());
-    }
-
     /** The pipeline of a command that makes no further search. */
     private KernelReport testOnce(KernelPair pair, Consumer<KernelRun> command) {
         CoverageStage coverageStage = new CoverageStage(pair);
 
         SeriesResults results = pair.test(command);
         results = coverageStage.runSamplesOnBase(results);
+        results = results.plusTests(ofModel);
         new LockdepStage(session).skip(results, "this command needs --lockdep for that");
         return report(results.tests(), coverageStage.measure(results), PASSED);
     }

@@ -11,7 +11,6 @@ import dev.pagetwin.checker.linux.series.kbuild.DebugOptions;
 import dev.pagetwin.checker.linux.series.kbuild.KernelBuilder;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
@@ -20,7 +19,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * A kernel tree and a patch series: both versions are built, and the patched one is tested against its base.
  *
  * @param regressions the counterexamples that a check replays first
- * @param model tests a changed {@code contpte.c} on the model's hardware
+ * @param model tests the changed C files that can run in the model
  */
 public record LinuxTarget(Request request, Setup setup, SearchSettings search, List<Path> regressions, ModelCheck model)
         implements WholeKernel {
@@ -93,11 +92,9 @@ public record LinuxTarget(Request request, Setup setup, SearchSettings search, L
 
     @Override
     public RunResult check(UserTests tests, RunContext context) {
-        return run(
-                tests,
-                /* selftests= */ true,
-                context,
-                (run, compiled) -> run.check(compiled).written(context, request.verbose()));
+        try (OpenSeries series = new OpenSeries(this)) {
+            return series.check(tests, context);
+        }
     }
 
     @Override
@@ -135,16 +132,8 @@ public record LinuxTarget(Request request, Setup setup, SearchSettings search, L
     }
 
     private RunResult run(RunContext context, Function<LinuxRun, RunResult> command) {
-        return run(UserTests.NONE, /* selftests= */ false, context, (run, noTests) -> command.apply(run));
-    }
-
-    private RunResult run(
-            UserTests named,
-            boolean selftests,
-            RunContext context,
-            BiFunction<LinuxRun, UserTests, RunResult> command) {
         try (OpenSeries series = new OpenSeries(this)) {
-            return series.run(named, selftests, context, command);
+            return series.run(UserTests.NONE, context, (run, noTests) -> command.apply(run));
         }
     }
 }

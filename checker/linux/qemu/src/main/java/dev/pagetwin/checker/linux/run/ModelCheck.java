@@ -5,17 +5,20 @@ import dev.pagetwin.checker.common.result.RunResult;
 import dev.pagetwin.checker.common.stop.Unsupported;
 import dev.pagetwin.checker.linux.series.patch.Series;
 import java.nio.file.Path;
+import java.util.List;
 
-/** Tests a series' {@code contpte.c} on the model's hardware. QEMU ignores {@code PTE_CONT}, so a guest misses many of its bugs. */
-@FunctionalInterface
+/**
+ * Tests the C files of a series in the model. That needs no kernel. QEMU also ignores {@code PTE_CONT}, so a guest misses
+ * many bugs of {@code contpte.c}.
+ */
 public interface ModelCheck {
-    /** The file's path in a kernel tree. */
-    String FILE = "arch/arm64/mm/contpte.c";
+    /** The paths of the C files that can run in the model, and that the series changes, be it through a header. */
+    List<String> affectedFiles(Path tree, Series series);
 
     /**
-     * Tests the patched file. Failures that the base has too are known, and the summary says what ran.
+     * Tests one of the {@link #affectedFiles}. Failures that the base has too are known, and the summary says what ran.
      *
      * @throws Unsupported if the file cannot be run here, with the reason in its first line
      */
-    RunResult check(Path tree, Series series, RunContext context);
+    RunResult check(String file, Path tree, Series series, RunContext context);
 }

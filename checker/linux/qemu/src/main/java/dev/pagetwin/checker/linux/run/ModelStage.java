@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.linux.run;
 
+import dev.pagetwin.checker.common.host.Directories;
 import dev.pagetwin.checker.common.result.RunContext;
 import dev.pagetwin.checker.common.result.RunResult;
 import dev.pagetwin.checker.common.result.TestResult;
@@ -8,43 +9,55 @@ import dev.pagetwin.checker.linux.report.KernelSummary;
 import dev.pagetwin.checker.linux.report.Topic;
 import dev.pagetwin.checker.linux.series.patch.Series;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 
-/** Runs the {@link ModelCheck} if a series changes its file. Only a new failure changes the verdict; a gap is named in it. */
+/** Runs the {@link ModelCheck} on each file that a series affects. Only a new failure changes the verdict; a gap is named in it. */
 record ModelStage(ModelCheck model, KernelSummary summary) {
-    private static final String NAME = "contpte.c in the model";
-
     /** Returns the new failures. */
-    List<TestResult> run(Path tree, Series series, List<TestResult> earlier, RunContext context) {
-        if (context.stop().requested()
-                || series.changes().stream().noneMatch(change -> change.path().equals(ModelCheck.FILE))) {
-            return List.of();
+    List<TestResult> run(Path tree, Series series, RunContext context) {
+        List<TestResult> failures = new ArrayList<>();
+        for (String path : model.affectedFiles(tree, series)) {
+            if (context.stop().requested()) {
+                break;
+            }
+            if (failures.stream().anyMatch(context::fails)) {
+                summary.line(Topic.MODEL, nameOf(path) + " did not run: the series has failed already");
+            } else {
+                failures.addAll(check(path, tree, series, context));
+            }
         }
-        if (earlier.stream().anyMatch(context::fails)) {
-            summary.line(Topic.SKIPPED, NAME + ": the series has failed already");
-            return List.of();
-        }
+        return failures;
+    }
+
+    private List<TestResult> check(String path, Path tree, Series series, RunContext context) {
+        String file = nameOf(path);
         try {
-            RunResult result = model.check(tree, series, context.withProgress(OverallProgress.further(context, NAME)));
-            describe(result);
+            RunContext named = context.withProgress(OverallProgress.further(context, file + " in the model"));
+            RunResult result = model.check(path, tree, series, named);
+            describe(file, result);
             return result.tests().stream().filter(TestResult::isNewFailure).toList();
         } catch (Unsupported e) {
             String reason = String.valueOf(e.getMessage()).lines().findFirst().orElse("");
-            summary.line(Topic.MODEL, "contpte.c did not run: " + reason);
-            summary.caveat("contpte.c did not run in the model");
+            summary.line(Topic.MODEL, file + " did not run: " + reason);
+            summary.caveat(file + " did not run in the model");
             return List.of();
         }
     }
 
-    private void describe(RunResult result) {
+    private void describe(String file, RunResult result) {
         result.summary().forEach(line -> summary.line(Topic.MODEL, line));
         for (TestResult test : result.tests()) {
             if (test.known()) {
-                summary.line(Topic.KNOWN, test.signature() + " (the base fails too)");
+                summary.line(Topic.KNOWN, file + " in the model: " + test.message() + " (the base fails too)");
             } else if (test.isInconclusive()) {
                 summary.line(Topic.MODEL, test.message());
-                summary.caveat("contpte.c ran only partly in the model");
+                summary.caveat(file + " ran only partly in the model");
             }
         }
+    }
+
+    private static String nameOf(String path) {
+        return Directories.name(Path.of(path));
     }
 }

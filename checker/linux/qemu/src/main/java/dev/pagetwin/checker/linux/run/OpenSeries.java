@@ -4,7 +4,9 @@ import dev.pagetwin.checker.common.host.SetupException;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.result.RunContext;
 import dev.pagetwin.checker.common.result.RunResult;
+import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.common.stop.Unsupported;
+import dev.pagetwin.checker.linux.report.KernelReport;
 import dev.pagetwin.checker.linux.report.KernelSummary;
 import dev.pagetwin.checker.linux.report.Topic;
 import dev.pagetwin.checker.linux.series.kbuild.KernelBuilder;
@@ -13,6 +15,7 @@ import dev.pagetwin.checker.linux.series.kbuild.UserProgram;
 import dev.pagetwin.checker.linux.series.patch.Overlay;
 import dev.pagetwin.checker.linux.series.patch.Series;
 import dev.pagetwin.checker.linux.series.patch.SeriesReader;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.function.BiFunction;
 import org.checkerframework.checker.nullness.qual.Nullable;
@@ -39,39 +42,90 @@ final class OpenSeries implements OpenKernel {
      */
     @Override
     public RunResult run(UserTests tests, RunContext context) {
-        return run(tests, false, context, (run, compiled) -> run.run(compiled).brief());
+        return run(tests, context, (run, compiled) -> run.run(compiled).brief());
     }
 
-    /**
-     * Applies and builds the series, so that bad input is reported before anything boots. With {@code selftests}, those of
-     * the series join the tests.
-     */
-    RunResult run(
-            UserTests named, boolean selftests, RunContext given, BiFunction<LinuxRun, UserTests, RunResult> command) {
+    /** Applies and builds the series, so that bad input is reported before anything boots. */
+    RunResult run(UserTests named, RunContext given, BiFunction<LinuxRun, UserTests, RunResult> command) {
         RunContext context = OverallProgress.in(given);
         KernelSummary summary = new KernelSummary();
         try {
             BuiltSeries built = kernels;
             Series series = built == null ? readSeries() : built.series();
             describe(series, summary);
-            BiFunction<Overlay, UserProgram, byte[]> compile =
-                    (version, program) -> programs(version, context).build(program);
-            List<CompiledProgram> more = selftests
-                    ? Selftests.of(target.request().tree(), series, named.programs(), compile, summary)
-                    : List.of();
-            UserTests tests = named.compile(programs(series.patched(), context), series.changes(), more);
-            if (built == null) {
-                built = build(series, context);
-            }
-            summary.addNotes(buildNotes);
-            return command.apply(new LinuxRun(Session.first(built, context, summary), guests), tests);
+            UserTests tests = named.compile(programs(series.patched(), context), series.changes(), List.of());
+            return command.apply(start(series, List.of(), context, summary), tests);
         } catch (SetupException e) {
-            throw context.stop().requested()
-                    ? new Unsupported("INCONCLUSIVE: interrupted during setup")
-                    : new BadInput(String.valueOf(e.getMessage()));
+            throw explained(e, context);
         } finally {
             guests.release();
         }
+    }
+
+    /** Begins with the model, which needs no compiler for arm64, no QEMU and no kernel. The series' selftests join the tests. */
+    RunResult check(UserTests named, RunContext given) {
+        RunContext context = OverallProgress.in(given);
+        LinuxTarget.Request request = target.request();
+        KernelSummary summary = new KernelSummary();
+        try {
+            Series series = readSeries();
+            describe(series, summary);
+            List<TestResult> ofModel = new ModelStage(target.model(), summary).run(request.tree(), series, context);
+            return checkKernels(series, named, ofModel, context, summary).written(given, request.verbose());
+        } catch (SetupException e) {
+            throw explained(e, context);
+        } finally {
+            guests.release();
+        }
+    }
+
+    private KernelReport checkKernels(
+            Series series, UserTests named, List<TestResult> ofModel, RunContext context, KernelSummary summary) {
+        List<TestResult> failures = ofModel.stream().filter(context::fails).toList();
+        if (!failures.isEmpty() && target.request().failFast()) {
+            summary.line(Topic.KERNEL, "not built, because of --fail-fast");
+            return summary.report(ofModel, context, "");
+        }
+        failures.forEach(failure -> context.progress().decided(earlyVerdict(failure)));
+        UserTests tests;
+        LinuxRun run;
+        try {
+            BiFunction<Overlay, UserProgram, byte[]> compile =
+                    (version, program) -> programs(version, context).build(program);
+            List<CompiledProgram> selftests =
+                    Selftests.of(target.request().tree(), series, named.programs(), compile, summary);
+            tests = named.compile(programs(series.patched(), context), series.changes(), selftests);
+            run = start(series, ofModel, context, summary);
+        } catch (SetupException | Unsupported e) {
+            if (failures.isEmpty()) {
+                throw e;
+            }
+            // Neither Ctrl-C nor a limit of this host takes back what the model has found.
+            String.valueOf(e.getMessage()).lines().forEach(line -> summary.line(Topic.KERNEL, "not built: " + line));
+            return summary.report(ofModel, context, "");
+        }
+        return run.check(tests);
+    }
+
+    private static String earlyVerdict(TestResult failure) {
+        Path file = failure.counterexample();
+        return "FAIL: " + failure.name() + ": " + failure.message() + (file == null ? "" : "; see " + file)
+                + "; the kernel check goes on";
+    }
+
+    private LinuxRun start(Series series, List<TestResult> ofModel, RunContext context, KernelSummary summary) {
+        BuiltSeries built = kernels;
+        if (built == null) {
+            built = build(series, context);
+        }
+        summary.addNotes(buildNotes);
+        return new LinuxRun(Session.first(built, context, summary), guests, ofModel);
+    }
+
+    private static RuntimeException explained(SetupException e, RunContext context) {
+        return context.stop().requested()
+                ? new Unsupported("INCONCLUSIVE: interrupted during setup")
+                : new BadInput(String.valueOf(e.getMessage()));
     }
 
     private Series readSeries() {

@@ -16,16 +16,27 @@ import dev.pagetwin.checker.linux.series.patch.Series;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
 
 class ModelStageTest {
     private static final TestResult PASSED = TestResult.of("guest", Verdict.PASS, "");
     private static final TestResult FAILED = TestResult.of("model", Verdict.FAIL, "lost dirty bit");
-    private static final ModelCheck UNEXPECTED = (tree, series, context) -> {
-        throw new AssertionError("the model ran");
-    };
+    private static final List<String> CONTPTE = List.of("arch/arm64/mm/contpte.c");
 
-    private static RunResult report(String changed, TestResult ofGuest, ModelCheck model) {
+    private record FakeModel(List<String> files, Supplier<TestResult> result) implements ModelCheck {
+        @Override
+        public List<String> affectedFiles(Path tree, Series series) {
+            return files;
+        }
+
+        @Override
+        public RunResult check(String file, Path tree, Series series, RunContext context) {
+            return new RunResult(List.of(result.get()), List.of());
+        }
+    }
+
+    private static RunResult report(List<String> files, Supplier<TestResult> ofModel) {
         RunContext context = new RunContext(
                 Budget.DEFAULT,
                 0,
@@ -36,16 +47,15 @@ class ModelStageTest {
                 Stop.NEVER,
                 Baseline.NONE,
                 error -> {});
-        Series series = new Series(
-                "test", Overlay.NONE, List.of(), List.of(new Series.FileChange(changed, "a", "b", List.of())));
+        Series series = new Series("test", Overlay.NONE, List.of(), List.of());
         KernelSummary summary = new KernelSummary();
-        List<TestResult> tests = new ArrayList<>(List.of(ofGuest));
-        tests.addAll(new ModelStage(model, summary).run(Path.of(""), series, tests, context));
+        List<TestResult> tests = new ArrayList<>(List.of(PASSED));
+        tests.addAll(new ModelStage(new FakeModel(files, ofModel), summary).run(Path.of(""), series, context));
         return summary.report(tests, context, "no new failure").listed();
     }
 
     private static RunResult reportOf(TestResult ofModel) {
-        return report(ModelCheck.FILE, PASSED, (tree, series, context) -> new RunResult(List.of(ofModel), List.of()));
+        return report(CONTPTE, () -> ofModel);
     }
 
     @Test
@@ -53,12 +63,13 @@ class ModelStageTest {
         assertThat(reportOf(FAILED).lastLine()).isEqualTo("FAIL: found 1 new failure: model: lost dirty bit");
         RunResult known = reportOf(FAILED.asKnown());
         assertThat(known.verdict()).isEqualTo(Verdict.PASS);
-        assertThat(known.summary()).containsExactly("known     model: lost dirty bit (the base fails too)");
+        assertThat(known.summary())
+                .containsExactly("known     contpte.c in the model: lost dirty bit (the base fails too)");
     }
 
     @Test
     void verdictNamesWhatDidNotRun() {
-        RunResult result = report(ModelCheck.FILE, PASSED, (tree, series, context) -> {
+        RunResult result = report(CONTPTE, () -> {
             throw new Unsupported("found no clang");
         });
         assertThat(result.lastLine()).isEqualTo("PASS: no new failure; contpte.c did not run in the model");
@@ -69,8 +80,12 @@ class ModelStageTest {
     }
 
     @Test
-    void leavesOutOtherFilesAndFailedSeries() {
-        assertThat(report("mm/memory.c", PASSED, UNEXPECTED).summary()).isEmpty();
-        assertThat(report(ModelCheck.FILE, FAILED, UNEXPECTED).summary()).anyMatch(line -> line.startsWith("skipped"));
+    void runsEachFileUpToTheFirstFailure() {
+        List<String> files = List.of("mm/a.c", "mm/b.c");
+        assertThat(report(files, () -> TestResult.of("model", Verdict.INCONCLUSIVE, "never called"))
+                        .lastLine())
+                .contains("a.c ran only partly", "b.c ran only partly");
+        assertThat(report(files, () -> FAILED).summary())
+                .containsExactly("model     b.c did not run: the series has failed already");
     }
 }

@@ -133,7 +133,9 @@ public final class SizeShrinker {
         workLeft = best.ops().size() > LONG_RUN ? 0 : WORK;
         Trial trial = ops -> {
             charge(bounds, ops.size(), 0);
-            return Run.of(bounds, design, compare, ops.stream().filter(allowed).toList());
+            Run run =
+                    Run.of(bounds, design, compare, ops.stream().filter(allowed).toList());
+            return isWanted(bounds, run) ? run : new Run(run.ops(), run.results(), null);
         };
         try {
             return Minimiser.minimise(
@@ -141,6 +143,11 @@ public final class SizeShrinker {
         } catch (NoFailureToShrink e) {
             throw design.notRepeated();
         }
+    }
+
+    /** The code without a patch may have another bug of the same identity. */
+    private boolean isWanted(Bounds bounds, Run run) {
+        return keep.keeps(run.divergence()) && !design.failsWithoutPatch(bounds, compare, run);
     }
 
     /** Returns a run with the same failure at its last step. A replay with every check may find the failure earlier. */
@@ -414,7 +421,7 @@ public final class SizeShrinker {
         charge(candidate.bounds(), ops.size(), briefSteps);
         try {
             Run run = Run.of(candidate.bounds(), design, compare, ops, briefSteps);
-            return keep.keeps(run.divergence()) ? run : null;
+            return isWanted(candidate.bounds(), run) ? run : null;
         } catch (BadInput e) {
             // The design does not boot at this size, so the failure cannot be shown there.
             return null;

@@ -1,0 +1,128 @@
+package dev.pagetwin.checker.linux.cli;
+
+import dev.pagetwin.checker.common.host.Directories;
+import dev.pagetwin.checker.common.result.BadInput;
+import dev.pagetwin.checker.common.result.Budget;
+import dev.pagetwin.checker.common.result.Output;
+import dev.pagetwin.checker.common.result.RunContext;
+import dev.pagetwin.checker.common.result.RunResult;
+import dev.pagetwin.checker.common.result.TestResult;
+import dev.pagetwin.checker.common.stop.Unsupported;
+import dev.pagetwin.checker.csource.KernelSource;
+import dev.pagetwin.checker.csource.SourceDesign;
+import dev.pagetwin.checker.csource.wasm.SourceException;
+import dev.pagetwin.checker.linux.run.ModelCheck;
+import dev.pagetwin.checker.linux.series.patch.Overlay;
+import dev.pagetwin.checker.linux.series.patch.Series;
+import dev.pagetwin.checker.model.check.RandomCheck;
+import dev.pagetwin.checker.model.twin.Compare;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * The first stage of {@code linux check --tree}: does what {@code linux check --source --patch} does.
+ *
+ * @param patch the value of {@code --patch}, for the replay command
+ */
+record SourcesInModel(@Nullable Path patch) implements ModelCheck {
+    @Override
+    public List<String> affectedFiles(Path tree, Series series) {
+        List<String> changed =
+                series.changes().stream().map(Series.FileChange::path).toList();
+        return Stream.of(KernelSource.values())
+                .filter(source -> changed.contains(source.path())
+                        || Files.exists(tree.resolve(source.path()))
+                                && source.headers().stream().anyMatch(changed::contains))
+                .map(KernelSource::path)
+                .toList();
+    }
+
+    /** @throws Unsupported without clang, or if either version of the file needs more than our stub headers have */
+    @Override
+    public RunResult check(String file, Path tree, Series series, RunContext context) {
+        KernelSource source = Stream.of(KernelSource.values())
+                .filter(candidate -> candidate.path().equals(file))
+                .findFirst()
+                .orElseThrow();
+        try {
+            Path base = Files.createTempDirectory("pagetwin-base");
+            try {
+                SourceDesign design = compile(source, tree, series, base);
+                return search(source, design, replayOptions(source, tree, series), context.withBudget(Budget.DEFAULT));
+            } finally {
+                Directories.delete(base);
+            }
+        } catch (IOException e) {
+            throw new Unsupported("cannot copy its sources, " + Output.reason(e));
+        } catch (BadInput e) {
+            throw new Unsupported(e.lines());
+        } catch (SourceException e) {
+            // Only the kernel's build can tell whether a compiler error is the series' fault.
+            String error = e.lines().stream()
+                    .filter(line -> line.contains("error: "))
+                    .findFirst()
+                    .orElse(e.lines().get(0));
+            String withoutDirectory = error.replaceFirst("^/[^:]*/", "");
+            throw new Unsupported(withoutDirectory.replace("error: ", "pagetwin's stub headers give the error: "));
+        }
+    }
+
+    /** The user's tree may be at either end of the series, so the files of the base are first copied to a directory. */
+    private static SourceDesign compile(KernelSource source, Path tree, Series series, Path base)
+            throws IOException, SourceException {
+        List<String> names = new ArrayList<>(source.headers());
+        names.addAll(source.files());
+        for (String name : names) {
+            Path copy = base.resolve(name);
+            Files.createDirectories(copy.resolveSibling("."));
+            Overlay.Entry entry = series.base().files().get(name);
+            if (entry == null && Files.exists(tree.resolve(name))) {
+                Files.copy(tree.resolve(name), copy);
+            } else if (entry != null && entry.kind() != Overlay.Kind.DELETED) {
+                Files.writeString(copy, entry.text(), StandardCharsets.ISO_8859_1);
+            }
+        }
+        Map<String, String> patched = new TreeMap<>();
+        for (Series.FileChange change : series.changes()) {
+            if (names.contains(change.path())) {
+                patched.put(change.path(), change.after());
+            }
+        }
+        List<Path> files = source.files().stream().map(base::resolve).toList();
+        return SourceDesign.of(new SourceDesign.Request(files, base, unused -> patched));
+    }
+
+    /** A tree that differs from the base has the series applied already. */
+    private String replayOptions(KernelSource source, Path tree, Series series) {
+        return " --source " + String.join(",", source.files())
+                + KernelOptions.word("--tree", tree)
+                + KernelOptions.word("--patch", series.base().files().isEmpty() ? patch : null);
+    }
+
+    private static RunResult search(
+            KernelSource source, SourceDesign design, String replayOptions, RunContext context) {
+        String file = Directories.name(Path.of(source.path()));
+        String name = file + " in the model";
+        SourceVerdict verdict = new SourceVerdict(design, Compare.REFINEMENT, context, name + ": ");
+        RunResult result = verdict.check(RandomCheck.Settings.DEFAULT);
+        List<TestResult> tests = result.tests().stream()
+                .map(test -> test.withName(name).withSignature(test.signature(), name + ": " + test.message()))
+                .toList();
+        if (tests.stream().anyMatch(context::fails)) {
+            return new RunResult(
+                    tests, List.of(file + " fails; replay that with pagetwin linux replay FILE.cex" + replayOptions));
+        }
+        List<String> lines = new ArrayList<>(List.of(file + " has no new failure"));
+        lines.addAll(design.notes());
+        lines.addAll(verdict.reviewNotes());
+        return new RunResult(tests, lines);
+    }
+}
