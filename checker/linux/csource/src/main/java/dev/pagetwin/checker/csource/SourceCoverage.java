@@ -84,6 +84,10 @@ final class SourceCoverage {
 
     /** What was compiled differently from the user's files. */
     private final Set<String> buildNotes = new ConcurrentSkipListSet<>();
+    private final Set<Integer> calledInPassingRun = ConcurrentHashMap.newKeySet();
+
+    @SuppressWarnings("nullness:type.argument") // it has an initial value
+    private final ThreadLocal<BitSet> calledInThisRun = ThreadLocal.withInitial(BitSet::new);
 
     /** Takes the changes of the patch; none without a patch. */
     SourceCoverage(List<PatchedSources.Change> changes) {
@@ -205,6 +209,20 @@ final class SourceCoverage {
     /** Records that a block has run; any thread may. */
     void hit(int id) {
         called.add(id);
+        calledInThisRun.get().set(id);
+    }
+
+    /** Ends the run of this thread. */
+    void runEnded(boolean passed) {
+        if (passed) {
+            calledInThisRun.get().stream().forEach(calledInPassingRun::add);
+        }
+        calledInThisRun.remove();
+    }
+
+    /** Forgets the blocks that ran only in failed runs. A failure of the base may have hidden what they did wrong. */
+    void keepOnlyPassingRuns() {
+        called.retainAll(calledInPassingRun);
     }
 
     /** Records that a function has asked whether the CPU has a feature; any thread may. */
