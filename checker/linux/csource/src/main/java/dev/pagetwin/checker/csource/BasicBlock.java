@@ -53,6 +53,19 @@ record BasicBlock(Unit before, List<String> guard, boolean isBody, List<Unit> un
         return blocks;
     }
 
+    /** The nearest earlier block that is not nested more deeply than the one at this index. */
+    static BasicBlock leadingTo(List<BasicBlock> blocks, int index) {
+        int earlier = index - 1;
+        while (earlier > 0 && blocks.get(earlier).depth() > blocks.get(index).depth()) {
+            earlier--;
+        }
+        return blocks.get(earlier);
+    }
+
+    private int depth() {
+        return units.isEmpty() ? 0 : units.get(0).depth();
+    }
+
     private static boolean isCode(Unit unit) {
         return unit.is(Kind.CONTROL) || unit.is(Kind.STATEMENT) && !unit.structural() && !unit.doesNothing();
     }

@@ -3,6 +3,10 @@ package dev.pagetwin.checker.csource;
 import dev.pagetwin.checker.linux.common.csyntax.Lexer;
 import dev.pagetwin.checker.linux.common.csyntax.SourceFile;
 import dev.pagetwin.checker.linux.common.csyntax.Unit;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -184,5 +188,10 @@ final class CFile {
             }
         });
         return String.join("\n", left) + "\n";
+    }
+
+    /** Reads a source file. A byte that is not UTF-8, as in an old comment, is replaced. */
+    static String textOf(Path file) throws IOException {
+        return new String(Files.readAllBytes(file), StandardCharsets.UTF_8);
     }
 }

@@ -78,7 +78,7 @@ final class PatchedSources {
     }
 
     private static SourceFile parse(Path file) throws IOException {
-        return SourceFile.of(file.toString(), Files.exists(file) ? Files.readString(file) : "");
+        return SourceFile.of(file.toString(), Files.exists(file) ? CFile.textOf(file) : "");
     }
 
     /** The patched copy of a file, or the file itself if unchanged. */

@@ -1,5 +1,7 @@
 package dev.pagetwin.checker.csource;
 
+import dev.pagetwin.checker.common.stop.Unsupported;
+import dev.pagetwin.checker.csource.wasm.Trap;
 import dev.pagetwin.checker.model.design.Reference;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Divergence;
@@ -68,20 +70,23 @@ final class PerSlotStoreInC extends StoreInC {
 
     private boolean hasOnlySavedTags() {
         long[] kept = calls().state();
-        calls().load(allSavedTags());
-        boolean same = Arrays.equals(kept, calls().state());
-        calls().load(kept);
-        return same;
+        try {
+            calls().load(allSavedTags());
+            return Arrays.equals(kept, calls().state());
+        } catch (Trap savingAgainFails) {
+            return false;
+        } finally {
+            calls().load(kept);
+        }
     }
 
-    /** @throws IllegalStateException if the C code has state besides each slot's saved tags */
+    /** @throws Unsupported if the C code has state besides each slot's saved tags */
     @Override
     public long[] save() {
         long[] words = packed;
         if (words == null) {
             if (!hasOnlySavedTags()) {
-                throw new IllegalStateException(
-                        "the C code has state besides each slot's saved tags; use --symmetry off");
+                throw new Unsupported("the C code has state besides each slot's saved tags; use --symmetry off");
             }
             words = pack(allSavedTags());
             packed = words;

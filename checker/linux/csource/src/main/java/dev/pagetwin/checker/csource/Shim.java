@@ -23,7 +23,7 @@ enum Shim {
                     "mte_sync_tags"),
             TagCalls.knownImports(),
             List.of(),
-            List.of()),
+            List.of("-DCONFIG_ARM64", "-DCONFIG_ARM64_MTE", "-DCONFIG_MMU", "-DCONFIG_SWAP")),
 
     /** contpte: {@code contpte.c}, with the tree's own page table headers. */
     TABLES(

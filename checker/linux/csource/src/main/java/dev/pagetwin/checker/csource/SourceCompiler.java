@@ -110,12 +110,12 @@ final class SourceCompiler {
         Files.createDirectories(directory.resolve("pt"));
         Map<Path, String> headerNames = new LinkedHashMap<>();
         for (Path file : sourceFiles) {
-            triesLocks |= Files.readString(file).contains("_trylock");
+            triesLocks |= CFile.textOf(file).contains("_trylock");
             if (file.toString().endsWith(".h")) {
                 headerNames.put(file, file.toString());
             } else {
                 order.add(file);
-                files.put(file, new CFile(Files.readString(file)));
+                files.put(file, new CFile(CFile.textOf(file)));
             }
         }
         String shimDirectory = shim.name().toLowerCase(Locale.ROOT);
@@ -138,10 +138,10 @@ final class SourceCompiler {
         coverage.addAll(compiled);
         for (Map.Entry<Path, String> header : headerNames.entrySet()) {
             take(header.getKey(), header.getValue(), directory, coverage);
-            headers.add(new CFile(Files.readString(header.getKey())));
+            headers.add(new CFile(CFile.textOf(header.getKey())));
         }
         for (Path include : includes) {
-            triesLocks |= Files.readString(include).contains("_trylock");
+            triesLocks |= CFile.textOf(include).contains("_trylock");
             coverage.builtWith("the names from " + include.getFileName() + " are yours, not the kernel's");
         }
         headers.addAll(include(includes, headers, directory));
@@ -159,7 +159,7 @@ final class SourceCompiler {
         StringBuilder late = new StringBuilder();
         List<CFile> parsed = new ArrayList<>();
         for (Path include : includes) {
-            CFile header = new CFile(Files.readString(include));
+            CFile header = new CFile(CFile.textOf(include));
             StringBuilder place = Collections.disjoint(needed, header.definedNames()) ? late : early;
             // Each object file gets a copy of what the header defines, and the linker must keep only one.
             header.globalNames()
@@ -182,7 +182,7 @@ final class SourceCompiler {
     private static void take(Path header, String name, Path directory, SourceCoverage coverage) throws IOException {
         Path to = directory.resolve(name.replaceFirst("^.*include/|^.*/", ""));
         Files.createDirectories(to.resolveSibling("."));
-        Files.writeString(to, coverage.instrument(header, Files.readString(header)));
+        Files.writeString(to, coverage.instrument(header, CFile.textOf(header)));
     }
 
     SourceCoverage coverage() {
@@ -367,7 +367,7 @@ final class SourceCompiler {
         allFiles.addAll(headers);
         Set<String> defined = new HashSet<>();
         for (String name : shim.sources()) {
-            defined.addAll(new CFile(Files.readString(directory.resolve("pt").resolve(name))).definedNames());
+            defined.addAll(new CFile(CFile.textOf(directory.resolve("pt").resolve(name))).definedNames());
         }
         defined.addAll(new CFile(stubs()).words());
         Set<String> declared = new HashSet<>();
@@ -391,7 +391,7 @@ final class SourceCompiler {
     }
 
     private String stubs() throws IOException {
-        return Files.readString(directory.resolve("pt/kernel.h")) + Files.readString(directory.resolve("pt/locks.h"));
+        return CFile.textOf(directory.resolve("pt/kernel.h")) + CFile.textOf(directory.resolve("pt/locks.h"));
     }
 
     private static List<String> argumentsFor(Path file, List<String> options) {
@@ -403,7 +403,7 @@ final class SourceCompiler {
 
     private void compile(Path file, List<String> options, Path object) throws SourceException, IOException {
         List<String> arguments = argumentsFor(file, options);
-        String source = Files.readString(file);
+        String source = CFile.textOf(file);
         while (forward(file, options)) {
             // A header may include further missing headers.
         }
@@ -451,7 +451,7 @@ final class SourceCompiler {
         }
         Path text = directory.resolve("text.ll");
         clang.translate(probed, options, text);
-        Files.writeString(text, AsmCalls.of(Files.readString(text)));
+        Files.writeString(text, AsmCalls.of(CFile.textOf(text)));
         clang.compile(
                 text, file, List.of("--target=wasm32", "-O2", "-mbulk-memory", "-Wno-override-module"), lines, object);
     }

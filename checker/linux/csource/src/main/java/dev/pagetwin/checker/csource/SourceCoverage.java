@@ -5,7 +5,6 @@ import dev.pagetwin.checker.linux.common.csyntax.SourceFile;
 import dev.pagetwin.checker.linux.common.csyntax.SourceFunction;
 import dev.pagetwin.checker.linux.common.csyntax.Unit;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -53,6 +52,13 @@ final class SourceCoverage {
             return id + blocks.size();
         }
 
+        boolean changesUseOfCount() {
+            String parameter = count;
+            return parameter != null
+                    && changedBlocks.stream()
+                            .anyMatch(block -> blocks.get(block).words().contains(parameter));
+        }
+
         String label() {
             return function.name() + " (" + file.getFileName() + ":" + function.first() + ")";
         }
@@ -71,6 +77,9 @@ final class SourceCoverage {
     private static final Pattern COUNT =
             Pattern.compile("\\b(int|long|unsigned|size_t|u32|u64) (n|nr|nr_\\w+|num|num_\\w+|n?pages|count) [,)]");
 
+    private static final Pattern NARROWING_CAST =
+            Pattern.compile("(?<!sizeof )\\( ([us]32|int|unsigned|unsigned int) \\)");
+
     private static final String LOCKLESS_READER = "contpte_ptep_get_lockless";
 
     private static final String NO_BATCH = "never called with a count above 1: ";
@@ -84,6 +93,7 @@ final class SourceCoverage {
 
     /** What was compiled differently from the user's files. */
     private final Set<String> buildNotes = new ConcurrentSkipListSet<>();
+
     private final Set<Integer> calledInPassingRun = ConcurrentHashMap.newKeySet();
 
     @SuppressWarnings("nullness:type.argument") // it has an initial value
@@ -114,7 +124,7 @@ final class SourceCoverage {
     /** Registers files that are compiled together. */
     void addAll(List<Path> files) throws IOException {
         for (Path file : files) {
-            definitions.learn(SourceFile.of(file.toString(), Files.readString(file)));
+            definitions.learn(SourceFile.of(file.toString(), CFile.textOf(file)));
         }
         Set<String> changedNames = definitions.names();
         for (Path file : files) {
@@ -135,7 +145,7 @@ final class SourceCoverage {
                 .flatMap(change -> change.oldBlocks().stream())
                 .collect(Collectors.toCollection(ArrayList::new));
         int id = size();
-        for (SourceFunction function : functions(file, Files.readString(file))) {
+        for (SourceFunction function : functions(file, CFile.textOf(file))) {
             boolean isChanged = changed.contains(function.first());
             List<BasicBlock> blocks = BasicBlock.of(function);
             boolean listed = isChanged || !file.toString().endsWith(".h");
@@ -149,6 +159,11 @@ final class SourceCoverage {
             }
         }
         added.stream().filter(Probe::changed).forEach(probe -> markChangedBlocks(probe, oldBlocks));
+        for (PatchedSources.Change change : changes) {
+            if (change.copy().equals(file)) {
+                added.stream().filter(Probe::changed).forEach(probe -> markDeletions(probe, change.before()));
+            }
+        }
         probes.putIfAbsent(file, added);
     }
 
@@ -164,6 +179,26 @@ final class SourceCoverage {
         for (int i = 0; i < probe.blocks().size(); i++) {
             BasicBlock block = probe.blocks().get(i);
             probe.changedBlocks().set(i, !oldBlocks.remove(block.words()) && !block.followsAssertion());
+        }
+    }
+
+    /** A deleted block leaves no changed one behind. So the block must run from which control went on to it. */
+    private static void markDeletions(Probe probe, SourceFile before) {
+        List<List<String>> present =
+                probe.blocks().stream().map(BasicBlock::words).toList();
+        for (SourceFunction function : before.functions()) {
+            List<BasicBlock> old =
+                    function.name().equals(probe.function().name()) ? BasicBlock.of(function) : List.of();
+            for (int index = 1; index < old.size(); index++) {
+                BasicBlock block = old.get(index);
+                if (block.guard().isEmpty() && !present.contains(block.words())) {
+                    BasicBlock leading = BasicBlock.leadingTo(old, index);
+                    int position = present.indexOf(leading.words());
+                    if (position >= 0 && !leading.followsAssertion()) {
+                        probe.changedBlocks().set(position);
+                    }
+                }
+            }
         }
     }
 
@@ -257,6 +292,7 @@ final class SourceCoverage {
         notes.addAll(line(NO_BATCH, probesWithoutBatch().map(Probe::label)));
         notes.addAll(line("lines that never ran: ", linesNotRun(/* onlyChanged= */ false)));
         notes.addAll(buildNotes);
+        notes.add("long and pointers have 32 bits here, so a truncation of the kernel's 64 is not seen");
         substitutions.stream().sorted().forEach(substitution -> notes.add(substitution.explanation()));
         notes.addAll(line("effects that the model cannot see: ", inertCalls()));
         return notes;
@@ -321,6 +357,9 @@ final class SourceCoverage {
                 uncalledProbes().filter(Probe::changed).map(Probe::label)));
         reasons.addAll(line("changed by the patch but never ran: ", linesNotRun(/* onlyChanged= */ true)));
         reasons.addAll(line(
+                "changed by the patch but " + NO_BATCH,
+                probesWithoutBatch().filter(Probe::changesUseOfCount).map(Probe::label)));
+        reasons.addAll(line(
                 "changed by the patch but not compiled: ",
                 changes.stream()
                         .filter(change -> !probes.containsKey(change.copy()))
@@ -340,13 +379,27 @@ final class SourceCoverage {
         return reasons;
     }
 
-    /** The barriers and the like that a change weakens, and its edits of an {@code #if}: only one configuration is compiled. */
+    /** The barriers and the like that a change weakens, its edits of an {@code #if}, since only one configuration is compiled, and its new casts to 32 bits. */
     private static Stream<String> unseen(PatchedSources.Change change) {
-        List<String> conditions = conditionsOf(change.before());
-        conditionsOf(change.after()).forEach(conditions::remove);
-        return Stream.concat(InertCalls.weakenedBy(change.before(), change.after()).stream(), conditions.stream())
+        List<String> unseen = conditionsOf(change.before());
+        List<String> added = conditionsOf(change.after());
+        unseen.forEach(added::remove);
+        conditionsOf(change.after()).forEach(unseen::remove);
+        added.stream().filter(condition -> condition.contains("CONFIG_")).forEach(unseen::add);
+        List<String> casts = narrowingCastsOf(change.after());
+        narrowingCastsOf(change.before()).forEach(casts::remove);
+        unseen.addAll(casts);
+        return Stream.concat(InertCalls.weakenedBy(change.before(), change.after()).stream(), unseen.stream())
                 .distinct()
                 .map(name -> name + " (" + change.copy().getFileName() + ")");
+    }
+
+    private static List<String> narrowingCastsOf(SourceFile file) {
+        return NARROWING_CAST
+                .matcher(String.join(" ", file.words()))
+                .results()
+                .map(cast -> "a cast to " + cast.group(1) + ", since long has only 32 bits here")
+                .collect(Collectors.toCollection(ArrayList::new));
     }
 
     private static List<String> conditionsOf(SourceFile file) {

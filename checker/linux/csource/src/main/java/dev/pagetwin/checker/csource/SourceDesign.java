@@ -175,7 +175,7 @@ public final class SourceDesign implements Design {
             if (!Files.isReadable(file)) {
                 throw new SourceException(file + ": no such file");
             }
-            Shim shim = Shim.of(new CFile(Files.readString(file)).functions().keySet());
+            Shim shim = Shim.of(new CFile(CFile.textOf(file)).functions().keySet());
             if (shim == null) {
                 helpers.add(file);
             } else {

@@ -48,6 +48,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Function;
+import java.util.function.IntSupplier;
 import java.util.function.Predicate;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
@@ -67,6 +68,7 @@ public final class RandomCheck {
     private final Predicate<RandomSearch.Found> isKnown;
 
     private List<String> reviewNotes = List.of();
+    private IntSupplier linesOfCaller = () -> 0;
 
     /**
      * The options that only in-process targets have.
@@ -105,6 +107,11 @@ public final class RandomCheck {
         this.design = given == null ? Designs.reference() : given;
         this.settings = settings;
         this.context = context;
+    }
+
+    /** Keeps the summary of a PASS short enough for the lines that the caller will add. Their number is asked for at the end. */
+    public void leaveRoomFor(IntSupplier lines) {
+        linesOfCaller = lines;
     }
 
     /** @throws UnshrunkFailure if the reference implementation fails in a way that cannot be shrunk */
@@ -211,7 +218,7 @@ public final class RandomCheck {
         if (design instanceof UserDesign users) {
             scope.add(Heading.COVERAGE, users.lineCoverage().notes());
         }
-        return scope.linesAbove(report.conclusion(), /* otherLines= */ 1, "--verbose");
+        return scope.linesAbove(report.conclusion(), 1 + linesOfCaller.getAsInt(), "--verbose");
     }
 
     private RunResult result(CheckReport report, List<String> summary, Throughput throughput) {

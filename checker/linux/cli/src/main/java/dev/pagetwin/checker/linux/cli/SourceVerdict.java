@@ -62,6 +62,7 @@ final class SourceVerdict {
     RunResult check(RandomCheck.Settings settings) {
         return judge(subject -> {
             RandomCheck check = new RandomCheck(subject, compare, settings, context, known(subject));
+            check.leaveRoomFor(() -> setAside(namesOfBase(design, subject)).size());
             RunResult result = check.run();
             reviewNotes = check.reviewNotes();
             return result;
@@ -150,14 +151,29 @@ final class SourceVerdict {
             tests.addAll(earlier);
         }
         List<String> summary = new ArrayList<>(result.summary());
-        if (!ofBase.isEmpty()) {
-            summary.addAll(Wrap.words("set aside   ", "without the patch too: " + String.join("; ", ofBase)));
-        }
+        summary.addAll(setAside(ofBase));
         String conclusion = conclusion(result, tests, ofBase.size());
         if (tests.stream().anyMatch(test -> !test.isSkipped())) {
             ofBase.forEach(name -> tests.add(ModelVerdicts.judge(new KnownFailure("base", name))));
         }
         return new RunResult(tests, summary, conclusion, result.json(), result.html());
+    }
+
+    private static Set<String> namesOfBase(SourceDesign... designs) {
+        Set<String> names = new TreeSet<>();
+        for (SourceDesign patched : designs) {
+            InheritedFailures base = patched.inheritedFailures();
+            if (base != null) {
+                names.addAll(base.names());
+            }
+        }
+        return names;
+    }
+
+    private static List<String> setAside(Set<String> ofBase) {
+        return ofBase.isEmpty()
+                ? List.of()
+                : Wrap.words("set aside   ", "without the patch too: " + String.join("; ", ofBase));
     }
 
     private static String conclusion(RunResult result, List<TestResult> tests, int ofBase) {

@@ -8,6 +8,7 @@ import dev.pagetwin.checker.common.result.RunContext;
 import dev.pagetwin.checker.common.result.RunResult;
 import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.common.stop.Unsupported;
+import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.csource.KernelSource;
 import dev.pagetwin.checker.csource.SourceDesign;
 import dev.pagetwin.checker.csource.wasm.SourceException;
@@ -16,6 +17,8 @@ import dev.pagetwin.checker.linux.series.patch.Overlay;
 import dev.pagetwin.checker.linux.series.patch.Series;
 import dev.pagetwin.checker.model.check.RandomCheck;
 import dev.pagetwin.checker.model.twin.Compare;
+import dev.pagetwin.checker.model.verdict.ModelVerdicts;
+import dev.pagetwin.checker.model.verdict.SearchEvidence.Gaps;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -24,6 +27,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
@@ -56,7 +60,10 @@ record SourcesInModel(@Nullable Path patch) implements ModelCheck {
             Path base = Files.createTempDirectory("pagetwin-base");
             try {
                 SourceDesign design = compile(source, tree, series, base);
-                return search(source, design, replayOptions(source, tree, series), context.withBudget(Budget.DEFAULT));
+                RunResult result =
+                        search(source, design, replayOptions(source, tree, series), context.withBudget(Budget.DEFAULT));
+                List<String> stubbed = changedStubs(source, series, base);
+                return result.hasFailed() && !stubbed.isEmpty() ? doubted(result, stubbed) : result;
             } finally {
                 Directories.delete(base);
             }
@@ -100,11 +107,40 @@ record SourcesInModel(@Nullable Path patch) implements ModelCheck {
         return SourceDesign.of(new SourceDesign.Request(files, base, unused -> patched));
     }
 
-    /** A tree that differs from the base has the series applied already. */
+    /** The headers that the series changes and the file may use, but for which the model has stubs. */
+    private static List<String> changedStubs(KernelSource source, Series series, Path base) {
+        Path file = base.resolve(source.path());
+        String code = (Files.exists(file) ? Directories.text(file) : "")
+                + series.changes().stream()
+                        .filter(change -> change.path().equals(source.path()))
+                        .map(Series.FileChange::after)
+                        .collect(Collectors.joining());
+        String archHeaders = source.path().replaceFirst("^(arch/\\w+/).*", "$1include/");
+        return series.changes().stream()
+                .map(Series.FileChange::path)
+                .filter(path -> !source.headers().contains(path))
+                .filter(path ->
+                        path.startsWith(archHeaders) || code.contains("<" + path.replaceFirst("^include/", "") + ">"))
+                .toList();
+    }
+
+    /** The half of the series that the model has not seen may be what makes the other half right. */
+    private static RunResult doubted(RunResult failed, List<String> stubbed) {
+        List<String> reasons = failed.tests().stream()
+                .filter(TestResult::isNewFailure)
+                .map(test ->
+                        test.message() + ", but the model lacks the series' change to " + Phrases.first(2, stubbed))
+                .toList();
+        return new RunResult(List.of(ModelVerdicts.judge(new Gaps("stubs", reasons))), failed.summary());
+    }
+
+    /** The options with which the user's tree gives the patched file. That tree need not be at either end of the series. */
     private String replayOptions(KernelSource source, Path tree, Series series) {
-        return " --source " + String.join(",", source.files())
-                + KernelOptions.word("--tree", tree)
-                + KernelOptions.word("--patch", series.base().files().isEmpty() ? patch : null);
+        String options = " --source " + String.join(",", source.files()) + KernelOptions.word("--tree", tree);
+        if (series.base().files().isEmpty()) {
+            return options + KernelOptions.word("--patch", patch);
+        }
+        return series.patched().files().isEmpty() ? options : options + ", once the tree has the whole series";
     }
 
     private static RunResult search(

@@ -20,6 +20,8 @@ import java.util.stream.Collectors;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Patches to a tag store of our own, with {@code --source} and as the first stage of a kernel check. */
 @Needs({"clang-19", "wasm-ld-19", "patch"})
@@ -95,6 +97,38 @@ class SourceVerdictTest {
         assertCode(explore, ExitCode.INCONCLUSIVE);
         assertThat(explore.words()).contains("the base fails too").doesNotContain("mm=A");
         assertThat(temp.resolve("out").toFile().list()).isNullOrEmpty();
+    }
+
+    @Test
+    void exhaustiveSearchFindsALeakOfEverySave() throws IOException {
+        write(SAVE, SAVE + LEAK);
+        CliRun symmetric = patched("explore", "--preset", "swap+zap");
+        assertCode(symmetric, ExitCode.INCONCLUSIVE);
+        assertThat(symmetric.err()).contains("use --symmetry off");
+        assertCode(patched("explore", "--preset", "swap+zap", "--symmetry", "off"), ExitCode.FAIL);
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            if (!tags) { if (record) tags = 0; record = 0; } | if (!tags) { if (record) tags = 0; }  | never ran
+            memset(tags, 0, 0); smp_wmb();                   | smp_wmb(); memset(tags, 0, 0);        | smp_wmb
+            smp_wmb();                                       | if (record) smp_wmb();                | smp_wmb
+            ;                                                | (void)(u32)(unsigned long)tags;       | a cast to u32
+            ;                                                | ~#ifdef CONFIG_OTHER~#endif~          | CONFIG_OTHER
+            """)
+    void aChangeThatNoRunCanJudgeIsInconclusive(String before, String after, String reason) throws IOException {
+        write(SAVE + before, SAVE + after.replace('~', '\n'));
+        CliRun replay = patched("replay", "unuse-forgets-restore");
+        assertCode(replay, ExitCode.INCONCLUSIVE);
+        assertThat(replay.words()).contains(reason);
+    }
+
+    @Test
+    void theFileIsCompiledWithMteAndMayHaveAnyBytesInAComment() throws IOException {
+        String source = storeWith(SAVE + " /* \u00e9 */\n#ifndef CONFIG_ARM64_MTE\n" + LOSE_TAGS + "\n#endif\n");
+        write(SAVE, SAVE);
+        Files.writeString(temp.resolve("linux").resolve(FILE), source, StandardCharsets.ISO_8859_1);
+        assertCode(onBase("replay", "unuse-forgets-restore"), ExitCode.PASS);
     }
 
     @Test

@@ -2,6 +2,7 @@ package dev.pagetwin.checker.csource.wasm;
 
 import dev.pagetwin.checker.common.host.Subprocess;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -78,7 +79,8 @@ public record Clang(Path clang, Path linker) {
         arguments.set(arguments.size() - 1, assembly.toString());
         run(clang, arguments, object);
         try {
-            int count = (int) Files.readString(named).lines().count();
+            int count = (int)
+                    Files.readString(named, StandardCharsets.ISO_8859_1).lines().count();
             Files.writeString(assembly, lines.mark(Files.readString(assembly), named, count));
         } catch (IOException e) {
             throw new SourceException(assembly + ": " + e.getMessage());
