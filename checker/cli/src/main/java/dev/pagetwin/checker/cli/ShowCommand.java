@@ -17,7 +17,8 @@ import picocli.CommandLine.Parameters;
 @CommandLine.Command(
         name = "show",
         header = "Print or convert a counterexample, or step through it.",
-        description = "Prints the description, the steps, the state changes and the failure.",
+        description = "Prints the description, the steps, the state changes and the failure. "
+                + "Exits with 0 even if the steps fail or are INCONCLUSIVE; use replay for a verdict.",
         footer = {
             "",
             "Examples:",

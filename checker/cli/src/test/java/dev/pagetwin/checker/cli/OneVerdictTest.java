@@ -134,9 +134,9 @@ class OneVerdictTest {
             assertThat(run.code()).as("%s", run).isEqualTo(ExitCode.INCONCLUSIVE);
         }
         assertThat(Files.readString(xml)).contains("<error").contains(UNJUDGED);
-        assertThat(CliRun.of("show", design, steps).words())
-                .contains("# INCONCLUSIVE")
-                .contains(UNJUDGED);
+        CliRun shown = CliRun.of("show", design, steps);
+        assertThat(shown.words()).contains("# INCONCLUSIVE").contains(UNJUDGED);
+        assertThat(shown.code()).isZero();
     }
 
     @Test

@@ -59,6 +59,12 @@ class ShowStepsTest {
     }
 
     @Test
+    void theExitCodeIsNoVerdictAndTheHelpSaysSo() {
+        assertThat(CliRun.of("show", EXAMPLE, "--design", "adi").code()).isZero();
+        assertThat(CliRun.of("help", "show").words()).contains("Exits with 0 even if the steps fail");
+    }
+
+    @Test
     void theReplayCommandOfAFailureNamesTheDesign() throws IOException {
         Path html = directory.resolve("a.html");
         CliRun.of("show", EXAMPLE, "--design", "adi", "--html", html);
