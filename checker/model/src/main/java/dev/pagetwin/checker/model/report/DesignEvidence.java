@@ -160,17 +160,17 @@ final class DesignEvidence {
         return difference.path().startsWith("leaked") || difference.path().startsWith("memory in use");
     }
 
-    /** The last service call of the failing step that has written a page or a PTE that differs from the specification's. */
+    /** The failing step's last write to a wrong page or PTE: the first in the list of differences that it wrote. */
     private Optional<String> writeOfWrongObject() {
-        for (Hook hook : ofFailingStep()) {
-            List<TracedCall> services = hook.call.services();
-            for (int i = services.size() - 1; i >= 0; i--) {
-                TracedCall service = services.get(i);
-                for (Difference difference : failure.differences()) {
+        List<Hook> failing = ofFailingStep();
+        for (Difference difference : failure.differences()) {
+            for (Hook hook : failing) {
+                List<TracedCall> services = hook.call.services();
+                for (int i = services.size() - 1; i >= 0; i--) {
+                    TracedCall service = services.get(i);
                     if (service.byUser() && writes(service, difference)) {
-                        String object = String.join(" ", Focus.idsIn(difference.path()));
-                        return Optional.of(
-                                "last write to " + object + ": " + placeAndName(service) + ", " + when(hook));
+                        return Optional.of("last write to " + objectOf(difference) + ": " + placeAndName(service) + ", "
+                                + when(hook));
                     }
                 }
             }
@@ -178,9 +178,23 @@ final class DesignEvidence {
         return Optional.empty();
     }
 
+    private static String objectOf(Difference difference) {
+        String object = String.join(" ", Focus.idsIn(difference.path()));
+        return difference.path().startsWith("mm ") ? object + " of " + processOf(difference) : object;
+    }
+
+    /** The process in a path such as {@code mm A / pte v0 / dirty}. */
+    private static String processOf(Difference difference) {
+        return difference.path().split(" ", 3)[1];
+    }
+
     private static boolean writes(TracedCall service, Difference difference) {
         Set<String> writers = FLAG_WRITES;
         if (difference.path().startsWith("mm ")) {
+            // Each process has a PTE at this address.
+            if (!service.text().contains("(mm=" + processOf(difference) + ",")) {
+                return false;
+            }
             writers = PTE_WRITES;
         } else if (difference.path().endsWith("/ tags")) {
             writers = TAG_WRITES;
@@ -189,13 +203,14 @@ final class DesignEvidence {
         String written = service.name().equals("copyTags") ? service.text().replaceFirst(",.*", "") : service.text();
         Set<String> wrong = Focus.idsIn(difference.path());
         return writers.contains(service.name())
+                && isWrite(service)
                 && !wrong.isEmpty()
                 && Focus.idsIn(written).containsAll(wrong);
     }
 
     private static boolean isWrite(TracedCall service) {
         return TAG_WRITES.contains(service.name())
-                || PTE_WRITES.contains(service.name())
+                || (PTE_WRITES.contains(service.name()) && !service.lostRace())
                 || FLAG_WRITES.contains(service.name());
     }
 

@@ -79,6 +79,17 @@ class DesignEvidenceTest {
                 copies.add(new Copy(tags)); return true; }
                 record Copy(byte[] tags) {}
                 final java.util.List<Copy> copies = new java.util.ArrayList<>(); boolean unused() {""");
+        mutate("FoldOnMap", "LosesRace", "    /** Break before make.", """
+                @Override public void wrprotectAll(int mm, int va, int count) {
+                    for (int i = va; i < va + count; i++) {
+                        long old = env.read(mm, i);
+                        long readOnly = PteCodec.withCont(PteCodec.wrprotect(old));
+                        if (env.compareAndExchange(mm, i, old, readOnly) == old) continue;
+                        env.exchange(mm, i, readOnly);
+                        env.compareAndExchange(mm, i, old, readOnly);
+                    }
+                }
+                /** Break before make.""");
         mutate("CountedBlocks", "NoRelease", "--users[block] == 0", "--users[block] < 0");
         CompiledDesigns.compile(classes, SOURCES);
     }
@@ -151,6 +162,18 @@ class DesignEvidenceTest {
     @Test
     void aWriteThroughAnAliasIsNotBlamedOnAnotherLine() throws Exception {
         assertThat(evidenceOf("ByAlias", SWAP_OUT).get(0)).contains("saved[1]: within prepareToSwap()");
+    }
+
+    @Test
+    void neitherAFailedCompareAndExchangeNorTheChildsPteIsAWriteOfTheWrongPte() throws Exception {
+        String steps = "bounds order=1 cont=2; mmap len=2; large.fault order=1; batch.free; fork child=B; "
+                + "batch.fork race=store:A:v0:write1";
+        String exchange = lineOf("LosesRace", "env.exchange(mm, i, readOnly)") + ", exchange()";
+
+        assertThat(evidenceOf("LosesRace", steps))
+                .contains(
+                        "first write after the racing access: " + exchange,
+                        "last write to v0 of A: " + exchange + ", in step 5");
     }
 
     @Test

@@ -16,6 +16,7 @@ import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.IntSupplier;
@@ -29,6 +30,9 @@ import java.util.stream.Stream;
 public final class HookRecorder implements StepListener {
     /** A hook in an endless loop may call a million services. */
     private static final int MAX_SERVICES = 10_000;
+
+    /** The index of the argument {@code expected} of {@link PageTableEnv#compareAndExchange}. */
+    private static final int EXPECTED_PTE = 2;
 
     private static final Set<String> QUERIES = Set.of("get", "expectedTags", "expectedFileTags");
 
@@ -161,6 +165,7 @@ public final class HookRecorder implements StepListener {
                         place.text(),
                         place.byUser(),
                         completion.threw(),
+                        /* lostRace= */ false,
                         List.copyOf(services),
                         unrecorded,
                         changes,
@@ -211,6 +216,8 @@ public final class HookRecorder implements StepListener {
                 place.text(),
                 place.byUser(),
                 completion.threw(),
+                call.name().equals("compareAndExchange")
+                        && !Objects.equals(call.arguments()[EXPECTED_PTE], completion.result()),
                 List.of(),
                 0,
                 List.of(),

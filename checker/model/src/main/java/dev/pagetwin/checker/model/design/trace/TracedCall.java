@@ -10,6 +10,7 @@ import java.util.List;
  * @param place the file and line of the hook, or of the call of the service; else why there is none
  * @param byUser whether that place is in the user's code
  * @param threw whether the call ended in an exception
+ * @param lostRace whether the call is a {@code compareAndExchange} that found another PTE, and so wrote nothing
  * @param services the services that a hook called
  * @param unrecorded the number of further service calls, as in an endless loop
  * @param changes the fields that a hook changed
@@ -21,6 +22,7 @@ public record TracedCall(
         String place,
         boolean byUser,
         boolean threw,
+        boolean lostRace,
         List<TracedCall> services,
         int unrecorded,
         List<String> changes,
@@ -29,7 +31,16 @@ public record TracedCall(
     /** Something that another CPU does between two calls. */
     static TracedCall ofOtherCpu(String text) {
         return new TracedCall(
-                "", text, "another CPU", /* byUser= */ false, /* threw= */ false, List.of(), 0, List.of(), 0);
+                "",
+                text,
+                "another CPU",
+                /* byUser= */ false,
+                /* threw= */ false,
+                /* lostRace= */ false,
+                List.of(),
+                0,
+                List.of(),
+                0);
     }
 
     /** Whether the design lacks this optional hook. */
