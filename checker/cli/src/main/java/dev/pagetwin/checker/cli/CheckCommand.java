@@ -106,7 +106,7 @@ final class CheckCommand extends Command {
         }
         return report(context -> {
             designs.compile(context.progress(), directory -> {});
-            return check(context);
+            return check(designs, context);
         });
     }
 
@@ -115,23 +115,23 @@ final class CheckCommand extends Command {
     }
 
     /** The replay loads the design for itself. The lines and fields that it reaches must not count for the search. */
-    private RunResult replayAndCheck(@Nullable Counterexample lastFailure, RunContext context) {
+    private RunResult replayAndCheck(DesignOptions version, @Nullable Counterexample lastFailure, RunContext context) {
         if (lastFailure != null) {
-            Design design = designs.design();
+            Design design = version.design();
             RunResult stillFailing = LastFailure.replay(lastFailure, design, comparison.of(design), context);
             if (stillFailing != null) {
                 return stillFailing;
             }
         }
-        return check(context);
+        return check(version, context);
     }
 
-    private RunResult check(RunContext context) {
+    private RunResult check(DesignOptions version, RunContext context) {
         try (@Nullable SearchCluster cluster = engine.connect()) {
-            Design design = designs.selected();
+            Design design = version.selected();
             Compare compare = comparison.of(design);
             RandomCheck.Settings settings =
-                    new RandomCheck.Settings(presets.names(), counterexamples, verbose, designs.on(cluster, compare));
+                    new RandomCheck.Settings(presets.names(), counterexamples, verbose, version.on(cluster, compare));
             return new DesignTarget(design, compare, settings, null).check(context);
         }
     }

@@ -16,7 +16,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
-import java.util.Properties;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
@@ -37,8 +36,11 @@ final class DesignWatch {
     /** The check of one version of the design. */
     @FunctionalInterface
     interface Check {
-        /** @param lastFailure the counterexample to replay first, or null */
-        RunResult run(@Nullable Counterexample lastFailure, RunContext context);
+        /**
+         * @param version has the compiled design, and serves only this round
+         * @param lastFailure the counterexample to replay first, or null
+         */
+        RunResult run(DesignOptions version, @Nullable Counterexample lastFailure, RunContext context);
     }
 
     /** Ends a round without a report. */
@@ -89,10 +91,12 @@ final class DesignWatch {
     /** Returns false if the round was cancelled. An error that would end the command is only printed. */
     private boolean round(DesignSaves saves) {
         List<String> unwritten = command.root().unwritten();
-        Properties properties = (Properties) System.getProperties().clone();
+        JvmSettings settings = new JvmSettings();
+        // A cancelled round may outlive its turn. What it then compiles must not reach a later round.
+        DesignOptions version = designs.unloadedCopy();
         saves.beginRound();
         try {
-            int code = reporting.applyAsInt(context -> compileAndCheck(saves, context));
+            int code = reporting.applyAsInt(context -> compileAndCheck(version, saves, context));
             exitCode = unwritten.isEmpty() ? code : ExitCode.BAD_INPUT;
             return true;
         } catch (Cancelled e) {
@@ -104,18 +108,17 @@ final class DesignWatch {
             command.out().flush();
             unwritten.forEach(error -> printLine("pagetwin: " + error));
             unwritten.clear();
-            designs.unload();
+            version.unload();
             Thrown.forgetPlaces();
-            System.getProperties().keySet().retainAll(properties.keySet());
-            System.getProperties().putAll(properties);
+            settings.restore();
         }
     }
 
-    private RunResult compileAndCheck(DesignSaves saves, RunContext context) {
+    private RunResult compileAndCheck(DesignOptions version, DesignSaves saves, RunContext context) {
         RunResult result;
         try {
-            designs.compile(context.progress(), saves::followSources);
-            result = checkUntilSave(saves, context);
+            version.compile(context.progress(), saves::followSources);
+            result = checkUntilSave(version, saves, context);
         } catch (RuntimeException | Error e) {
             // The error may come from a file that was half written.
             throw isOvertaken(saves) ? new Cancelled() : Thrown.rethrow(e);
@@ -145,10 +148,10 @@ final class DesignWatch {
     }
 
     /** Checks on another thread, and asks that to stop at a save. */
-    private RunResult checkUntilSave(DesignSaves saves, RunContext context) {
+    private RunResult checkUntilSave(DesignOptions version, DesignSaves saves, RunContext context) {
         AtomicBoolean cancel = new AtomicBoolean();
         Counterexample replayed = lastFailure;
-        FutureTask<RunResult> task = new FutureTask<>(() -> check.run(replayed, context.withStop(cancel::get)));
+        FutureTask<RunResult> task = new FutureTask<>(() -> check.run(version, replayed, context.withStop(cancel::get)));
         Thread thread = new Thread(task, "round");
         thread.setDaemon(true);
         thread.start();

@@ -126,6 +126,16 @@ class DesignSourceTest {
                 .startsWith(design + ":2: error: cannot find symbol", "    int count = missing;", " ".repeat(16) + "^");
     }
 
+    @Test
+    void aSourceThatOverflowsTheStackOfJavacIsNoInternalError() throws IOException {
+        String expression = "(".repeat(100_000) + 1 + ")".repeat(100_000);
+
+        CliRun run = replay(write("Mine.java", "public class Mine { int count = " + expression + "; }"));
+
+        assertThat(run.code()).isEqualTo(ExitCode.BAD_INPUT);
+        assertThat(run.err().lines()).singleElement().asString().contains("javac ran out of stack");
+    }
+
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
             Mine.java    | ''                                            | declares no class Mine

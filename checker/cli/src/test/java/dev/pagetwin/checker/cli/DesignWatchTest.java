@@ -13,6 +13,10 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.attribute.FileTime;
 import java.util.List;
+import java.util.Locale;
+import java.util.Set;
+import java.util.TimeZone;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipOutputStream;
@@ -164,6 +168,63 @@ class DesignWatchTest {
         assertThat(verdictAfter(
                         CORRECT.replace("saved.remove", "if (!Boolean.getBoolean(\"example.leak\")) saved.remove")))
                 .contains("PASS");
+    }
+
+    @Test
+    void theLocaleTimeZoneAndStreamsOfAnEarlierVersionAreGone() throws Exception {
+        String sets = """
+                extends Mte { static {
+                    java.util.Locale.setDefault(java.util.Locale.forLanguageTag("tr"));
+                    java.util.TimeZone.setDefault(new java.util.SimpleTimeZone(0, "example"));
+                    System.setOut(new java.io.PrintStream(java.io.OutputStream.nullOutputStream()));
+                    System.setErr(System.out);
+                }""";
+        List<Object> before = jvmSettings();
+        watching = new Watching(line(SHORT_SEARCH, "--design", save(CORRECT.replace("extends Mte {", sets))));
+
+        assertThat(watching.next()).contains("PASS");
+        assertThat(jvmSettings()).isEqualTo(before);
+    }
+
+    private static List<Object> jvmSettings() {
+        return List.of(
+                Locale.getDefault(),
+                Locale.getDefault(Locale.Category.DISPLAY),
+                Locale.getDefault(Locale.Category.FORMAT),
+                TimeZone.getDefault(),
+                System.out,
+                System.err);
+    }
+
+    @Test
+    void aRoundThatOutlivesItsCancellationLeavesNoVersionBehind() throws Exception {
+        CompletableFuture<Boolean> blocked = new CompletableFuture<>();
+        CompletableFuture<Boolean> released = new CompletableFuture<>();
+        Runnable block = () -> {
+            blocked.complete(true);
+            released.join();
+        };
+        System.getProperties().put("example.block", block);
+        try {
+            watching = new Watching(line(SHORT_SEARCH, "--design", save(LEAKING)));
+            assertThat(watching.next()).contains("FAIL");
+            String blocks = "((Runnable) System.getProperties().get(\"example.block\")).run(); saved.remove";
+            Set<Thread> earlier = Thread.getAllStackTraces().keySet();
+            save(CORRECT.replace("saved.remove", blocks));
+            blocked.join();
+            assertThat(verdictAfter(CORRECT)).contains("PASS");
+
+            released.complete(true);
+            for (Thread thread : Thread.getAllStackTraces().keySet()) {
+                if (thread.getName().equals("round") && !earlier.contains(thread)) {
+                    thread.join();
+                }
+            }
+            assertThat(verdictAfter(LEAKING)).contains("FAIL");
+        } finally {
+            released.complete(true);
+            System.getProperties().remove("example.block");
+        }
     }
 
     @Test

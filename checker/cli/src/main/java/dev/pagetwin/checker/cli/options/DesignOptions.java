@@ -160,7 +160,15 @@ public final class DesignOptions {
         }
     }
 
-    /** Drops all that was loaded or compiled, so that the next design comes from the files as they are then. */
+    /** The same options, with nothing compiled or loaded yet. */
+    public DesignOptions unloadedCopy() {
+        DesignOptions copy = new DesignOptions();
+        copy.names.addAll(names);
+        copy.classpath.addAll(classpath);
+        return copy;
+    }
+
+    /** Closes the jars that were opened, and deletes the classes that were compiled. */
     public void unload() {
         loaded.forEach(UserDesign::closeJars);
         loaded.clear();

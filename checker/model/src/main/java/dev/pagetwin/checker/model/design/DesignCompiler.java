@@ -65,6 +65,12 @@ final class DesignCompiler {
             return className;
         } catch (IOException e) {
             throw new BadInput(file + ": cannot be compiled, " + Output.reason(e));
+        } catch (IllegalStateException e) {
+            // javac wraps whatever ends it.
+            if (e.getCause() instanceof StackOverflowError) {
+                throw new BadInput(file + ": cannot be compiled, javac ran out of stack; split the longest expression");
+            }
+            throw e;
         }
     }
 
