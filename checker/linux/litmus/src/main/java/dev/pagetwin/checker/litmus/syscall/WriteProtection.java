@@ -46,7 +46,7 @@ final class WriteProtection {
 
     /** In asynchronous mode a write fault ends the protection, even if no write follows. */
     static Memory afterWriteFaults(Memory memory, Call call) {
-        return !async(memory) || !memory.alive(call.mm())
+        return !async(memory) || !memory.alive(call.mm()) || !call.type().takes(Arg.VA)
                 ? memory
                 : memory.update(
                         call.range(),

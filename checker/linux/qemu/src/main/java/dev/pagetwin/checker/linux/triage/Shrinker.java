@@ -441,8 +441,7 @@ public final class Shrinker {
 
     private void trimAddressSpace() {
         int pages = program.calls().stream()
-                .mapToInt(call ->
-                        Math.max(call.destination().end(), Math.max(call.va(), call.get(Arg.OFF)) + call.len()))
+                .mapToInt(Call::pagesNeeded)
                 .max()
                 .orElse(1);
         attempt(mapped(call -> call.with(Arg.PAGES, pages)));

@@ -47,11 +47,7 @@ record PagingJob(List<Program> programs) implements Job {
 
     /** Unlocks the pages and reclaims them. It then reads one back, whose neighbours may be read ahead, and reclaims again. */
     private static @Nullable AddressSpace reclaimed(AddressSpace after) {
-        // A reclaim is defined only for as many pages as the test range has.
-        int pages = Math.max(
-                after.memory().pages(), PagingRules.fullReclaim(after.memory()).len());
-        Program unlocked = after.program(after.onEachVma(Call.of(CallType.MUNLOCK)));
-        AddressSpace space = after.replaying(unlocked.setup().with(Arg.PAGES, pages), unlocked.calls());
+        AddressSpace space = after.then(after.onEachVma(Call.of(CallType.MUNLOCK)));
         if (space == null || !PagingRules.mustReclaimAll(space.program(), space.memory())) {
             return null;
         }

@@ -146,6 +146,17 @@ class SweepTest {
         assertThat(split.results().detoursAsBaseOf(split.results())).isEmpty();
     }
 
+    @ParameterizedTest
+    @CsvSource({
+        "setup tracking=async; mmap len=2; reclaim len=256; load",
+        "setup tracking=async; mmap len=2; store race=1 delay=*; reclaim len=256",
+        "mmap len=2; fork child=B; reclaim len=256 kill=yes"
+    })
+    void aReclaimMayAskForMorePagesThanTheTestHas(String test) {
+        assertThat(table(test, "", null).tested().results().runs()).isPositive();
+        assertThat(failures).isEmpty();
+    }
+
     @Test
     void anErrorOfSeveralSystemCallsHasANote() {
         String test = "mmap map=shared; file.sync";
