@@ -175,6 +175,27 @@ class ErrorPathsInCTest {
                         "never called with a count above 1: single");
     }
 
+    @ParameterizedTest
+    @CsvSource({"1, false", "2, true"})
+    @Tag("slow")
+    void aChangedUseOfACountIsTestedOnlyByABatch(int count, boolean isTested) throws Exception {
+        SourceDesign design = patched("void mte_invalidate_tags(int type, pgoff_t offset)\n{", """
+                int twice(unsigned int nr)
+                {
+                    return 2 * nr;
+                }
+                void mte_invalidate_tags(int type, pgoff_t offset)
+                {
+                    twice(%d);""".formatted(count));
+
+        assertThat(search(design)).isNull();
+        if (isTested) {
+            assertThat(design.untested()).isEmpty();
+        } else {
+            assertThat(design.untested()).singleElement().asString().contains("with a count above 1: twice");
+        }
+    }
+
     @Test
     @Tag("slow")
     void aChangedBranchThatNeverRanIsNamed() throws Exception {

@@ -151,7 +151,7 @@ class TablesInCTest {
             TOY_IDLE 1       | TOY_IDLE 3         | never used: TOY_IDLE (pgtable.h:5)
             TOY_RARE 2       | TOY_RARE 3         | never used: TOY_RARE (pgtable.h:6)
             TOY_STEP 8       | TOY_STEP 9         | never used: TOY_STEP (pgtable.h:8)
-            ifdef CONFIG_TOY | ifdef CONFIG_OTHER | cannot see the effect: #ifdef CONFIG_TOY (pgtable.h)
+            ifdef CONFIG_TOY | ifdef CONFIG_OTHER | cannot see the effect: #ifdef CONFIG_TOY (pgtable.h), #ifdef CONFIG_OTHER (pgtable.h)
             dsb(ishst);      | ;                  | cannot see the effect: dsb (pgtable.h)
             (~0ull)          | (-1ull)            |
             TOY_STEP 1       | TOY_STEP (1)       |

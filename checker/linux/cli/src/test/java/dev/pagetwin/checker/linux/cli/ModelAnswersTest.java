@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
 import dev.pagetwin.checker.cli.CliRun;
+import dev.pagetwin.checker.cli.MarkdownPages;
 import dev.pagetwin.checker.common.result.ExitCode;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -84,6 +85,18 @@ class ModelAnswersTest {
     void aFileOfAnotherKindIsNotReadAsALitmusTest(String name, String advice) throws IOException {
         CliRun result = LinuxCli.of("run", Files.writeString(directory.resolve(name), "int main() {}\n"));
         assertThat(result.err()).contains(name + ": ", advice).hasLineCount(1);
+    }
+
+    @Test
+    void theGuidesUncheckedTestIsRefusedWithoutItsSetupAndSkippedByTheModel() throws IOException {
+        String setup = "setup unchecked=yes\n";
+        String guide = Files.readString(MarkdownPages.ROOT.resolve("checker/linux/docs/write-a-litmus-test.md"));
+        assertThat(guide).contains("```\n" + setup);
+        int start = guide.indexOf(setup, guide.indexOf("```\n" + setup)) + setup.length();
+        String calls = guide.substring(start, guide.indexOf("```", start));
+
+        assertThat(run(calls).code()).isEqualTo(ExitCode.BAD_INPUT);
+        assertThat(run(setup + calls).words()).contains("the model lacks setup unchecked=yes");
     }
 
     @Test

@@ -14,6 +14,7 @@ import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
@@ -43,16 +44,16 @@ class SourceVerdictTest {
         }
     }
 
-    /** Writes a base and a patch, which differ in one line of {@code mte_save_tags}. */
+    /** Writes a base and a patch, which differ in one place in {@code mte_save_tags}. */
     private void write(String before, String after) throws IOException {
         String base = storeWith(before);
         Output.write(temp.resolve("linux").resolve(FILE), base);
-        long lines = base.lines().count();
+        String patched = storeWith(after);
         Output.write(
                 temp.resolve("one.patch"),
-                "--- a/%s\n+++ b/%s\n@@ -1,%d +1,%d @@\n".formatted(FILE, FILE, lines, lines)
+                "--- a/%s\n+++ b/%s\n@@ -1,%d +1,%d @@\n".formatted(FILE, FILE, base.lines().count(), patched.lines().count())
                         + marked("-", base)
-                        + marked("+", storeWith(after)));
+                        + marked("+", patched));
     }
 
     private static String marked(String sign, String text) {
@@ -196,6 +197,29 @@ class SourceVerdictTest {
             write(SAVE, SAVE + " kfree_later(tags);");
             CliRun refused = linux.run(temp, "check", "--patch=one.patch", "--out=out", "--steps=50", "--fail-fast");
             assertThat(refused.words()).contains("mteswap.c did not run: ", "kfree_later", "Linux 0.0.0");
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"arch/arm64/include/asm/mte.h, true", "include/linux/xarray.h, true", "include/linux/other.h, false"})
+    void failureInTheModelIsOnlyADoubtIfTheSeriesChangesAStubbedHeader(String header, boolean isDoubted)
+            throws IOException {
+        try (FakeLinux linux = new FakeLinux(temp, "")) {
+            write(SAVE, SAVE + LOSE_TAGS);
+            Output.write(temp.resolve("linux").resolve(header), "int before;\n");
+            Files.writeString(
+                    temp.resolve("one.patch"),
+                    "--- a/%1$s\n+++ b/%1$s\n@@ -1 +1 @@\n-int before;\n+int after;\n".formatted(header),
+                    StandardOpenOption.APPEND);
+
+            CliRun check = linux.run(
+                    temp, "check", "--patch=one.patch", "--out=out", "--steps=50", "--fail-fast");
+
+            assertThat(check.code() == ExitCode.FAIL).as(check.out()).isEqualTo(!isDoubted);
+            if (isDoubted) {
+                assertThat(check.words())
+                        .contains("the model lacks the series' change to " + header, "ran only partly in the model");
+            }
         }
     }
 

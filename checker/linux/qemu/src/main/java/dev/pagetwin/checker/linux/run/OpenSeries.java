@@ -62,7 +62,7 @@ final class OpenSeries implements OpenKernel {
         }
     }
 
-    /** Begins with the model, which needs no compiler for arm64, no QEMU and no kernel. The series' selftests join the tests. */
+    /** Begins with the model, before anything is fetched or built. The series' selftests join the tests. */
     RunResult check(UserTests named, RunContext given) {
         RunContext context = OverallProgress.in(given);
         LinuxTarget.Request request = target.request();
