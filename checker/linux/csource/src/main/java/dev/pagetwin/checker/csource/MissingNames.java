@@ -14,6 +14,7 @@ import java.util.regex.Pattern;
 final class MissingNames {
     private static final Pattern NAMED = Pattern.compile("error: (?:unknown type name|use of undeclared identifier"
             + "|[^']*(?:incomplete|never completed)[^']*|tentative definition has type) '(?:const )?([\\w ]+?)[ *]*'");
+    private static final Pattern UNDECLARED = Pattern.compile("error: use of undeclared identifier '(\\w+)'");
     private static final Pattern MEMBER = Pattern.compile("error: no member named '(\\w+)' in '([\\w ]+)'");
     private static final Pattern IMPLICIT =
             Pattern.compile("(.*:\\d+):\\d+: warning: call to undeclared \\w* ?function '(\\w+)'.*");
@@ -32,6 +33,23 @@ final class MissingNames {
 
     void addOther(String line) {
         others.add(line);
+    }
+
+    /** Takes and returns the undeclared identifiers with which a declaration in the file's text begins. */
+    Set<String> addTypes(List<String> diagnostics, String text) {
+        Set<String> types = new LinkedHashSet<>();
+        for (String line : diagnostics) {
+            Matcher undeclared = UNDECLARED.matcher(line);
+            if (undeclared.find() && StubLimits.isUndeclaredGlobal(line)) {
+                String name = String.valueOf(undeclared.group(1));
+                Pattern declaration = Pattern.compile("[;{}/]\\s*" + name + "\\s+\\**\\w");
+                if (declaration.matcher(text).find()) {
+                    names.putIfAbsent(name, line);
+                    types.add(name);
+                }
+            }
+        }
+        return types;
     }
 
     /**

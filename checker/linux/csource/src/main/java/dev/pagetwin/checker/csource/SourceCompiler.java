@@ -379,8 +379,16 @@ final class SourceCompiler {
         for (Path file : order) {
             String text = compiledTexts.getOrDefault(file, "");
             Path probed = Files.writeString(directory.resolve("probed.c"), coverage.instrument(file, text));
-            missing.addDiagnostics(
-                    clang.diagnose(probed, argumentsFor(file, options), directory), file.toString(), defined);
+            List<String> arguments = argumentsFor(file, options);
+            List<String> diagnostics = clang.diagnose(probed, arguments, directory);
+            Set<String> types = missing.addTypes(diagnostics, text);
+            if (!types.isEmpty()) {
+                // clang skips a declaration of an unknown type. That hides the names in its initialiser, and makes
+                // its variable look undeclared.
+                types.forEach(type -> arguments.add("-D" + type + "=int"));
+                diagnostics = clang.diagnose(probed, arguments, directory);
+            }
+            missing.addDiagnostics(diagnostics, file.toString(), defined);
             for (String word : new CFile(text).wordsOfCode()) {
                 if (declared.contains(word) && !defined.contains(word)) {
                     missing.add(word, where(word), "uses");

@@ -171,7 +171,8 @@ class HooksInCTest {
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
             int n = 0;              | new_call new_count new_declared
-            new_t n = NEW_ZERO;     | new_call new_count new_declared new_t
+            new_t n = NEW_ZERO;     | new_call new_count new_declared new_t NEW_ZERO
+            new_t my_n = 0, n = 0; n += my_n; | new_call new_count new_declared new_t
             int n = NEW_ZERO;       | new_call new_count new_declared NEW_ZERO
             """)
     void oneRefusalNamesAllThatAHeaderThenSupplies(String statement, String names) throws Exception {
@@ -195,6 +196,7 @@ class HooksInCTest {
                     .singleElement()
                     .asString()
                     .contains(names.split(" "))
+                    .doesNotContain("my_n")
                     .endsWith("--include FILE");
         });
 
