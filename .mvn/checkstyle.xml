@@ -6,6 +6,11 @@
     <property name="format" value="/\*\*[\s*]+(It|Its|They|Their|That|Those|Of|Such as|The same,|By(?! default)) "/>
     <property name="message" value="The javadoc does not name its subject."/>
   </module>
+  <module name="RegexpSingleline">
+    <!-- The formatter wraps code, but no javadoc. -->
+    <property name="format" value="^(?=.{121})\s*(/\*|\*|//)"/>
+    <property name="message" value="Wrap the comment at 120 columns."/>
+  </module>
   <module name="TreeWalker">
     <module name="IllegalIdentifierName">
       <property name="format" value="^(?!(one|some|all|any|no|none|both|each|every|what|which|it|thing|there|made|gone|begun)$)"/>

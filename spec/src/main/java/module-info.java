@@ -1,6 +1,6 @@
 /**
- * The executable specification. It is a named module because only that lets {@code Op} be sealed across its chapters. It is open
- * because the checker prints and compares states by reflection.
+ * The executable specification. It is a named module because only that lets {@code Op} be sealed across its chapters.
+ * It is open because the checker prints and compares states by reflection.
  */
 open module dev.pagetwin.spec {
     requires static transitive org.apiguardian.api;

@@ -8,7 +8,10 @@ import net.jqwik.api.Property;
 import net.jqwik.api.Provide;
 import net.jqwik.api.state.ActionChain;
 
-/** The property of pagetwin's manual. Its seed is fixed so that it prints what the manual shows: leave that out in yours. */
+/**
+ * The property of pagetwin's manual. Its seed is fixed so that it prints what the manual shows: leave that out in
+ * yours.
+ */
 class ByAddressPropertyTest {
     @Property(seed = "31")
     public void followsTheSpecification(@ForAll("chains") ActionChain<Twin> chain) {

@@ -24,7 +24,10 @@ import java.util.TreeMap;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.IntSupplier;
 
-/** Designs of tag hooks as a user would write them. They are outside pagetwin's packages, so that they are loaded like a user's. */
+/**
+ * Designs of tag hooks as a user would write them. They are outside pagetwin's packages, so that they are loaded like a
+ * user's.
+ */
 @SuppressWarnings("this-escape") // subclasses choose the map of Plain
 public final class TagDesigns {
     private TagDesigns() {}

@@ -234,7 +234,10 @@ public final class UnkindDesigns {
 
     // ---- neighbours
 
-    /** Keeps the tags of a slot that is being read in one place. A fault on an untagged page takes them if they are newer than its own read. */
+    /**
+     * Keeps the tags of a slot that is being read in one place. A fault on an untagged page takes them if they are
+     * newer than its own read.
+     */
     public static class TakesNeighboursTags extends TagDesigns.Plain {
         private byte[] lastRead;
         private final BitSet bypassing = new BitSet();
@@ -532,7 +535,9 @@ public final class UnkindDesigns {
         }
     }
 
-    /** Only a folded, clean block shows this bug, so cleaning must leave blocks folded for a design without that hook. */
+    /**
+     * Only a folded, clean block shows this bug, so cleaning must leave blocks folded for a design without that hook.
+     */
     public static class ProtectsNinthPteUnsafely extends SizeDesigns.Folding {
         @Override
         public void wrprotectAll(int mm, int va, int count) {
@@ -596,7 +601,10 @@ public final class UnkindDesigns {
         }
     }
 
-    /** Correct: the same, but the commit adds the flags that hardware has set meanwhile. It also ages only the PTEs that change. */
+    /**
+     * Correct: the same, but the commit adds the flags that hardware has set meanwhile. It also ages only the PTEs that
+     * change.
+     */
     public static class CommitGathersFlags extends StartOnlyReads {
         @Override
         long update(int mm, int va, LongUnaryOperator change) {

@@ -3,7 +3,9 @@ package dev.pagetwin.impl;
 import dev.pagetwin.spec.id.PfnNo;
 import dev.pagetwin.spec.id.VpnNo;
 
-/** Observes page frame, page table and cache events within an operation, in the order that other CPUs could see them. */
+/**
+ * Observes page frame, page table and cache events within an operation, in the order that other CPUs could see them.
+ */
 public interface HardwareListener {
     /** The frame was allocated; its tag memory is stale. */
     void allocated(@PfnNo int pfn);
@@ -58,7 +60,10 @@ public interface HardwareListener {
     /** The same in the TLBs of this CPU and of devices only. */
     default void flushedLocally(int mm, @VpnNo int first, @VpnNo int last) {}
 
-    /** Hardware set the access flag of a PTE, and perhaps its dirty state, for another CPU. {@code now} is the new value. */
+    /**
+     * Hardware set the access flag of a PTE, and perhaps its dirty state, for another CPU. {@code now} is the new
+     * value.
+     */
     default void marked(int mm, @VpnNo int va, boolean dirty, long now) {}
 
     /** A PTE had this value while a lockless reader was in its block. */

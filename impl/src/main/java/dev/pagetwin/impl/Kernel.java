@@ -53,7 +53,9 @@ public final class Kernel extends KernelPaths {
         design.initNewContext(0);
     }
 
-    /** Gives every granule of memory this tag, as firmware or an earlier kernel may have. Call it before the first step. */
+    /**
+     * Gives every granule of memory this tag, as firmware or an earlier kernel may have. Call it before the first step.
+     */
     public void leaveStaleTags(int tag) {
         byte[] packed = new byte[core.geometry.tagBytes()];
         for (int granule = 0; granule < core.geometry.granules(); granule++) {
@@ -90,7 +92,10 @@ public final class Kernel extends KernelPaths {
         return core.geometry;
     }
 
-    /** The classes of the architecture's code: its hooks, and those of contpte and dynamic tag storage if the machine has them. */
+    /**
+     * The classes of the architecture's code: its hooks, and those of contpte and dynamic tag storage if the machine
+     * has them.
+     */
     public List<Class<?>> archClasses() {
         List<Class<?>> classes = new ArrayList<>();
         classes.add(core.arch.getClass());
@@ -217,7 +222,9 @@ public final class Kernel extends KernelPaths {
         core.tagAccess.restore(core.designState, reader);
     }
 
-    /** Reclaims the blocks of tag storage that hold no tags, as memory pressure would. Describes each that stays taken. */
+    /**
+     * Reclaims the blocks of tag storage that hold no tags, as memory pressure would. Describes each that stays taken.
+     */
     public void reclaimTagStorage(Consumer<String> report) {
         core.storage.reclaimIdleBlocks(report);
     }

@@ -29,7 +29,9 @@ public interface ArchEnv {
 
     // ---- the page flags for tags
 
-    /** Whether {@code PG_mte_tagged} is set, meaning that the tags are valid. Without a lock, false may be out of date. */
+    /**
+     * Whether {@code PG_mte_tagged} is set, meaning that the tags are valid. Without a lock, false may be out of date.
+     */
     boolean tagged(@PfnNo int pfn);
 
     /** Sets {@code PG_mte_tagged}, releasing waiters on {@code PG_mte_lock}. Write the tags first. */
@@ -65,9 +67,9 @@ public interface ArchEnv {
     // ---- allocation and swap state
 
     /**
-     * Whether an allocation succeeds: of a buffer for one page's tags, a table or a node. A step's {@code tagalloc} makes
-     * its nth call fail, once or from then on. Call it wherever a kernel would allocate; a design that needs no memory does not. Allowed only
-     * in hooks that can report a failed save, and in {@link ArchHooks#swapCacheDropped}.
+     * Whether an allocation succeeds: of a buffer for one page's tags, a table or a node. A step's {@code tagalloc}
+     * makes its nth call fail, once or from then on. Call it wherever a kernel would allocate; a design that needs no
+     * memory does not. Allowed only in hooks that can report a failed save, and in {@link ArchHooks#swapCacheDropped}.
      *
      * @throws IllegalStateException in any other hook, which must not sleep or cannot fail
      */

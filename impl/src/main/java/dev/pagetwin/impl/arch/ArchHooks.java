@@ -61,8 +61,8 @@ public interface ArchHooks extends DesignHooks {
     }
 
     /**
-     * Whether every zeroed page gets zero tags, even outside tagged VMAs. Such a design needs tag storage for every page, so it
-     * is not tested with dynamic tag storage.
+     * Whether every zeroed page gets zero tags, even outside tagged VMAs. Such a design needs tag storage for every
+     * page, so it is not tested with dynamic tag storage.
      */
     default boolean scrubs() {
         return false;
@@ -161,8 +161,8 @@ public interface ArchHooks extends DesignHooks {
     default void swapCacheRead(@SlotNo int slot, @PfnNo int pfn) {}
 
     /**
-     * Not in Linux. Called before a clean folio leaves the swap cache without writeback, with its first page and slot, so
-     * that tags can be saved again if their saved copy was freed. Under the folio lock.
+     * Not in Linux. Called before a clean folio leaves the swap cache without writeback, with its first page and slot,
+     * so that tags can be saved again if their saved copy was freed. Under the folio lock.
      */
     @Guarantee.By(Guarantee.UNMAP_IDLE)
     default void swapCacheDropped(@PfnNo int pfn, @SlotNo int slot) {}

@@ -6,7 +6,9 @@ import org.apiguardian.api.API;
 /** Kernel services for {@link PageTableHooks}. Addresses are virtual page numbers. */
 @API(status = API.Status.MAINTAINED, since = "1.1")
 public interface PageTableEnv {
-    /** {@code CONT_PTES}: the PTEs in a contpte block, a power of two. If it is 1, no accessor of the design is called. */
+    /**
+     * {@code CONT_PTES}: the PTEs in a contpte block, a power of two. If it is 1, no accessor of the design is called.
+     */
     int contPtes();
 
     /** The CPU's level of break-before-make, 0 to 3. Only level 3 allows a fold or an unfold without a flush. */
@@ -39,10 +41,15 @@ public interface PageTableEnv {
      */
     long compareAndExchange(int mm, int va, long expected, long pte);
 
-    /** {@code __flush_tlb_range}: invalidates {@code count} pages in the TLBs of CPUs and devices, and waits for that. */
+    /**
+     * {@code __flush_tlb_range}: invalidates {@code count} pages in the TLBs of CPUs and devices, and waits for that.
+     */
     void flush(int mm, int va, int count);
 
-    /** {@code local_flush_tlb_page}: the same without the other CPUs. That is enough only if the PTEs allow all that they did. */
+    /**
+     * {@code local_flush_tlb_page}: the same without the other CPUs. That is enough only if the PTEs allow all that
+     * they did.
+     */
     void flushLocal(int mm, int va, int count);
 
     /** The first frame of the folio that has this frame. */

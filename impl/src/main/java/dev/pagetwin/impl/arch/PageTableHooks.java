@@ -4,12 +4,12 @@ import dev.pagetwin.impl.mm.PteCodec;
 import org.apiguardian.api.API;
 
 /**
- * A design of contpte: the PTE accessors that core mm calls, under the page table lock. The design chooses when a block has
- * {@code PTE_CONT}. Decode and change PTEs with {@link PteCodec}.
+ * A design of contpte: the PTE accessors that core mm calls, under the page table lock. The design chooses when a block
+ * has {@code PTE_CONT}. Decode and change PTEs with {@link PteCodec}.
  *
- * <p>After each call that writes, core mm flushes the TLB for the PTEs that it named. Any other flush is the design's. Hardware
- * may record an access to a block in any of its PTEs, and between any two accesses of a hook.
- * The accessors are those of Linux 7.3. The model itself writes PMD mappings.
+ * <p>After each call that writes, core mm flushes the TLB for the PTEs that it named. Any other flush is the design's.
+ * Hardware may record an access to a block in any of its PTEs, and between any two accesses of a hook. The accessors
+ * are those of Linux 7.3. The model itself writes PMD mappings.
  */
 @API(status = API.Status.MAINTAINED, since = "1.1")
 public interface PageTableHooks extends DesignHooks {
@@ -20,8 +20,9 @@ public interface PageTableHooks extends DesignHooks {
     long get(int mm, int va);
 
     /**
-     * {@code ptep_get_lockless}, as GUP-fast calls it while other hooks run. It may retry, and may return {@link PteCodec#NONE}, after
-     * which the caller takes the lock. It must not return flags of another mapping, and must change nothing.
+     * {@code ptep_get_lockless}, as GUP-fast calls it while other hooks run. It may retry, and may return
+     * {@link PteCodec#NONE}, after which the caller takes the lock. It must not return flags of another mapping, and
+     * must change nothing.
      */
     default long getLockless(int mm, int va) {
         return PteCodec.NONE;
@@ -44,7 +45,10 @@ public interface PageTableHooks extends DesignHooks {
         }
     }
 
-    /** {@code get_and_clear_full_ptes}: clears {@code count} present PTEs, which may be part of a block. Returns the first, with the flags of all. */
+    /**
+     * {@code get_and_clear_full_ptes}: clears {@code count} present PTEs, which may be part of a block. Returns the
+     * first, with the flags of all.
+     */
     default long getAndClearAll(int mm, int va, int count) {
         long first = getAndClear(mm, va);
         for (int i = 1; i < count; i++) {
@@ -66,8 +70,8 @@ public interface PageTableHooks extends DesignHooks {
     }
 
     /**
-     * {@code clear_flush_young_ptes}: makes {@code count} present PTEs of one folio old. They may be part of a block, whose other PTEs may
-     * become old too.
+     * {@code clear_flush_young_ptes}: makes {@code count} present PTEs of one folio old. They may be part of a block,
+     * whose other PTEs may become old too.
      *
      * @return whether any was young at the moment when it was made old
      */
@@ -84,24 +88,27 @@ public interface PageTableHooks extends DesignHooks {
     /**
      * {@code clear_young_dirty_ptes}: makes the {@code count} present PTEs of a whole large folio old.
      *
-     * @param clean whether they also become clean, as for {@code MADV_FREE}. If not, as for {@code MADV_COLD}, no dirty bit may be lost
-     * @return false to leave this to the model, as the default does. The model changes the PTEs in place, so that blocks stay folded
+     * @param clean whether they also become clean, as for {@code MADV_FREE}. If not, as for {@code MADV_COLD}, no dirty
+     *     bit may be lost
+     * @return false to leave this to the model, as the default does. The model changes the PTEs in place, so that
+     *     blocks stay folded
      */
     default boolean clearYoungDirtyAll(int mm, int va, int count, boolean clean) {
         return false;
     }
 
     /**
-     * {@code modify_prot_start_ptes}: begins an mprotect of {@code count} present PTEs of one folio, which may be part of a block. Returns the
-     * first, with the flags of all. No flag that hardware sets before {@link #modifyProtCommit} may be lost, so the default clears the PTEs.
+     * {@code modify_prot_start_ptes}: begins an mprotect of {@code count} present PTEs of one folio, which may be part
+     * of a block. Returns the first, with the flags of all. No flag that hardware sets before {@link #modifyProtCommit}
+     * may be lost, so the default clears the PTEs.
      */
     default long modifyProtStart(int mm, int va, int count) {
         return count == 1 ? getAndClear(mm, va) : getAndClearAll(mm, va, count);
     }
 
     /**
-     * {@code modify_prot_commit_ptes}: gives {@code count} of those PTEs their new protection. If only some pages may become writable, one
-     * start has several commits.
+     * {@code modify_prot_commit_ptes}: gives {@code count} of those PTEs their new protection. If only some pages may
+     * become writable, one start has several commits.
      *
      * @param oldPte the first of these PTEs, as the start has returned it
      * @param newPte its new value

@@ -38,8 +38,8 @@ public interface TagStorageEnv {
     void invalidateData(@PfnNo int block);
 
     /**
-     * Cleans and invalidates the tag cache lines of a data page, which may be free. They are dirty after any of its tags
-     * is written. They must be clean before {@link #releaseBlock} of the page's block.
+     * Cleans and invalidates the tag cache lines of a data page, which may be free. They are dirty after any of its
+     * tags is written. They must be clean before {@link #releaseBlock} of the page's block.
      */
     void invalidateTags(@PfnNo int pfn);
 }

@@ -128,8 +128,8 @@ public final class Bulk {
     }
 
     /**
-     * {@code mprotect}, then {@code mprotect.change-pte} until the range is done, each after {@code mprotect.clear-tags}
-     * where a page has no tags yet.
+     * {@code mprotect}, then {@code mprotect.change-pte} until the range is done, each after
+     * {@code mprotect.clear-tags} where a page has no tags yet.
      */
     public long mprotect(int mm, @VpnNo int va, int len, Prot prot, boolean mte) {
         long answer = steps.mprotect.mprotect(mm, va, len, prot, mte);
@@ -266,9 +266,9 @@ public final class Bulk {
     /**
      * For each order-0 page mapped in the range: {@code reclaim.add-to-swap} to the next free slot from
      * {@code firstSlot}, or {@code reclaim.isolate} if it is in the swap cache; {@code reclaim.unmap}; and if it has no
-     * other mapping, {@code reclaim.writeback} if it is dirty, {@code reclaim.end-writeback} and {@code reclaim.isolate}
-     * if the device is asynchronous, and {@code reclaim.drop}. If a step is rejected or fails, or other mappings
-     * remain, the page is skipped with {@code reclaim.putback}.
+     * other mapping, {@code reclaim.writeback} if it is dirty, {@code reclaim.end-writeback} and
+     * {@code reclaim.isolate} if the device is asynchronous, and {@code reclaim.drop}. If a step is rejected or fails,
+     * or other mappings remain, the page is skipped with {@code reclaim.putback}.
      */
     public long swapOut(int mm, @VpnNo int va, int len, @SlotNo int firstSlot) {
         if (va + len > k.geometry.vas()) {

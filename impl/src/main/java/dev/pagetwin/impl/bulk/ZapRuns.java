@@ -45,8 +45,8 @@ final class ZapRuns extends PteRuns {
     }
 
     /**
-     * The fast loop for PTEs of one kind that map shared anonymous pages. If {@code frees}, freeing needs no hook and it also
-     * handles singly mapped pages.
+     * The fast loop for PTEs of one kind that map shared anonymous pages. If {@code frees}, freeing needs no hook and
+     * it also handles singly mapped pages.
      */
     private int drop(long[] words, int at, int n, long[] pages, boolean frees) {
         long kind = PteCodec.kind(words[at]);

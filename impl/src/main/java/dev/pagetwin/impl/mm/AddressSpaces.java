@@ -217,7 +217,10 @@ public final class AddressSpaces {
         setLeaf(mm, first, false);
     }
 
-    /** {@code ptep_clear_flush}. Only its result has the flags that hardware has set since the PTE was read. Not for a PMD mapping. */
+    /**
+     * {@code ptep_clear_flush}. Only its result has the flags that hardware has set since the PTE was read. Not for a
+     * PMD mapping.
+     */
     public long clearPte(int mm, @VpnNo int va) {
         return tables.getAndClear(mm, va);
     }
@@ -271,7 +274,9 @@ public final class AddressSpaces {
         }
     }
 
-    /** Handles the fault, if any, of a walker that cannot set young and dirty. Returns false if it would fault for ever. */
+    /**
+     * Handles the fault, if any, of a walker that cannot set young and dirty. Returns false if it would fault for ever.
+     */
     public boolean resolveFlagFault(int mm, @VpnNo int va, boolean write) {
         if (!permits(mm, va, write)) {
             long young = PteCodec.mkYoung(pte(mm, va));

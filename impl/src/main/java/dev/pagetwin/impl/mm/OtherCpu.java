@@ -6,7 +6,9 @@ import dev.pagetwin.spec.id.RacingAccess;
 import dev.pagetwin.spec.id.VpnNo;
 import java.util.function.LongSupplier;
 
-/** Another CPU that makes one access in the middle of one step. The specification's {@code PteRace} defines the moment. */
+/**
+ * Another CPU that makes one access in the middle of one step. The specification's {@code PteRace} defines the moment.
+ */
 public final class OtherCpu {
     /** A reader that has read the block so often while the writer is suspended is waiting for it. */
     private static final int READER_ATTEMPTS = 4;

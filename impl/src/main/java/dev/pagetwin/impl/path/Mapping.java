@@ -134,7 +134,9 @@ public class Mapping extends KernelPath {
         return PteCodec.exposesTags(pte) && k.frames.tagsLocked(PteCodec.pfn(pte));
     }
 
-    /** An unmap that fails after it has cleared the PTE: the folio gets the dirty bit, and a contpte block is unfolded. */
+    /**
+     * An unmap that fails after it has cleared the PTE: the folio gets the dirty bit, and a contpte block is unfolded.
+     */
     public void clearAndRestore(int mm, @VpnNo int va) {
         long pte = k.mms.pte(mm, va);
         k.release.keepDirty(pte, PteCodec.pfn(pte));

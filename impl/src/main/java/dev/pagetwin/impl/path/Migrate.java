@@ -182,7 +182,10 @@ public class Migrate extends KernelPath {
         return k.guards.canAllocate(to, k.frames.order(pfn), needsTaggableDestination(pfn));
     }
 
-    /** Whether the destination must support tags, given the folio's state and the VMAs of its PTEs and migration entries. */
+    /**
+     * Whether the destination must support tags, given the folio's state and the VMAs of its PTEs and migration
+     * entries.
+     */
     protected boolean needsTaggableDestination(@PfnNo int pfn) {
         return k.storage.needsTaggableDestination(pfn) || (k.storage.managed() && inTaggedVma(pfn));
     }

@@ -102,8 +102,8 @@ public class Mremap extends KernelPath {
     }
 
     /**
-     * Maps an empty range with the VMA flags of page {@code template}. File offsets start {@code distance} pages after that
-     * page's.
+     * Maps an empty range with the VMA flags of page {@code template}. File offsets start {@code distance} pages after
+     * that page's.
      */
     private void addVmas(int mm, int first, int count, @VpnNo int template, int distance) {
         int off = k.mms.offset(mm, template);

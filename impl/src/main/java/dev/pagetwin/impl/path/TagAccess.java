@@ -223,7 +223,9 @@ public final class TagAccess implements ArchEnv {
         }
     }
 
-    /** Reports tag buffers that the design has lost. By default these are all that remain while no tags have an owner. */
+    /**
+     * Reports tag buffers that the design has lost. By default these are all that remain while no tags have an owner.
+     */
     public void leakedTags(Consumer<String> report) {
         boolean lost = !taken.isEmpty() && (anyLost == null ? !anyNonPresent() : anyLost.test(taken));
         if (lost || leakedBuffers > 0 && !anyNonPresent()) {

@@ -3,7 +3,10 @@ package dev.pagetwin.impl.path;
 import dev.pagetwin.impl.ResultCode;
 import dev.pagetwin.spec.id.Rejection;
 
-/** The entry to {@code mte_sync_tags} from mprotect. The hooks run later, and see the page as it is now: see {@link StaleTagFlags}. */
+/**
+ * The entry to {@code mte_sync_tags} from mprotect. The hooks run later, and see the page as it is now: see
+ * {@link StaleTagFlags}.
+ */
 public class TagInit extends KernelPath {
     private final Mprotect mprotect;
 

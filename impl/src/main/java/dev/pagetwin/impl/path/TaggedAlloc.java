@@ -8,7 +8,9 @@ import dev.pagetwin.spec.id.Rejection;
 import dev.pagetwin.spec.id.VpnNo;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** A write fault whose tagged allocation waits until data has migrated out of its tag storage. {@link Storage} ends it. */
+/**
+ * A write fault whose tagged allocation waits until data has migrated out of its tag storage. {@link Storage} ends it.
+ */
 public class TaggedAlloc extends KernelPath {
     public TaggedAlloc(Core k) {
         super(k);

@@ -17,8 +17,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * Runs every call of {@link Bulk} in lockstep with its single steps, with real page sizes. With 4K pages, addresses, PFNs
- * and swap offsets exceed 16 bits. The two sides share their data structures, so pages are also compared with the
+ * Runs every call of {@link Bulk} in lockstep with its single steps, with real page sizes. With 4K pages, addresses,
+ * PFNs and swap offsets exceed 16 bits. The two sides share their data structures, so pages are also compared with the
  * values that were stored.
  */
 class BulkAtScaleTest {

@@ -9,10 +9,11 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 /**
  * The features in which arm64 CPUs differ for contpte.
  *
- * @param bbmLevel the level of FEAT_BBM, 0 to 3. Only at level 3 may a block be folded or unfolded without a flush. At level 2 that
- *     may raise a TLB conflict abort, which Linux does not handle. Source: the comment in {@code contpte_convert} of Linux 7.3
- * @param managesDirty whether hardware sets the access flag and the dirty state (FEAT_HAFDBS). If not, an access to an old PTE or
- *     a store to a clean one faults, and {@code ptep_set_access_flags} sets them
+ * @param bbmLevel the level of FEAT_BBM, 0 to 3. Only at level 3 may a block be folded or unfolded without a flush. At
+ *     level 2 that may raise a TLB conflict abort, which Linux does not handle. Source: the comment in
+ *     {@code contpte_convert} of Linux 7.3
+ * @param managesDirty whether hardware sets the access flag and the dirty state (FEAT_HAFDBS). If not, an access to an
+ *     old PTE or a store to a clean one faults, and {@code ptep_set_access_flags} sets them
  */
 @API(status = API.Status.EXPERIMENTAL, since = "2.1")
 public record Cpu(int bbmLevel, boolean managesDirty) {
@@ -28,7 +29,10 @@ public record Cpu(int bbmLevel, boolean managesDirty) {
                     IntStream.rangeClosed(0, BBM_WITHOUT_ABORTS).mapToObj(level -> new Cpu(level, managesDirty)))
             .toList();
 
-    /** The CPUs of level 0. A higher level only allows more, so these suffice for a design that does not ask for the level. */
+    /**
+     * The CPUs of level 0. A higher level only allows more, so these suffice for a design that does not ask for the
+     * level.
+     */
     public static final List<Cpu> STRICTEST =
             ALL.stream().filter(cpu -> cpu.bbmLevel == 0).toList();
 

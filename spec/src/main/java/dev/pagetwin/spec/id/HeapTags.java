@@ -3,13 +3,15 @@ package dev.pagetwin.spec.id;
 import java.util.Arrays;
 import java.util.Random;
 
-/** The tags that {@code tag-heap} stores. They look random, but depend only on the arguments, so that a step repeats. */
+/**
+ * The tags that {@code tag-heap} stores. They look random, but depend only on the arguments, so that a step repeats.
+ */
 public final class HeapTags {
     private HeapTags() {}
 
     /**
-     * One tag for each granule of a page that is divided evenly among objects. Neighbours get different tags, as from an
-     * allocator that detects linear overflows.
+     * One tag for each granule of a page that is divided evenly among objects. Neighbours get different tags, as from
+     * an allocator that detects linear overflows.
      *
      * @param objects 1 to {@code granules}
      * @param highestTag 0 to 15. With 0 all tags are 0, and with 1 they alternate

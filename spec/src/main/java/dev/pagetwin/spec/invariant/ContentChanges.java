@@ -24,8 +24,8 @@ import java.util.function.UnaryOperator;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The expected content follows the program's requests. {@link ContentInvariants} compares memory with the expected content, so it
- * misses an operation that gets both wrong alike.
+ * The expected content follows the program's requests. {@link ContentInvariants} compares memory with the expected
+ * content, so it misses an operation that gets both wrong alike.
  */
 final class ContentChanges {
     static final List<Invariant> ALL = List.of(Invariant.named("ContentChangesAsRequested")

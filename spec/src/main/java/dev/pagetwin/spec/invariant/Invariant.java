@@ -27,8 +27,9 @@ public record Invariant(
     /** A fact about an invariant that changes how it is tested. */
     public enum Attribute {
         /**
-         * The rule counts the holders of each page or slot, in quadratic time, and reads nothing that a design may choose. A large
-         * state whose mappings and counters are known to be the specification's is judged without such rules.
+         * The rule counts the holders of each page or slot, in quadratic time, and reads nothing that a design may
+         * choose. A large state whose mappings and counters are known to be the specification's is judged without such
+         * rules.
          */
         COUNTS_HOLDERS,
         /** A violation may leak memory, so its replay on a kernel includes the slow leak check. */
@@ -46,7 +47,10 @@ public record Invariant(
         void judge(Machine m, Accounting accounting, Checks checks);
     }
 
-    /** The rule of a property of steps. It runs for each transition of a search, so it should pass over what has not changed. */
+    /**
+     * The rule of a property of steps. It runs for each transition of a search, so it should pass over what has not
+     * changed.
+     */
     @FunctionalInterface
     public non-sealed interface StepRule extends Rule {
         void judge(TakenStep step, Checks checks);

@@ -7,7 +7,10 @@ import java.util.stream.Stream;
 
 /** The list of all invariants. */
 public final class Invariants {
-    /** Properties of states come first, led by the user-visible ones; then those of steps. Counterexample files record this order. */
+    /**
+     * Properties of states come first, led by the user-visible ones; then those of steps. Counterexample files record
+     * this order.
+     */
     public static final List<Invariant> ALL = Stream.of(
                     ContentInvariants.ALL,
                     PageInvariants.ALL,

@@ -12,7 +12,9 @@ import java.util.List;
 import java.util.Objects;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** A THP keeps its PMD mapping. The PTEs that replace one map the same pages, so no invariant of states sees the loss. */
+/**
+ * A THP keeps its PMD mapping. The PTEs that replace one map the same pages, so no invariant of states sees the loss.
+ */
 final class PmdInvariants {
     static final List<Invariant> ALL = List.of(Invariant.named("PmdIsSplitOnlyIfNeeded")
             .says(
@@ -53,7 +55,9 @@ final class PmdInvariants {
                 && (first.index() + MoveRanges.distance(move)) % pages != 0;
     }
 
-    /** What a call in progress has yet to do with a PTE. mremap unmaps its destination and its tail one after the other. */
+    /**
+     * What a call in progress has yet to do with a PTE. mremap unmaps its destination and its tail one after the other.
+     */
     private enum Fate {
         KEPT,
         PROTECTED,

@@ -81,7 +81,10 @@ final class PteWalker {
         });
     }
 
-    /** What a swap-in would find: the swap cache page or else the device's data, with the page's tags or else the saved ones. */
+    /**
+     * What a swap-in would find: the swap cache page or else the device's data, with the page's tags or else the saved
+     * ones.
+     */
     private static Page afterSwapIn(Machine m, SlotId slot) {
         Pfn cached = m.cachedAt(slot);
         if (cached != null && m.page(cached).tagged()) {

@@ -103,8 +103,8 @@ final class ReclaimInvariants {
     }
 
     /**
-     * Whether a page counts as newer than its copy in swap, whichever of its PTEs goes first. Zap and COW drop the dirty bit of
-     * an anonymous page, so PTEs vouch for it only if all are dirty, and no swap entry remains.
+     * Whether a page counts as newer than its copy in swap, whichever of its PTEs goes first. Zap and COW drop the
+     * dirty bit of an anonymous page, so PTEs vouch for it only if all are dirty, and no swap entry remains.
      */
     private static boolean isNewer(Machine m, Pfn page) {
         if (m.free(page)) {
@@ -130,7 +130,10 @@ final class ReclaimInvariants {
         return m.mms().any(mm -> mm.ptes().keys().stream().anyMatch(va -> page.equals(mm.page(va))));
     }
 
-    /** A store through a remaining PTE could tear the copy. An asynchronous device has its copy only when writeback ends. */
+    /**
+     * A store through a remaining PTE could tear the copy. An asynchronous device has its copy only when writeback
+     * ends.
+     */
     private static boolean writesBack(TakenStep step, Pfn page) {
         Machine m = step.before();
         return step.op() instanceof Reclaim.Writeback write

@@ -99,7 +99,10 @@ final class SharingInvariants {
         return hasOtherOwner(m, mm, page) || m.folio(page).locked() || FailureInvariants.isHeld(m, page);
     }
 
-    /** Whether another process, a swap entry, KSM or the swap device needs the folio's content. A former KSM page may be at two addresses of one process. */
+    /**
+     * Whether another process, a swap entry, KSM or the swap device needs the folio's content. A former KSM page may be
+     * at two addresses of one process.
+     */
     private static boolean hasOtherOwner(Machine m, MmId mm, Pfn page) {
         Folio folio = m.folio(page);
         Pfn head = m.head(page);

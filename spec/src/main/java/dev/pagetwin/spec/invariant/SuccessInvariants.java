@@ -86,7 +86,10 @@ final class SuccessInvariants {
         }
     }
 
-    /** An uneven split halves the folio again and again, and leaves each half without the page whole, unless that is of order 1. */
+    /**
+     * An uneven split halves the folio again and again, and leaves each half without the page whole, unless that is of
+     * order 1.
+     */
     private static void checkSplit(TakenStep step, Split split, Checks checks) {
         checks.expect(step.after().pagesOf(split.page()).size() == 1 << split.into(), split.page());
         for (int half = step.before().pagesOf(split.page()).size() / 2; half >= 1 << split.into(); half /= 2) {

@@ -8,19 +8,20 @@ import dev.pagetwin.spec.state.Pte;
 import java.util.List;
 
 /**
- * The rule for dynamic tag storage. Hardware keeps the tags of a page at a fixed place in <em>tag storage</em>. That memory is
- * divided into blocks, and the kernel lends a block to data while no page needs it for tags. So:
+ * The rule for dynamic tag storage. Hardware keeps the tags of a page at a fixed place in <em>tag storage</em>. That
+ * memory is divided into blocks, and the kernel lends a block to data while no page needs it for tags. So:
  *
  * <ol>
  *   <li>A block holds tags or data, never both. A page of tag storage cannot have tags itself.
- *   <li>A PTE may expose tags only once the page's block is reserved. Until then it is {@code PROT_NONE}, and the fault reserves
- *       the block, which first migrates its data away. One fault does so at a time.
- *   <li>All pages of a folio get their storage together. A block counts the pages that use it, and is free for data after the last.
+ *   <li>A PTE may expose tags only once the page's block is reserved. Until then it is {@code PROT_NONE}, and the fault
+ *       reserves the block, which first migrates its data away. One fault does so at a time.
+ *   <li>All pages of a folio get their storage together. A block counts the pages that use it, and is free for data
+ *       after the last.
  * </ol>
  *
- * <p>Two monitors add the order within a step: tags are written only to reserved storage ({@code TagsAreWrittenInStorage}), and
- * caches are cleaned when a block changes its use ({@code CachesAreCleanAtChangeOfUse}). The operations are in the chapter
- * {@code tagstorage}.
+ * <p>Two monitors add the order within a step: tags are written only to reserved storage
+ * ({@code TagsAreWrittenInStorage}), and caches are cleaned when a block changes its use
+ * ({@code CachesAreCleanAtChangeOfUse}). The operations are in the chapter {@code tagstorage}.
  */
 final class TagStorageInvariants {
     static final List<Invariant> ALL = List.of(

@@ -74,7 +74,10 @@ public record TakenStep(Machine before, Op op, boolean hasRace, Result result, M
         }
     }
 
-    /** The fork, moving mremap or MADV_DONTNEED that the step begins in an address space; or else its call in progress, or null. */
+    /**
+     * The fork, moving mremap or MADV_DONTNEED that the step begins in an address space; or else its call in progress,
+     * or null.
+     */
     public @Nullable Call call(MmId id) {
         if (op instanceof Fork fork && fork.mm().equals(id)) {
             return new Call.Forking(fork.child(), Va.of(0));

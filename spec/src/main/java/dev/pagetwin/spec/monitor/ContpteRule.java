@@ -9,12 +9,12 @@ import java.util.stream.IntStream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The rule for a contpte block: an aligned group of {@code CONT_PTES} PTEs that {@code PTE_CONT} lets a TLB hold as one entry.
- * Hardware may then use any of the PTEs for any of the pages. So after every step, a block in which one PTE has that bit is
- * {@link #WHOLE}, {@link #ALIGNED} and {@link #UNIFORM}, and maps one folio.
+ * The rule for a contpte block: an aligned group of {@code CONT_PTES} PTEs that {@code PTE_CONT} lets a TLB hold as one
+ * entry. Hardware may then use any of the PTEs for any of the pages. So after every step, a block in which one PTE has
+ * that bit is {@link #WHOLE}, {@link #ALIGNED} and {@link #UNIFORM}, and maps one folio.
  *
- * <p>A design chooses when to fold a block. It must unfold the block before it clears, moves or protects a part of it. Folding and
- * unfolding replace valid PTEs, so the TLB rules of {@link MmuRule} apply as to any other PTE.
+ * <p>A design chooses when to fold a block. It must unfold the block before it clears, moves or protects a part of it.
+ * Folding and unfolding replace valid PTEs, so the TLB rules of {@link MmuRule} apply as to any other PTE.
  */
 public enum ContpteRule {
     WHOLE(

@@ -62,7 +62,10 @@ public record Descriptor(
                 && (other.dirty || !dirty);
     }
 
-    /** Whether the other differs as a fold or an unfold makes it: in {@code PTE_CONT}, and by the dirty state of the block. */
+    /**
+     * Whether the other differs as a fold or an unfold makes it: in {@code PTE_CONT}, and by the dirty state of the
+     * block.
+     */
     boolean isRefoldedAs(Descriptor other) {
         return frame == other.frame
                 && !table

@@ -23,8 +23,9 @@ public enum Exemption {
      */
     LAZY_FREE,
     /**
-     * An address space that is being torn down frees its frames without a flush, since its ASID is not reused before all
-     * TLBs are flushed. Nothing can make its PTEs dirty either. Source: arm64's {@code tlb_flush} with {@code fullmm}.
+     * An address space that is being torn down frees its frames without a flush, since its ASID is not reused before
+     * all TLBs are flushed. Nothing can make its PTEs dirty either. Source: arm64's {@code tlb_flush} with
+     * {@code fullmm}.
      */
     DEAD_ASID,
     /**

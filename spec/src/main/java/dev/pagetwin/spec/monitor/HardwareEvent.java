@@ -63,7 +63,10 @@ public sealed interface HardwareEvent {
      */
     record Marked(Va va, boolean dirty, boolean contiguous) implements HardwareEvent {}
 
-    /** After a step with a racing store, the implementation has none of the allowed outcomes, and lacks a dirty bit of one. */
+    /**
+     * After a step with a racing store, the implementation has none of the allowed outcomes, and lacks a dirty bit of
+     * one.
+     */
     record EndedClean() implements HardwareEvent {}
 
     /** A valid value that a PTE had while a lockless reader was in its block. */

@@ -18,7 +18,8 @@ public sealed interface MmuEvent {
     }
 
     /**
-     * An entry was written; null is an invalid one. A table that is linked or unlinked gives one for each of its entries.
+     * An entry was written; null is an invalid one. A table that is linked or unlinked gives one for each of its
+     * entries.
      *
      * @param atomic whether the old value was read in the same access
      * @param cpus one bit for each CPU that has run this address space

@@ -14,7 +14,10 @@ import java.util.List;
 import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** Applies the {@link MmuRule}s to a step of the model: one thread, atomic PTE accesses, and flushes with their barriers. */
+/**
+ * Applies the {@link MmuRule}s to a step of the model: one thread, atomic PTE accesses, and flushes with their
+ * barriers.
+ */
 final class ModelTlbs {
     private static final Barrier DSB = new Barrier(/* full= */ true, /* local= */ false, 0);
 

@@ -7,7 +7,9 @@ import dev.pagetwin.spec.monitor.MmuEvent.Invalidated;
 import dev.pagetwin.spec.monitor.MmuEvent.Stored;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** A descriptor that has left its page table. A TLB may hold it until a {@code DSB}, a {@code TLBI} and a {@code DSB}. */
+/**
+ * A descriptor that has left its page table. A TLB may hold it until a {@code DSB}, a {@code TLBI} and a {@code DSB}.
+ */
 final class StaleTranslation {
     final Stored store;
     final Descriptor held;

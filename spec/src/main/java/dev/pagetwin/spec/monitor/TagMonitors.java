@@ -35,8 +35,9 @@ final class TagMonitors {
             });
 
     /**
-     * Data and tag cache lines for the same memory are not coherent, so a late writeback corrupts the new content. A line
-     * is dirty from a write until it is cleaned, in whichever step. At boot, the data lines of every block are dirty.
+     * Data and tag cache lines for the same memory are not coherent, so a late writeback corrupts the new content. A
+     * line is dirty from a write until it is cleaned, in whichever step. At boot, the data lines of every block are
+     * dirty.
      */
     static final Monitor CACHES_ARE_CLEAN_AT_CHANGE_OF_USE = new Monitor(
             "CachesAreCleanAtChangeOfUse",

@@ -49,8 +49,8 @@ final class TlbMonitors {
 
     /**
      * An access that hits the TLB sets no access flag. On arm64, all aging that the model has ends with a flush: {@code
-     * folio_referenced}, {@code MADV_COLD} and {@code MADV_FREE}. The PTEs of a contpte block share the flag, so a flush of any
-     * of them is enough.
+     * folio_referenced}, {@code MADV_COLD} and {@code MADV_FREE}. The PTEs of a contpte block share the flag, so a
+     * flush of any of them is enough.
      */
     static final Monitor AGED_PTE_IS_FLUSHED = new Monitor(
             "AgedPteIsFlushed",

@@ -170,8 +170,8 @@ public sealed interface Op
     }
 
     /**
-     * The allocations inside a step that fail, as with {@code /proc/PID/fail-nth}. If the step makes fewer than {@code nth}
-     * allocations, none fails.
+     * The allocations inside a step that fail, as with {@code /proc/PID/fail-nth}. If the step makes fewer than
+     * {@code nth} allocations, none fails.
      *
      * @param nth the first allocation that fails, from 1; or 0 if none does
      * @param lasting whether all later allocations of the step fail too

@@ -13,8 +13,8 @@ public @interface Operation {
     String HARDWARE = "";
 
     /**
-     * The kernel function that the step models, in whole or in part. The name is that of Linux 6.12, unless only a later
-     * release or a patch series has the step.
+     * The kernel function that the step models, in whole or in part. The name is that of Linux 6.12, unless only a
+     * later release or a patch series has the step.
      */
     String kernel();
 

@@ -7,7 +7,9 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Predicate;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** The features of {@code features.txt} and their combinations. A combination is a preset named like {@code swap+fork}. */
+/**
+ * The features of {@code features.txt} and their combinations. A combination is a preset named like {@code swap+fork}.
+ */
 public final class Features {
     private static final FeatureTable TABLE = FeatureTable.parse(TableText.read(FeatureTable.FILE));
 

@@ -16,8 +16,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  */
 public enum LinuxRelease {
     /**
-     * No PTE batches, no swap-in or reuse of large folios, and a read swaps in read-only. Splits go to order 0 and never remap to the zero
-     * page.
+     * No PTE batches, no swap-in or reuse of large folios, and a read swaps in read-only. Splits go to order 0 and
+     * never remap to the zero page.
      */
     LINUX_6_1(
             "linux-6.1",

@@ -110,7 +110,10 @@ public record Preset(String name, String theme, Bounds bounds, Set<String> paths
         return !frozen.contains(kind.name()) && isOn(kind.path());
     }
 
-    /** The step of an {@link #alphabet} that stands for this one: without its race, and with all allocations failing in place of some. */
+    /**
+     * The step of an {@link #alphabet} that stands for this one: without its race, and with all allocations failing in
+     * place of some.
+     */
     public static Op letterOf(Op step) {
         Op alone = Raced.without(step);
         return alone instanceof SavesTags save && save.tagalloc().injects() ? save.withTagalloc(Op.Alloc.FAILS) : alone;

@@ -30,8 +30,8 @@ public final class Presets {
     private Presets() {}
 
     /**
-     * The presets of random tests: the hand-written ones, each pair with fork or one of the {@link Features#SUBJECTS}, and the
-     * triples. Other pairs would only take their time, since the medium presets have all operations.
+     * The presets of random tests: the hand-written ones, each pair with fork or one of the {@link Features#SUBJECTS},
+     * and the triples. Other pairs would only take their time, since the medium presets have all operations.
      */
     public static List<Preset> forRandomTests() {
         return ForRandomTests.PRESETS;
@@ -62,7 +62,9 @@ public final class Presets {
         return names;
     }
 
-    /** The preset with this name, or null. Suffixes choose a release ({@code @linux-6.12}) and a CPU ({@code @bbml3}). */
+    /**
+     * The preset with this name, or null. Suffixes choose a release ({@code @linux-6.12}) and a CPU ({@code @bbml3}).
+     */
     public static @Nullable Preset named(String name) {
         int at = name.lastIndexOf('@');
         if (at < 0) {

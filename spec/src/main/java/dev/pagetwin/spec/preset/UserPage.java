@@ -143,7 +143,10 @@ record UserPage(Machine m, MmId mm, Va va) {
                 || vmaIs(vma -> vma.prot() != Prot.RW);
     }
 
-    /** munmap or {@code MADV_DONTNEED} clears the PTE next, or the next step can punch a hole or unmap a locked VMA there. */
+    /**
+     * munmap or {@code MADV_DONTNEED} clears the PTE next, or the next step can punch a hole or unmap a locked VMA
+     * there.
+     */
     boolean isZappedNext() {
         Offset offset = offset();
         return space().call() instanceof Call.Zapping call && call.first().equals(va) && !space().exiting()
@@ -183,7 +186,10 @@ record UserPage(Machine m, MmId mm, Va va) {
         return pte() instanceof Pte.Zero;
     }
 
-    /** The PTE maps the zero page, can do so next, or did: without large folios, this feature has no other anonymous fault. */
+    /**
+     * The PTE maps the zero page, can do so next, or did: without large folios, this feature has no other anonymous
+     * fault.
+     */
     boolean usesZeroPage() {
         return mapsZeroPage()
                 || new ZeroPage.Remap(mm, va).guard(m) == null
@@ -202,7 +208,9 @@ record UserPage(Machine m, MmId mm, Va va) {
         return frame != null && m.pins(frame) > 0;
     }
 
-    /** The tracer can read the tags in the next step, or has written one: with this feature, the process writes none. */
+    /**
+     * The tracer can read the tags in the next step, or has written one: with this feature, the process writes none.
+     */
     boolean isTraced() {
         return new Ptrace.Peek(mm, va, 0).guard(m) == null
                 || !m.stored(mm, va).tags().equals(m.zeroContent().tags());

@@ -14,7 +14,9 @@ import java.util.Objects;
 import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** The rules that derive a wider twin from a preset. A twin can do all that its preset can, and its name has a prefix. */
+/**
+ * The rules that derive a wider twin from a preset. A twin can do all that its preset can, and its name has a prefix.
+ */
 public enum Widening {
     /** A second swap slot for a preset that swaps to one, and a second page to fill it. */
     TWO_SLOTS("wide-2slots-", "two pages in swap at once"),

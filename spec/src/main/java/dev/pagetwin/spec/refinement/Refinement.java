@@ -35,7 +35,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * <ol>
  *   <li>how often saving tags allocates, and whether its store can be full ({@link #outcome});
- *   <li>when a page gets its tags, {@code PG_mte_tagged} and tag storage, and which tags are worth saving ({@code adopt});
+ *   <li>when a page gets its tags, {@code PG_mte_tagged} and tag storage, and which tags are worth saving
+ *       ({@code adopt});
  *   <li>what free frames hold ({@link #withoutFreeTags});
  *   <li>where the tags of a page are while it is in transit, and which lock guards them ({@link #permits});
  *   <li>which PTEs of a contpte block get the dirty bit of a racing store ({@link SpreadDirtyBit}).
@@ -53,7 +54,8 @@ public final class Refinement {
 
     /**
      * The specification's step, given the design's result. An injected failure of a tag allocation counts only if the
-     * design reports it. A design may also refuse a save because its store is full or locked; the page then stays in memory.
+     * design reports it. A design may also refuse a save because its store is full or locked; the page then stays in
+     * memory.
      */
     public static Outcome outcome(Op op, Machine before, Result designResult) {
         Outcome specified = op.apply(before);
@@ -66,7 +68,9 @@ public final class Refinement {
         return mayChoose ? chosen(op, designResult).step(before) : specified;
     }
 
-    /** The step that a design has in effect taken: one whose tag allocation fails exactly if the design reports ENOMEM. */
+    /**
+     * The step that a design has in effect taken: one whose tag allocation fails exactly if the design reports ENOMEM.
+     */
     public static Op chosen(Op op, Result designResult) {
         if (op instanceof Raced raced) {
             return new Raced(chosen(raced.alone(), designResult), raced.race());
@@ -89,7 +93,9 @@ public final class Refinement {
 
     // ---- initialising, saving and restoring
 
-    /** The promise that the design's state breaks, or null if it differs from the specification's only by its choices. */
+    /**
+     * The promise that the design's state breaks, or null if it differs from the specification's only by its choices.
+     */
     public static @Nullable DesignPromise brokenBy(Machine specified, Machine design) {
         Machine adopted = design == specified ? design : adopt(specified, design);
         if (adopted.equals(design)) {

@@ -12,9 +12,10 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 
 /**
- * A store races with a step that unfolds its block, and hits a PTE that has just lost {@code PTE_CONT}. The design cannot
- * tell that dirty bit from one that hardware set while the block was folded, and may give it to any PTE of the block. An
- * extra dirty bit within a folio harms nobody. A lost one still fails, and so does one that the step had to clear.
+ * A store races with a step that unfolds its block, and hits a PTE that has just lost {@code PTE_CONT}. The design
+ * cannot tell that dirty bit from one that hardware set while the block was folded, and may give it to any PTE of the
+ * block. An extra dirty bit within a folio harms nobody. A lost one still fails, and so does one that the step had to
+ * clear.
  *
  * <p>The young bit needs no such rule. Once one PTE of a folio is young, the specification leaves the others' open.
  *

@@ -59,7 +59,8 @@ public sealed interface Call
      *
      * @param clearing whether the tags of the page at next are being cleared, under {@code PG_mte_lock} and the
      *     page table lock
-     * @param sawUntagged whether the call has found the page at next untagged, and holds only the page table lock so far
+     * @param sawUntagged whether the call has found the page at next untagged, and holds only the page table lock so
+     *     far
      */
     record Protecting(Va next, Va last, boolean clearing, boolean sawUntagged) implements Call {
         /** A call that is not suspended between the test of {@code PG_mte_tagged} and the lock. */

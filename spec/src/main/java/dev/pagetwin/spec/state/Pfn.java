@@ -32,7 +32,10 @@ public record Pfn(int index) implements Id {
         return "p" + index;
     }
 
-    /** Written out, because scans of page tables call it for each PTE, and a record's own is slow until it is fully compiled. */
+    /**
+     * Written out, because scans of page tables call it for each PTE, and a record's own is slow until it is fully
+     * compiled.
+     */
     @Override
     public boolean equals(@Nullable Object other) {
         return other instanceof Pfn id && id.index == index;

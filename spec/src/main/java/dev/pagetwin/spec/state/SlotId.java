@@ -32,7 +32,10 @@ public record SlotId(int index) implements Id {
         return "s" + index;
     }
 
-    /** Written out, because scans of page tables call it for each PTE, and a record's own is slow until it is fully compiled. */
+    /**
+     * Written out, because scans of page tables call it for each PTE, and a record's own is slow until it is fully
+     * compiled.
+     */
     @Override
     public boolean equals(@Nullable Object other) {
         return other instanceof SlotId id && id.index == index;

@@ -18,7 +18,9 @@ public record TagStore(IdMap<SlotId, Tags> saved) {
         return new TagStore(IdMap.empty(slots));
     }
 
-    /** {@code arch_prepare_to_swap}: the page's tags replace those of the slot. An untagged page has nothing to save. */
+    /**
+     * {@code arch_prepare_to_swap}: the page's tags replace those of the slot. An untagged page has nothing to save.
+     */
     public TagStore save(SlotId slot, Page page) {
         return page.tagged() ? new TagStore(saved.with(slot, page.tags())) : this;
     }

@@ -38,7 +38,9 @@ import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
 
-/** Each invariant of steps fails for a wrong step that leaves a valid state, and so passes every invariant of states. */
+/**
+ * Each invariant of steps fails for a wrong step that leaves a valid state, and so passes every invariant of states.
+ */
 class StepWitnessTest {
     private static final Scenario OWNER =
             Scenario.boot().tagged(A, V0, P0).store(A, V0, 5).stg(A, V0, 6);

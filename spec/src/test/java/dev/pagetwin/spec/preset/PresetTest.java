@@ -212,7 +212,9 @@ class PresetTest {
         }
     }
 
-    /** Each step is in the preset. The child then has both pages at new addresses, and the parent has lost one of them. */
+    /**
+     * Each step is in the preset. The child then has both pages at new addresses, and the parent has lost one of them.
+     */
     @Test
     void twoUnrelatedPagesInSwapAreForkedMovedZappedAndBroughtBack() {
         List<Op> steps = new ArrayList<>(List.of(new Mmap(A, V0, 4, Prot.RW, true)));

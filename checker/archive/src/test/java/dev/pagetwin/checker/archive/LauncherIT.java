@@ -16,8 +16,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * The launcher of a checkout rebuilds what an edit needs, and no stale class runs. The checkout here has the real scripts and parent POMs,
- * and a few lines of Java in each module.
+ * The launcher of a checkout rebuilds what an edit needs, and no stale class runs. The checkout here has the real
+ * scripts and parent POMs, and a few lines of Java in each module.
  */
 @Needs("mvn")
 class LauncherIT {

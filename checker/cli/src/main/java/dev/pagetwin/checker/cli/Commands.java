@@ -24,7 +24,9 @@ public final class Commands {
 
     private Commands() {}
 
-    /** The parser for these arguments. It gets only the requested command where possible, as each costs start-up time. */
+    /**
+     * The parser for these arguments. It gets only the requested command where possible, as each costs start-up time.
+     */
     public static CommandLine parser(Pagetwin root, String... args) {
         CommandLine parser = new CommandLine(root);
         List<String> words = List.of(args);

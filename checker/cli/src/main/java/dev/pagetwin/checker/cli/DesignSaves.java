@@ -25,8 +25,9 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * Tells whether the files of a design have changed since a round of the watch began. A design has few files, so they are
- * polled. Events would be lost when a directory above them is moved, or a link is turned elsewhere. Not thread-safe.
+ * Tells whether the files of a design have changed since a round of the watch began. A design has few files, so they
+ * are polled. Events would be lost when a directory above them is moved, or a link is turned elsewhere. Not
+ * thread-safe.
  */
 final class DesignSaves {
     /** The time between two looks. Files count as saved once they stay the same for so long. */

@@ -26,8 +26,8 @@ import java.util.function.ToIntFunction;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * {@code check --watch}: checks a design again at each save, until Ctrl-C. Each round loads the design anew. The rounds share
- * only the JVM's compiled code, which is what makes them fast, and the steps of the last failure.
+ * {@code check --watch}: checks a design again at each save, until Ctrl-C. Each round loads the design anew. The rounds
+ * share only the JVM's compiled code, which is what makes them fast, and the steps of the last failure.
  */
 final class DesignWatch {
     /** How long a cancelled round gets to end. Only a design that is stuck inside the JDK needs more. */
@@ -68,7 +68,9 @@ final class DesignWatch {
         this.reporting = reporting;
     }
 
-    /** Watches until the command is stopped. Returns the exit code of the last finished round, or 3 if there is none. */
+    /**
+     * Watches until the command is stopped. Returns the exit code of the last finished round, or 3 if there is none.
+     */
     int follow() {
         command.pollsStop();
         // Java would else go on reading a jar as it was when it was first opened.

@@ -14,11 +14,16 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** The command lines of version 3.0 that have moved, most of them to the second program, and what to type for each now. */
+/**
+ * The command lines of version 3.0 that have moved, most of them to the second program, and what to type for each now.
+ */
 final class OldSpellings {
     static final String SECOND_PROGRAM = "linux";
 
-    /** For the help of a jar that has only the first program. The launcher of a checkout builds the second at its first use. */
+    /**
+     * For the help of a jar that has only the first program. The launcher of a checkout builds the second at its first
+     * use.
+     */
     static final String POINTER = "To test Linux's own code, see pagetwin linux --help.";
 
     private static final Set<String> MOVED_COMMANDS = Set.of("run", "setup", "conform");

@@ -41,7 +41,10 @@ final class SpecCommand extends Command {
             description = "Like --update, but first search for the arrows again. Takes a minute or more.")
     private boolean search;
 
-    /** @throws BadInput if the directory is missing, cannot be written or holds another site, or an update has no checkout */
+    /**
+     * @throws BadInput if the directory is missing, cannot be written or holds another site, or an update has no
+     *     checkout
+     */
     @Override
     public Integer call() {
         Path site = directory;

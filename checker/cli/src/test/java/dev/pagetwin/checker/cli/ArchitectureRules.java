@@ -129,7 +129,9 @@ public abstract class ArchitectureRules {
                 .check(CLASSES);
     }
 
-    /** The tie of contpte has an abstraction function of its own, since the full specification has no {@code PTE_CONT}. */
+    /**
+     * The tie of contpte has an abstraction function of its own, since the full specification has no {@code PTE_CONT}.
+     */
     @Test
     protected void onlyTheAbstractionReadsTheStateOfTheImplementation() {
         noClasses()

@@ -30,7 +30,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** No error of a design is swallowed. Each design here is {@code MteSwapTags} and one line, which is line 2 of its file. */
+/**
+ * No error of a design is swallowed. Each design here is {@code MteSwapTags} and one line, which is line 2 of its file.
+ */
 @Tag("slow")
 class DesignErrorsTest {
     private static final Path STEPS = Path.of(System.getProperty("pagetwin.root"), "checker/example/swapoff.steps");
@@ -198,7 +200,10 @@ class DesignErrorsTest {
         assertEnds(explore(), ExitCode.INCONCLUSIVE, "Own.java:2: the design is not deterministic");
     }
 
-    /** The system property stands for a source of luck that pagetwin does not know. It spares the larger machines of the leak workloads. */
+    /**
+     * The system property stands for a source of luck that pagetwin does not know. It spares the larger machines of the
+     * leak workloads.
+     */
     @Test
     void aStepThatFailsOnlyOnceIsNoPass() throws IOException {
         compile(

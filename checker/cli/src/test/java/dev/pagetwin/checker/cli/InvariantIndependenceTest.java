@@ -17,8 +17,9 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * No invariant calls a helper that computes an operation's effect. If one did, a mistake in that helper would be on both sides of its
- * comparison. So the invariants may call only accessors and the queries below, and a new helper is forbidden until it is listed.
+ * No invariant calls a helper that computes an operation's effect. If one did, a mistake in that helper would be on
+ * both sides of its comparison. So the invariants may call only accessors and the queries below, and a new helper is
+ * forbidden until it is listed.
  */
 @Tag("slow")
 class InvariantIndependenceTest {

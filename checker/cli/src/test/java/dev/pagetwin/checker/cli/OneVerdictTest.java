@@ -45,8 +45,9 @@ import org.opentest4j.TestAbortedException;
 @ExtendWith(DiscardOutput.class)
 class OneVerdictTest {
     /**
-     * The files of these seeded bugs end at a choice that is legal there: all but the last leave out the zeroing or saving of tags that are
-     * zero anyway, and the last reserves tag storage late. {@code BugsByRefinementTest} shows the steps on which each does harm.
+     * The files of these seeded bugs end at a choice that is legal there: all but the last leave out the zeroing or
+     * saving of tags that are zero anyway, and the last reserves tag storage late. {@code BugsByRefinementTest} shows
+     * the steps on which each does harm.
      */
     private static final Set<String> LEGAL_ON_THEIR_OWN_STEPS = Set.of(
             "adi-save-does-nothing",
@@ -149,7 +150,9 @@ class OneVerdictTest {
                 .hasMessageContainingAll(UNJUDGED);
     }
 
-    /** The exhaustive search is skipped if the states cannot be copied or are endless, but not for a bug of the design. */
+    /**
+     * The exhaustive search is skipped if the states cannot be copied or are endless, but not for a bug of the design.
+     */
     @ParameterizedTest
     @CsvSource({"SaveThrows, INCONCLUSIVE", "Appends, FAIL"})
     @Tag("slow")

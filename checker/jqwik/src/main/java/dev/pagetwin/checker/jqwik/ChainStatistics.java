@@ -28,7 +28,9 @@ import net.jqwik.api.state.ActionChain.RunningState;
 import net.jqwik.api.statistics.Statistics;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** What the chains of one property have tested, or the runs of pagetwin's engine in one test, and what they should have. */
+/**
+ * What the chains of one property have tested, or the runs of pagetwin's engine in one test, and what they should have.
+ */
 final class ChainStatistics {
     /** The statistics of the property that this thread runs. */
     static final ThreadLocal<@Nullable ChainStatistics> CURRENT = new ThreadLocal<>();
@@ -152,7 +154,10 @@ final class ChainStatistics {
         return !presetOfEachRun.isEmpty();
     }
 
-    /** Gives the counts to jqwik's statistics. A label without any would make jqwik throw, and hide the property's failure. */
+    /**
+     * Gives the counts to jqwik's statistics. A label without any would make jqwik throw, and hide the property's
+     * failure.
+     */
     void publish() {
         presetOfEachRun.forEach(
                 preset -> Statistics.label(LockstepChains.PRESETS).collect(preset));

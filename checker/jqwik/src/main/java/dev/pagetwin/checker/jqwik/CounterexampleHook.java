@@ -38,9 +38,9 @@ import org.apiguardian.api.API;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Finishes a divergence: minimises the steps of the chain that jqwik has shrunk, writes the counterexample, and names the file in the
- * property's failure. Also fails a property that has tested too little.
- * jqwik loads this class as a service, so a test need not name it.
+ * Finishes a divergence: minimises the steps of the chain that jqwik has shrunk, writes the counterexample, and names
+ * the file in the property's failure. Also fails a property that has tested too little. jqwik loads this class as a
+ * service, so a test need not name it.
  */
 @API(status = API.Status.INTERNAL, since = "1.0")
 public final class CounterexampleHook implements AroundPropertyHook, AroundTryHook {

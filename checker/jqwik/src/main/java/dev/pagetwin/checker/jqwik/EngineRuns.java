@@ -13,7 +13,8 @@ import net.jqwik.api.Arbitraries;
 import net.jqwik.api.Arbitrary;
 
 /**
- * Runs of pagetwin's own engine, as one test. jqwik neither chooses nor shrinks their steps, and gives them at most a seed.
+ * Runs of pagetwin's own engine, as one test. jqwik neither chooses nor shrinks their steps, and gives them at most a
+ * seed.
  *
  * @param allowed the user's restriction of the operations
  * @param maxSteps the steps after which a run is cut off

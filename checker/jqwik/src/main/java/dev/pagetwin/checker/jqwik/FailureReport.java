@@ -28,7 +28,10 @@ final class FailureReport {
 
     private FailureReport() {}
 
-    /** Writes the counterexample and its HTML report, both under its id, and returns the evidence, the steps and the advice that go below the failure's sentence. */
+    /**
+     * Writes the counterexample and its HTML report, both under its id, and returns the evidence, the steps and the
+     * advice that go below the failure's sentence.
+     */
     static List<String> write(Counterexample found, Design design, Path directory) {
         Counterexample cex = withSeededBug(found, design);
         RecordedRun recording = RecordedRun.of(cex, design);

@@ -146,7 +146,10 @@ public final class JunitCheck implements FailureWriter {
         throw new TestAbortedException(report);
     }
 
-    /** The message has the first failure, or the first that has a counterexample, with its steps. The steps of the others are in the cause, which is printed only once. */
+    /**
+     * The message has the first failure, or the first that has a counterexample, with its steps. The steps of the
+     * others are in the cause, which is printed only once.
+     */
     private AssertionError errorOf(RunResult result) {
         List<String> message = new ArrayList<>();
         List<String> details = new ArrayList<>();

@@ -13,7 +13,10 @@ import net.jqwik.api.state.ActionChain.RunningState;
 import net.jqwik.api.state.Transformer;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** One of jqwik's chains, with two additions: a divergence fails it, and {@link #run} ends by reading back and freeing all pages. */
+/**
+ * One of jqwik's chains, with two additions: a divergence fails it, and {@link #run} ends by reading back and freeing
+ * all pages.
+ */
 final class LockstepChain implements ActionChain<Twin> {
     private final ActionChain<Twin> chain;
     private final ChainSetup setup;

@@ -33,8 +33,8 @@ import net.jqwik.api.state.ActionChain;
 import org.apiguardian.api.API;
 
 /**
- * jqwik's {@link ActionChain}s of mm operations. Running a chain applies each operation to the specification and to a design, and compares
- * the two. "What is checked when" in the manual's design-checks.md has the details.
+ * jqwik's {@link ActionChain}s of mm operations. Running a chain applies each operation to the specification and to a
+ * design, and compares the two. "What is checked when" in the manual's design-checks.md has the details.
  *
  * <pre>
  * &#64;Property
@@ -44,14 +44,15 @@ import org.apiguardian.api.API;
  * Arbitrary&lt;ActionChain&lt;Twin&gt;&gt; chains() { return LockstepChains.of(MyTags.class); }
  * </pre>
  *
- * <p>jqwik draws a small machine, up to 80 actions, and their arguments. An action is a whole call, such as "swap out", or a single step
- * that leaves its call open for a race. {@link ActionChain#run} ends by reading back and freeing all pages. Machines of real size, known
- * counterexamples and exhaustive searches are left to {@link LockstepContract}.
+ * <p>jqwik draws a small machine, up to 80 actions, and their arguments. An action is a whole call, such as "swap out",
+ * or a single step that leaves its call open for a race. {@link ActionChain#run} ends by reading back and freeing all
+ * pages. Machines of real size, known counterexamples and exhaustive searches are left to {@link LockstepContract}.
  *
- * <p>jqwik shrinks a failing chain, and pagetwin minimises its steps. The property's failure shows both, and names a counterexample file
- * and the command that replays it. That includes the failure of an {@code @Always} method of the design. {@link #withAction} and {@link
- * ActionChain#withInvariant} add your own code. Its failure gets no file, since {@code pagetwin replay} cannot run your test.
- * An invariant is checked after each action. To check the state after the cleanup, take the result of {@code run()}.
+ * <p>jqwik shrinks a failing chain, and pagetwin minimises its steps. The property's failure shows both, and names a
+ * counterexample file and the command that replays it. That includes the failure of an {@code @Always} method of the
+ * design. {@link #withAction} and {@link ActionChain#withInvariant} add your own code. Its failure gets no file, since
+ * {@code pagetwin replay} cannot run your test. An invariant is checked after each action. To check the state after the
+ * cleanup, take the result of {@code run()}.
  *
  * <p>Instances are immutable: each option returns a copy.
  */
@@ -79,7 +80,10 @@ public final class LockstepChains implements Arbitrary<ActionChain<Twin>> {
     boolean isBesideSearch;
     boolean isRestricted;
 
-    /** Whether the design is one of pagetwin's own. Only those get bulk calls, which test our loops and not a user's hooks. */
+    /**
+     * Whether the design is one of pagetwin's own. Only those get bulk calls, which test our loops and not a user's
+     * hooks.
+     */
     boolean isBuiltIn;
 
     private LockstepChains(Design design, List<Preset> asked) {
@@ -93,8 +97,8 @@ public final class LockstepChains implements Arbitrary<ActionChain<Twin>> {
      * Chains for your design, under the reference's core mm code.
      *
      * @param design a public class with a public constructor without arguments
-     * @param presets combinations of features such as {@code swapoff+mremap}, or names from {@code pagetwin list presets};
-     *     none for all that {@code pagetwin check} uses
+     * @param presets combinations of features such as {@code swapoff+mremap}, or names from
+     *     {@code pagetwin list presets}; none for all that {@code pagetwin check} uses
      * @throws BadInput if the design cannot be created, or a preset is unknown, or none applies
      */
     public static LockstepChains of(Class<? extends DesignHooks> design, String... presets) {
@@ -102,10 +106,11 @@ public final class LockstepChains implements Arbitrary<ActionChain<Twin>> {
     }
 
     /**
-     * Chains for your design with parameters, as in {@code of(Pool.class, List.of(8, true))}. A counterexample records them.
+     * Chains for your design with parameters, as in {@code of(Pool.class, List.of(8, true))}. A counterexample records
+     * them.
      *
-     * @param parameters the arguments of a public constructor: booleans, numbers, enum constants, or strings of letters,
-     *     digits and {@code _.+-}
+     * @param parameters the arguments of a public constructor: booleans, numbers, enum constants, or strings of
+     *     letters, digits and {@code _.+-}
      * @param presets as for {@link #of(Class, String...)}
      * @throws BadInput if the design cannot be created with these parameters, or a preset is unknown, or none applies
      */
@@ -154,7 +159,8 @@ public final class LockstepChains implements Arbitrary<ActionChain<Twin>> {
     /**
      * Uses only these operations.
      *
-     * @param names operations such as {@code reclaim.unmap}, or kernel paths such as {@code reclaim} for all their steps
+     * @param names operations such as {@code reclaim.unmap}, or kernel paths such as {@code reclaim} for all their
+     *     steps
      * @throws BadInput if a name is unknown, or none of the presets has it
      */
     public LockstepChains only(String... names) {
@@ -188,7 +194,8 @@ public final class LockstepChains implements Arbitrary<ActionChain<Twin>> {
     }
 
     /**
-     * Cuts each chain off after so many steps. By default a chain has about 120, and a run of {@link LockstepContract} at a real size has thousands.
+     * Cuts each chain off after so many steps. By default a chain has about 120, and a run of {@link LockstepContract}
+     * at a real size has thousands.
      *
      * @throws BadInput if {@code steps} is not positive
      */
@@ -212,9 +219,9 @@ public final class LockstepChains implements Arbitrary<ActionChain<Twin>> {
     }
 
     /**
-     * Adds an action of your own. The steps that it takes with {@link Twin#step} are checked and recorded like any others, but are not
-     * restricted. The machine differs from try to try, and jqwik may remove earlier actions. So take ids from {@code
-     * twin.machine().bounds()}, and expect any state. The property fails if the action never runs.
+     * Adds an action of your own. The steps that it takes with {@link Twin#step} are checked and recorded like any
+     * others, but are not restricted. The machine differs from try to try, and jqwik may remove earlier actions. So
+     * take ids from {@code twin.machine().bounds()}, and expect any state. The property fails if the action never runs.
      *
      * @param weight how often jqwik picks it: a single step has 30, and "swap out" has 10
      * @throws BadInput if the weight is not positive

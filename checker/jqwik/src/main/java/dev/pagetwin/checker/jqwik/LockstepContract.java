@@ -29,9 +29,9 @@ import org.apiguardian.api.API;
 import org.opentest4j.TestAbortedException;
 
 /**
- * A base class for testing a design against the specification: extend it and implement {@link #design}. It runs jqwik's chains,
- * and the searches of pagetwin's own engine, which find more. A failure prints the shortest run found and writes its counterexample file and
- * HTML report to {@link #reports}.
+ * A base class for testing a design against the specification: extend it and implement {@link #design}. It runs jqwik's
+ * chains, and the searches of pagetwin's own engine, which find more. A failure prints the shortest run found and
+ * writes its counterexample file and HTML report to {@link #reports}.
  *
  * <p>The system property {@code pagetwin.seed} sets the seed. {@code pagetwin.tries} sets the number of chains, and the
  * search has twice as many runs.
@@ -43,7 +43,10 @@ public abstract class LockstepContract {
     /** The suffixes of the files that {@link #fixedCounterexamplesPass} runs. */
     static final List<String> SUFFIXES = List.of(Counterexamples.EXTENSION, StepFile.EXTENSION);
 
-    /** The runs of the search. It begins with the replays, which count for its coverage. For hooks, they include each real size and all exhaustive runs. */
+    /**
+     * The runs of the search. It begins with the replays, which count for its coverage. For hooks, they include each
+     * real size and all exhaustive runs.
+     */
     private static final int DEFAULT_RUNS = 2_000;
 
     /** The runs of the search for each chain that {@code pagetwin.tries} asks for, as in the defaults. */
@@ -68,15 +71,18 @@ public abstract class LockstepContract {
     /** The design, a class with a public constructor that takes the {@link #parameters}. */
     protected abstract Class<? extends DesignHooks> design();
 
-    /** The arguments of the design's constructor, as for {@link LockstepChains#of(Class, List, String...)}; by default none. */
+    /**
+     * The arguments of the design's constructor, as for {@link LockstepChains#of(Class, List, String...)}; by default
+     * none.
+     */
     protected List<?> parameters() {
         return List.of();
     }
 
     /**
      * The presets to search: combinations of features such as {@code swapoff+mremap}, or names from {@code pagetwin
-     * list presets}. With none, which is the default, chains and the search run in the presets of {@code pagetwin check}, and some
-     * small ones are exhausted.
+     * list presets}. With none, which is the default, chains and the search run in the presets of
+     * {@code pagetwin check}, and some small ones are exhausted.
      */
     protected List<String> presets() {
         return List.of();
@@ -95,7 +101,10 @@ public abstract class LockstepContract {
         return FailureReport.DEFAULT_DIRECTORY;
     }
 
-    /** The chains of {@link #randomRunsAgree}. To restrict them, override it and start from {@code super.chains()}. The restrictions also hold for {@link #seededBugsAreAbsent} and {@link #searchAgrees}. */
+    /**
+     * The chains of {@link #randomRunsAgree}. To restrict them, override it and start from {@code super.chains()}. The
+     * restrictions also hold for {@link #seededBugsAreAbsent} and {@link #searchAgrees}.
+     */
     protected LockstepChains chains() {
         return LockstepChains.of(design(), parameters(), presets().toArray(String[]::new))
                 .reportingTo(reports());
@@ -108,7 +117,8 @@ public abstract class LockstepContract {
     }
 
     /**
-     * The design passes the steps of each seeded bug's counterexample. None runs if presets were named, since those files have their own.
+     * The design passes the steps of each seeded bug's counterexample. None runs if presets were named, since those
+     * files have their own.
      *
      * @throws AssertionError if the design diverges
      */
@@ -124,8 +134,9 @@ public abstract class LockstepContract {
     }
 
     /**
-     * The design passes the random search of {@code pagetwin check}, with its real sizes and exhaustive runs. That is pagetwin's own engine,
-     * which takes only a seed from jqwik. This test also judges the design's {@code @Sometimes} methods.
+     * The design passes the random search of {@code pagetwin check}, with its real sizes and exhaustive runs. That is
+     * pagetwin's own engine, which takes only a seed from jqwik. This test also judges the design's {@code @Sometimes}
+     * methods.
      *
      * @throws AssertionError if the design diverges
      */
@@ -151,7 +162,8 @@ public abstract class LockstepContract {
     }
 
     /**
-     * The design agrees with the specification in every reachable state. Skipped, with the reason, if its states cannot be copied or are endless. {@link #searchAgrees} judges {@code @Sometimes}.
+     * The design agrees with the specification in every reachable state. Skipped, with the reason, if its states cannot
+     * be copied or are endless. {@link #searchAgrees} judges {@code @Sometimes}.
      *
      * @throws AssertionError if the design diverges, or the search of a preset is incomplete
      * @throws TestAbortedException if the design's states cannot be copied or are endless
@@ -166,13 +178,15 @@ public abstract class LockstepContract {
     }
 
     /**
-     * The design passes the counterexamples of all fixed bugs, as in {@code pagetwin replay}. A file that does not test the design is counted as skipped.
+     * The design passes the counterexamples of all fixed bugs, as in {@code pagetwin replay}. A file that does not test
+     * the design is counted as skipped.
      *
      * @throws AssertionError if the design diverges, or the chosen directory has no counterexample
      * @throws TestAbortedException if all files are skipped
      * @throws IOException if the directory cannot be read
      * @throws BadInput if a file cannot be read, or is malformed
-     * @throws CexException only from an override. Version 2.0 declared it, and overrides of that version must still compile
+     * @throws CexException only from an override. Version 2.0 declared it, and overrides of that version must still
+     *     compile
      */
     @Example
     public void fixedCounterexamplesPass() throws IOException, CexException {

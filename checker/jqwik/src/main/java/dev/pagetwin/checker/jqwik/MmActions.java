@@ -34,11 +34,12 @@ import net.jqwik.api.state.ChangeDetector;
 import net.jqwik.api.state.Transformer;
 
 /**
- * The state machine that jqwik runs on a {@link Twin}. An action looks at the specification's state, lets jqwik draw what to do there,
- * and takes one or more steps on both the specification and the implementation. A {@link Goal} gives those steps, one for each state.
+ * The state machine that jqwik runs on a {@link Twin}. An action looks at the specification's state, lets jqwik draw
+ * what to do there, and takes one or more steps on both the specification and the implementation. A {@link Goal} gives
+ * those steps, one for each state.
  *
- * <p>jqwik shrinks a chain by removing actions. So each action can run in any state: a step that is no longer possible is rejected by
- * both sides. Arguments are not shrunk, since jqwik would then draw all later actions anew.
+ * <p>jqwik shrinks a chain by removing actions. So each action can run in any state: a step that is no longer possible
+ * is rejected by both sides. Arguments are not shrunk, since jqwik would then draw all later actions anew.
  */
 final class MmActions {
     private static final int MAX_ACTIONS = 80;
@@ -163,7 +164,10 @@ final class MmActions {
                         page -> work.apply(page).firstSteps(drawn.get2())));
     }
 
-    /** A single step fails all allocations or none. This action fails the nth, unless the design must allocate just as the reference does. */
+    /**
+     * A single step fails all allocations or none. This action fails the nth, unless the design must allocate just as
+     * the reference does.
+     */
     private Action.Dependent<Twin> failingSwapOut() {
         return twin -> orNothing(
                 foliosFor(kernel::swapOut, twin.machine())
@@ -267,8 +271,9 @@ final class MmActions {
     }
 
     /**
-     * When jqwik removes an action that has changed the state, it draws all later actions anew, which seldom keeps the failure. Ours can
-     * run in any state, so this detector reports no change. jqwik still runs each shorter chain before it accepts it.
+     * When jqwik removes an action that has changed the state, it draws all later actions anew, which seldom keeps the
+     * failure. Ours can run in any state, so this detector reports no change. jqwik still runs each shorter chain
+     * before it accepts it.
      */
     private static final class KeepLaterActions implements ChangeDetector<Twin> {
         @Override

@@ -37,10 +37,11 @@ import net.jqwik.api.Tuple;
 import net.jqwik.api.Tuple.Tuple2;
 
 /**
- * What jqwik draws for {@link MmActions}: the machine, and the arguments that fit a state. A result is empty if the state offers no choice.
+ * What jqwik draws for {@link MmActions}: the machine, and the arguments that fit a state. A result is empty if the
+ * state offers no choice.
  *
- * <p>A draw that depends on another would use {@link Arbitrary#flatMap}. But that works only in jqwik's own threads, and a chain must also
- * run in the watchdog's, or from {@code sample()}.
+ * <p>A draw that depends on another would use {@link Arbitrary#flatMap}. But that works only in jqwik's own threads,
+ * and a chain must also run in the watchdog's, or from {@code sample()}.
  */
 final class MmArbitraries {
     /** The ratio of an operation's weight to that of its injected failures, such as a failed allocation. */
@@ -57,7 +58,9 @@ final class MmArbitraries {
 
     private final boolean hasRaces;
 
-    /** Each kind of operation with its weight and all its arguments. The injected failures of a kind are listed apart. */
+    /**
+     * Each kind of operation with its weight and all its arguments. The injected failures of a kind are listed apart.
+     */
     private final List<Tuple2<Integer, List<Op>>> kinds = new ArrayList<>();
 
     /** A load or store, which may first have to fault its page in. */
@@ -77,7 +80,9 @@ final class MmArbitraries {
         }
     }
 
-    /** A small preset with a rare operation comes up more often, and for a store of saved tags so does one that swaps. */
+    /**
+     * A small preset with a rare operation comes up more often, and for a store of saved tags so does one that swaps.
+     */
     static Arbitrary<Preset> presets(List<Preset> presets, Design design) {
         Map<String, Long> smallPresetsWith = presets.stream()
                 .filter(Preset::isTiny)
@@ -96,7 +101,9 @@ final class MmArbitraries {
         return Arbitraries.frequency(weighted);
     }
 
-    /** The machines of a preset for a design: with more or fewer granules and tags, and on each of the design's CPUs. */
+    /**
+     * The machines of a preset for a design: with more or fewer granules and tags, and on each of the design's CPUs.
+     */
     static Arbitrary<Preset> variants(Preset preset, Design design) {
         return Combinators.combine(
                         Arbitraries.of(DesignPresets.forRandomRuns(preset, design)), Arbitraries.of(design.cpus()))
@@ -109,7 +116,10 @@ final class MmArbitraries {
         }
     }
 
-    /** Draws a kind that has a matching operation, and then one of those. So a kind with many arguments is no more likely than another. */
+    /**
+     * Draws a kind that has a matching operation, and then one of those. So a kind with many arguments is no more
+     * likely than another.
+     */
     private Optional<Arbitrary<Op>> ops(Predicate<Op> condition) {
         if (kinds.stream().noneMatch(kind -> kind.get2().stream().anyMatch(condition))) {
             return Optional.empty();

@@ -5,7 +5,8 @@ import java.util.function.BooleanSupplier;
 import net.jqwik.api.Reporter;
 
 /**
- * Leaves out what jqwik would print about chains: two tables of over a hundred lines, and a report that repeats the failure.
+ * Leaves out what jqwik would print about chains: two tables of over a hundred lines, and a report that repeats the
+ * failure.
  *
  * @param hidesTables asked for each table of {@link LockstepChains#OPERATIONS} or {@link LockstepChains#PRESETS}
  * @param hidesResult asked for jqwik's report on the property

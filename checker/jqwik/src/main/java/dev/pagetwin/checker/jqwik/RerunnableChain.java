@@ -13,8 +13,9 @@ import net.jqwik.api.state.ActionChain;
 import net.jqwik.api.state.ActionChain.RunningState;
 
 /**
- * Lets the session after a failure begin with the shrunk chain. jqwik finds that sample again by repeating its shrinking, but without
- * running anything, and a chain has no actions to remove until it has run. So this class runs it.
+ * Lets the session after a failure begin with the shrunk chain. jqwik finds that sample again by repeating its
+ * shrinking, but without running anything, and a chain has no actions to remove until it has run. So this class runs
+ * it.
  */
 final class RerunnableChain implements Shrinkable<ActionChain<Twin>> {
     private final Shrinkable<LockstepChain> chain;
@@ -31,7 +32,9 @@ final class RerunnableChain implements Shrinkable<ActionChain<Twin>> {
         return value;
     }
 
-    /** A chain that is still running has hung, or has met a limit of pagetwin. A shorter one would only do that again. */
+    /**
+     * A chain that is still running has hung, or has met a limit of pagetwin. A shorter one would only do that again.
+     */
     @Override
     public Stream<Shrinkable<ActionChain<Twin>>> shrink() {
         boolean hasRun = values.stream().anyMatch(value -> value.running() != RunningState.NOT_RUN);
@@ -40,8 +43,8 @@ final class RerunnableChain implements Shrinkable<ActionChain<Twin>> {
     }
 
     /**
-     * jqwik's own candidates, in an order that needs far fewer runs. It offers first the chain without its end, then those that draw their
-     * later actions anew, which seldom fail, and last those without one action.
+     * jqwik's own candidates, in an order that needs far fewer runs. It offers first the chain without its end, then
+     * those that draw their later actions anew, which seldom fail, and last those without one action.
      */
     private Stream<Shrinkable<LockstepChain>> candidates() {
         List<Shrinkable<LockstepChain>> candidates =

@@ -13,8 +13,8 @@ import net.jqwik.api.lifecycle.PropertyLifecycleContext;
 import org.apiguardian.api.API;
 
 /**
- * Applies the {@link TestOptions} to a property that takes chains or the seed of a search, and prints its seed before it
- * runs. A seed or a number of tries in the property's own annotation stays. jqwik loads this class as a service.
+ * Applies the {@link TestOptions} to a property that takes chains or the seed of a search, and prints its seed before
+ * it runs. A seed or a number of tries in the property's own annotation stays. jqwik loads this class as a service.
  */
 @API(status = API.Status.INTERNAL, since = "4.0")
 public final class SeedHook implements AroundPropertyHook {

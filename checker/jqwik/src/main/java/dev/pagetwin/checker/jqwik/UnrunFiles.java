@@ -67,7 +67,9 @@ final class UnrunFiles {
         return outside(directories, project);
     }
 
-    /** Looks at each file below {@code src} that has one of our suffixes, and at every file in a directory for those. */
+    /**
+     * Looks at each file below {@code src} that has one of our suffixes, and at every file in a directory for those.
+     */
     private static List<String> outside(List<ContractDirectory> directories, Path project) {
         Set<Path> files = new TreeSet<>(filesBelow(project.resolve("src")));
         files.removeIf(file -> !hasAnyCase(file, LockstepContract.SUFFIXES) && !hasAnyCase(file, LITMUS_SUFFIXES));

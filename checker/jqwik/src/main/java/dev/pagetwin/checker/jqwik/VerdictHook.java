@@ -15,8 +15,8 @@ import net.jqwik.api.statistics.StatisticsReport;
 import org.apiguardian.api.API;
 
 /**
- * Prints the PASS of a property that ran chains, and leaves out the reports of jqwik that would repeat a verdict. jqwik loads this class as
- * a service, so a test need not name it.
+ * Prints the PASS of a property that ran chains, and leaves out the reports of jqwik that would repeat a verdict. jqwik
+ * loads this class as a service, so a test need not name it.
  */
 @API(status = API.Status.INTERNAL, since = "2.1")
 public final class VerdictHook implements AroundPropertyHook {

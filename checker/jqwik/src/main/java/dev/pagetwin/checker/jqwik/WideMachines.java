@@ -13,8 +13,8 @@ import net.jqwik.api.Combinators;
 import net.jqwik.api.Tuple;
 
 /**
- * The machines on which {@link RangeActions} run: those of the presets, with room for ranges of pages. Single steps keep
- * to the preset's own addresses and frames, or they would seldom meet.
+ * The machines on which {@link RangeActions} run: those of the presets, with room for ranges of pages. Single steps
+ * keep to the preset's own addresses and frames, or they would seldom meet.
  */
 final class WideMachines {
     private static final int MIN_MMS = 3;

@@ -36,7 +36,9 @@ class ImplementationChainsTest {
         INVALIDATE
     }
 
-    /** The reference, as if one method of {@code impl.bulk} did not call one hook. It keeps the reference's fast loops. */
+    /**
+     * The reference, as if one method of {@code impl.bulk} did not call one hook. It keeps the reference's fast loops.
+     */
     private static final class SkippedHook extends MteSwapTags {
         private final String loop;
         private final Hook skipped;

@@ -12,11 +12,13 @@ import net.jqwik.api.ShrinkingMode;
 import net.jqwik.api.state.ActionChain;
 
 /**
- * Stateful property tests of the reference implementation. jqwik draws chains of {@link MmActions} and {@link RangeActions}, and a {@link Twin} runs each step on both
- * the specification and the implementation, compares them, and checks the invariants. The reference passes. For three seeded bugs, the same
- * chains fail, and jqwik shrinks them. Those seeds are fixed only so that the shrunk chains can be shown here.
+ * Stateful property tests of the reference implementation. jqwik draws chains of {@link MmActions} and
+ * {@link RangeActions}, and a {@link Twin} runs each step on both the specification and the implementation, compares
+ * them, and checks the invariants. The reference passes. For three seeded bugs, the same chains fail, and jqwik shrinks
+ * them. Those seeds are fixed only so that the shrunk chains can be shown here.
  *
- * <p>In the chains, A is a process, v0 a virtual page and p0 a page frame. An action that begins with "step" does not finish its call.
+ * <p>In the chains, A is a process, v0 a virtual page and p0 a page frame. An action that begins with "step" does not
+ * finish its call.
  */
 @PropertyDefaults(shrinking = ShrinkingMode.FULL)
 class ImplementationTest {

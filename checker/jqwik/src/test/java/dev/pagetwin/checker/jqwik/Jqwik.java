@@ -105,7 +105,9 @@ public final class Jqwik {
         return outputOf(() -> LauncherFactory.create().execute(request, listener));
     }
 
-    /** Many of these properties fail on purpose. Their progress and jqwik's log would make a green build look broken. */
+    /**
+     * Many of these properties fail on purpose. Their progress and jqwik's log would make a green build look broken.
+     */
     private static String outputOf(Runnable work) {
         PrintStream originalOut = System.out;
         PrintStream originalErr = System.err;

@@ -27,8 +27,9 @@ import net.jqwik.api.PropertyDefaults;
 import net.jqwik.api.Provide;
 
 /**
- * Verifies the reference implementation with pagetwin's own engine, which reaches what the chains of {@link ImplementationTest} do not. Each
- * property runs one {@link SuitePart}, and takes only its seed from jqwik. A failure names a counterexample file.
+ * Verifies the reference implementation with pagetwin's own engine, which reaches what the chains of
+ * {@link ImplementationTest} do not. Each property runs one {@link SuitePart}, and takes only its seed from jqwik. A
+ * failure names a counterexample file.
  */
 @PropertyDefaults(tries = 1)
 class ReferenceSearchTest {

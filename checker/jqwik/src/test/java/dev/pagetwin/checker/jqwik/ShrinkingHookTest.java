@@ -28,7 +28,9 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** In each case the first chain fails in one way, and all that jqwik tries afterwards in another. So no seed matters. */
+/**
+ * In each case the first chain fails in one way, and all that jqwik tries afterwards in another. So no seed matters.
+ */
 class ShrinkingHookTest {
     private static final SeededBug BUG = SeededBugs.named("free-keeps-flag");
     private static final List<String> EVENTS = new CopyOnWriteArrayList<>();

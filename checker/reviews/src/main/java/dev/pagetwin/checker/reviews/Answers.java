@@ -67,8 +67,8 @@ public final class Answers {
     }
 
     /**
-     * Answers each question for a design, counting only failures relevant to that question. The questions that a committed counterexample
-     * answers go first, since they need no search.
+     * Answers each question for a design, counting only failures relevant to that question. The questions that a
+     * committed counterexample answers go first, since they need no search.
      *
      * @param listener gets each answer as soon as it is known
      * @return the answers, in the order of the questions
@@ -110,7 +110,9 @@ public final class Answers {
         return replayed == null ? searchForBug(bug) : replayed;
     }
 
-    /** The failure of the bug's committed steps on its design; null if there is no file, or they do not show the bug. */
+    /**
+     * The failure of the bug's committed steps on its design; null if there is no file, or they do not show the bug.
+     */
     private @Nullable Answer replay(SeededBug bug) {
         Counterexample committed = stop.requested() ? null : bug.committed();
         if (committed == null) {

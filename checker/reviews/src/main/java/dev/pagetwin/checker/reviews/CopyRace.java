@@ -7,8 +7,8 @@ import dev.pagetwin.checker.reviews.Answers.Answer;
 import java.util.List;
 
 /**
- * One answer to the race of the tag storage thread: migration allocates an untagged destination, mprotect tags the source, and
- * {@code copy_highpage} has no tag storage to copy to.
+ * One answer to the race of the tag storage thread: migration allocates an untagged destination, mprotect tags the
+ * source, and {@code copy_highpage} has no tag storage to copy to.
  *
  * @param handling what the copy then does with the tags
  * @param answer the result of an exhaustive search
@@ -18,7 +18,10 @@ public record CopyRace(String handling, Answer answer) {
     public static final String QUESTION =
             "mprotect(PROT_MTE) tags a page after migration has allocated an untagged destination. Does the copy keep the tags?";
 
-    /** Searches the two ways to ignore the race, and the series' safeguard, done right and as in v3. v2 is left out, since its other bugs end the search. */
+    /**
+     * Searches the two ways to ignore the race, and the series' safeguard, done right and as in v3. v2 is left out,
+     * since its other bugs end the search.
+     */
     public static List<CopyRace> answers(Answers answers) {
         SeededBug writes = Review.bug("tagstorage-mprotect-race-writes-tags");
         SeededBug skips = Review.bug("tagstorage-mprotect-race-loses-tags");

@@ -53,7 +53,10 @@ public record Review(
                     posted("A PMD-mapped THP migrates: do its tags follow?", "NoLostTags", "tiny-adi-pmd"),
                     posted("A PMD-mapped THP is split: are saved tags freed?", "NoLeakedTagStorage", "tiny-adi-pmd")));
 
-    /** A later kernel frees the slot before it sets the PTE. That has its own question, so the others ask about Linux 5.10. */
+    /**
+     * A later kernel frees the slot before it sets the PTE. That has its own question, so the others ask about Linux
+     * 5.10.
+     */
     private static final Review MTE_2020 = new Review(
             "mte-2020",
             Mte2020Design.POSTED,

@@ -57,8 +57,8 @@ public final class SparkEngine implements ClusterProvider {
     }
 
     /**
-     * @throws ClusterException if the master cannot be used, no executor starts, there are too many shards, or a needed checkpoint
-     *     directory is missing or unusable
+     * @throws ClusterException if the master cannot be used, no executor starts, there are too many shards, or a needed
+     *     checkpoint directory is missing or unusable
      */
     @Override
     public SearchCluster connect(ClusterOptions terms) throws ClusterException {

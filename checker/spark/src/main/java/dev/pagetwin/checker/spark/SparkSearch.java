@@ -16,8 +16,11 @@ import org.apache.spark.api.java.JavaRDD;
 import org.apache.spark.api.java.JavaSparkContext;
 import org.apache.spark.storage.StorageLevel;
 
-/** Breadth-first search on Spark, with one shuffle per level. The driver receives only totals and parent links.
- * A task costs as much as hundreds of states, so a search may start with few slices, and splits them as its levels grow. */
+/**
+ * Breadth-first search on Spark, with one shuffle per level. The driver receives only totals and parent links.
+ * A task costs as much as hundreds of states, so a search may start with few slices, and splits them as its levels
+ * grow.
+ */
 final class SparkSearch {
     /** Minimum ratio of the checkpoint interval to the duration of the last checkpoint. */
     private static final int ONE_PART_IN = 5;

@@ -6,8 +6,9 @@ import dev.pagetwin.impl.page.Frames;
 import dev.pagetwin.spec.id.Cpu;
 
 /**
- * contpte as since Linux 6.17: on a CPU that allows it, a fold or an unfold leaves out the flush. A TLB may then hold entries of both
- * sizes, but they translate alike, and the flush for the next change of a page removes all entries for that page.
+ * contpte as since Linux 6.17: on a CPU that allows it, a fold or an unfold leaves out the flush. A TLB may then hold
+ * entries of both sizes, but they translate alike, and the flush for the next change of a page removes all entries for
+ * that page.
  */
 public class ContpteBbml3 extends ContpteTables {
     public ContpteBbml3(Geometry geometry, Frames frames, ArchHooks arch) {

@@ -23,7 +23,10 @@ import java.util.function.BooleanSupplier;
  * belongs to the contpte layer.
  */
 public class ContpteTables extends PageTables {
-    /** A seeded bug may leave a block malformed for good. The lockless reader then gives up, and the monitors name the bug. */
+    /**
+     * A seeded bug may leave a block malformed for good. The lockless reader then gives up, and the monitors name the
+     * bug.
+     */
     private static final int MAX_LOCKLESS_RETRIES = 16;
 
     private final int block;
@@ -156,7 +159,10 @@ public class ContpteTables extends PageTables {
         return PteCodec.canonical(pte);
     }
 
-    /** {@code contpte_ptep_get_lockless}: starts again whenever a PTE turns out not to be of the block that it began with. */
+    /**
+     * {@code contpte_ptep_get_lockless}: starts again whenever a PTE turns out not to be of the block that it began
+     * with.
+     */
     @Override
     public long getLockless(int mm, @VpnNo int va) {
         long pte = word(mm, va);
@@ -359,7 +365,8 @@ public class ContpteTables extends PageTables {
     }
 
     /**
-     * Runs another implementation of {@code clear_flush_young_ptes}, and checks its result. Reclaim would evict a folio by that, and the model does not.
+     * Runs another implementation of {@code clear_flush_young_ptes}, and checks its result. Reclaim would evict a folio
+     * by that, and the model does not.
      *
      * @throws WrongYoungBit if the result is not whether one of the PTEs, or of their blocks, was young
      */

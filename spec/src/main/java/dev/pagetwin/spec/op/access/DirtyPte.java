@@ -13,9 +13,9 @@ import dev.pagetwin.spec.state.Va;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * A fault makes a PTE dirty ahead of any store, such as each PTE of a large folio that a write swaps in. Linux sets the bit in
- * the PTE that it installs. Which faults do so differs by release, so here it is a step of its own. Locks: {@code mmap_lock}
- * (read); page table lock.
+ * A fault makes a PTE dirty ahead of any store, such as each PTE of a large folio that a write swaps in. Linux sets the
+ * bit in the PTE that it installs. Which faults do so differs by release, so here it is a step of its own. Locks:
+ * {@code mmap_lock} (read); page table lock.
  */
 @Operation(kernel = "pte_mkdirty", text = "a fault dirties the PTE of {mm} at {va}")
 public record DirtyPte(MmId mm, Va va) implements Op {

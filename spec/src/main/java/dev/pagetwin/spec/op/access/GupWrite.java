@@ -14,8 +14,8 @@ import dev.pagetwin.spec.state.Va;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The kernel writes to a process's page through {@code get_user_pages}, as for {@code process_vm_writev}. The PTE must be
- * writable, but the write goes past it and dirties the folio. Locks: {@code mmap_lock} (read); folio lock.
+ * The kernel writes to a process's page through {@code get_user_pages}, as for {@code process_vm_writev}. The PTE must
+ * be writable, but the write goes past it and dirties the folio. Locks: {@code mmap_lock} (read); folio lock.
  *
  * @param data the value, 0 to 15
  */

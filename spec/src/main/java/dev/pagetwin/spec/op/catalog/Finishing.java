@@ -27,11 +27,14 @@ import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The steps by which the kernel finishes what has been started. A new call is none of them, and neither is a signal or an
- * injected failure: these would end an endless retry too.
+ * The steps by which the kernel finishes what has been started. A new call is none of them, and neither is a signal or
+ * an injected failure: these would end an endless retry too.
  */
 public final class Finishing {
-    /** The steps that end nothing themselves, but by which swapoff empties its device and a reservation its tag storage block. */
+    /**
+     * The steps that end nothing themselves, but by which swapoff empties its device and a reservation its tag storage
+     * block.
+     */
     private static final Set<Class<? extends Op>> EMPTYING = Set.of(
             Readahead.class,
             Unuse.class,
@@ -75,8 +78,8 @@ public final class Finishing {
     }
 
     /**
-     * Whether one of the {@link #steps} counts in this state. A call that needs a page may give up, but only if none is free, as
-     * Linux then returns ENOMEM. So the few frames of a small model cause no deadlock.
+     * Whether one of the {@link #steps} counts in this state. A call that needs a page may give up, but only if none is
+     * free, as Linux then returns ENOMEM. So the few frames of a small model cause no deadlock.
      */
     public static boolean counts(Op step, Machine m) {
         if (step instanceof Readahead read) {

@@ -18,10 +18,11 @@ import dev.pagetwin.spec.state.Va;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The implementation's optimised entry points, as steps. Each stands for a sequence of operations with nothing in between, and so adds
- * no behaviour. No preset or exhaustive search has them, and they are not among {@code Ops.KINDS}.
+ * The implementation's optimised entry points, as steps. Each stands for a sequence of operations with nothing in
+ * between, and so adds no behaviour. No preset or exhaustive search has them, and they are not among {@code Ops.KINDS}.
  *
- * <p>Unless a record says otherwise, the first operation that fails or is rejected ends the sequence, and gives its result. The earlier ones keep their effect.
+ * <p>Unless a record says otherwise, the first operation that fails or is rejected ends the sequence, and gives its
+ * result. The earlier ones keep their effect.
  */
 public sealed interface Bulk extends Op {
     @Override
@@ -105,7 +106,10 @@ public sealed interface Bulk extends Op {
             return new BulkSteps(m).setTags(this);
         }
 
-        /** The tags of a page of the range, counted from 0: those of {@link TagHeap}, raised by that number so that neighbours differ. */
+        /**
+         * The tags of a page of the range, counted from 0: those of {@link TagHeap}, raised by that number so that
+         * neighbours differ.
+         */
         public byte[] tagsOf(int page, int granules) {
             byte[] tags = HeapTags.of(granules, objects, tag);
             for (int granule = 0; granule < granules; granule++) {
@@ -115,7 +119,10 @@ public sealed interface Bulk extends Op {
         }
     }
 
-    /** Reclaims each small folio of the range, to the free slots from {@code slot} on. A page that cannot go is put back. */
+    /**
+     * Reclaims each small folio of the range, to the free slots from {@code slot} on. A page that cannot go is put
+     * back.
+     */
     @Operation(kernel = "shrink_folio_list", by = PROGRAM, text = "{mm} swaps out the range from {va}")
     record SwapOut(MmId mm, Va va, int len, SlotId slot) implements Bulk {
         @Override
@@ -143,7 +150,10 @@ public sealed interface Bulk extends Op {
         }
     }
 
-    /** {@code swapoff} with one pass over all swap entries, to the free frames from {@code page} on. The result is that of {@code swapoff.finish}. */
+    /**
+     * {@code swapoff} with one pass over all swap entries, to the free frames from {@code page} on. The result is that
+     * of {@code swapoff.finish}.
+     */
     @Operation(kernel = "try_to_unuse", by = PROGRAM, text = "swapoff runs in one call")
     record Swapoff(SwapDeviceId device, Pfn page) implements Bulk {
         @Override
@@ -152,7 +162,10 @@ public sealed interface Bulk extends Op {
         }
     }
 
-    /** Changes nothing. The implementation saves its state, returns to that of the previous such step, and restores the new one, as an exhaustive search does. */
+    /**
+     * Changes nothing. The implementation saves its state, returns to that of the previous such step, and restores the
+     * new one, as an exhaustive search does.
+     */
     @Operation(kernel = Operation.HARDWARE, by = PROGRAM, text = "the state is saved and restored")
     record Snapshot() implements Bulk {
         @Override

@@ -97,7 +97,10 @@ class BulkSteps {
         return last;
     }
 
-    /** Only the first {@code stg} of a page can fail. One step for each of the others would copy the state up to 4,096 times. */
+    /**
+     * Only the first {@code stg} of a page can fail. One step for each of the others would copy the state up to 4,096
+     * times.
+     */
     Outcome setTags(Bulk.SetTags call) {
         MmId mm = call.mm();
         for (int i = 0; i < call.len() && take(new Stg(mm, call.va().plus(i), 0, 0)); i++) {

@@ -22,16 +22,19 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 /**
  * An access of another CPU, and its moment within a step. {@link Raced} has the rules.
  *
- * <p>A load or store comes just before the step's read or write of this PTE with the given number. Accesses to other PTEs need not
- * be counted, since they commute with it. A lockless reader runs just before that write to the PTE's block; or the whole step runs
- * just before that read of the reader. If the moment never comes, the two run one after the other.
+ * <p>A load or store comes just before the step's read or write of this PTE with the given number. Accesses to other
+ * PTEs need not be counted, since they commute with it. A lockless reader runs just before that write to the PTE's
+ * block; or the whole step runs just before that read of the reader. If the moment never comes, the two run one after
+ * the other.
  *
  * @param va the PTE that hardware updates, or that the reader wants
  * @param beforeWrite whether writes are counted, or reads. An exchange is a write
  * @param number from 1
  */
 public record PteRace(RacingAccess access, MmId mm, Va va, boolean beforeWrite, int number) implements Race {
-    /** Whether a thread can get at the PTE. PMD mappings are changed by core mm alone, and have no races in the model. */
+    /**
+     * Whether a thread can get at the PTE. PMD mappings are changed by core mm alone, and have no races in the model.
+     */
     @Override
     public boolean isPossible(Machine m) {
         return m.alive(mm)

@@ -120,8 +120,8 @@ public final class ZeroPage {
     }
 
     /**
-     * fork passes over the next PTE, which maps the zero page. Linux does so in a VMA that has never had an anonymous page.
-     * Locks: {@code mmap_lock} of both (write).
+     * fork passes over the next PTE, which maps the zero page. Linux does so in a VMA that has never had an anonymous
+     * page. Locks: {@code mmap_lock} of both (write).
      */
     @Operation(kernel = "vma_needs_copy", text = "fork passes over a zero page of {mm}")
     public record Skip(MmId mm) implements Op {

@@ -198,9 +198,8 @@ public final class Batch {
     /**
      * Reclaim discards a whole large lazyfree folio ({@code folio_unmap_pte_batch}). Fails with EBUSY if it was
      * redirtied or has an extra reference. Some kernels do this to a PMD mapping too ({@code unmap_huge_pmd_locked});
-     * others split it first. The mapping is cleared before the check and restored on failure, with the merged bits if only some PTEs were dirty.
-     * Accesses wait meanwhile.
-     * Locks: folio lock and page table lock.
+     * others split it first. The mapping is cleared before the check and restored on failure, with the merged bits if
+     * only some PTEs were dirty. Accesses wait meanwhile. Locks: folio lock and page table lock.
      *
      * @param busy whether another task holds a transient reference
      */

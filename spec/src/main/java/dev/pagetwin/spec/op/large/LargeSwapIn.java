@@ -35,7 +35,8 @@ public final class LargeSwapIn {
      * orders, and finally to {@code swap-in.read}. Locks: the lock of the slots' cluster.
      *
      * @param page the first frame to read into
-     * @param bypass whether the swap cache is skipped, which claims the slots. Only the swap count of the fault's slot decides
+     * @param bypass whether the swap cache is skipped, which claims the slots. Only the swap count of the fault's slot
+     *     decides
      */
     @Operation(kernel = "alloc_swap_folio", text = "large folio {page} is read for {mm}")
     public record Read(MmId mm, Pfn page, int order, boolean bypass) implements Op {

@@ -18,8 +18,9 @@ import dev.pagetwin.spec.state.Vma;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * {@code MADV_DONTNEED} of an aligned range, and the write fault that maps a new large folio there. Other steps can do the same, but
- * a lockless reader overlaps only one step, and may sleep through all of this. Locks: {@code mmap_lock} (read), and the page table lock.
+ * {@code MADV_DONTNEED} of an aligned range, and the write fault that maps a new large folio there. Other steps can do
+ * the same, but a lockless reader overlaps only one step, and may sleep through all of this. Locks: {@code mmap_lock}
+ * (read), and the page table lock.
  *
  * @param page the first frame of the new folio
  */

@@ -188,7 +188,10 @@ public final class Folios {
                 .toList();
     }
 
-    /** The rollback in {@code arch_prepare_to_swap}: frees the saved tags of the folio's pages before the one that has failed. */
+    /**
+     * The rollback in {@code arch_prepare_to_swap}: frees the saved tags of the folio's pages before the one that has
+     * failed.
+     */
     public static Machine freeTagsSavedBefore(Machine m, Pfn failed) {
         Machine out = m;
         for (Pfn earlier :

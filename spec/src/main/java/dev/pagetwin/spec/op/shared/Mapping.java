@@ -50,7 +50,10 @@ public final class Mapping {
                 .withPte(mm, va, nonPresent);
     }
 
-    /** An unmap that fails after it has cleared the PTE: the folio gets the dirty bit, and a contpte block may fold again. */
+    /**
+     * An unmap that fails after it has cleared the PTE: the folio gets the dirty bit, and a contpte block may fold
+     * again.
+     */
     public static Machine clearAndRestore(Machine m, MmId mm, Va va) {
         Pte.Present entry = m.mm(mm).presentAt(va);
         Folio folio = m.folio(entry.page());

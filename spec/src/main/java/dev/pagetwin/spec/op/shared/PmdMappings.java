@@ -24,7 +24,10 @@ public final class PmdMappings {
         return m.mm(mm).leaves().has(va) ? null : NOT_PMD_MAPPED;
     }
 
-    /** Splits the PMD mapping at the address, if any, into PTEs ({@code __split_huge_pmd}). A dirty PMD marks its folio dirty. */
+    /**
+     * Splits the PMD mapping at the address, if any, into PTEs ({@code __split_huge_pmd}). A dirty PMD marks its folio
+     * dirty.
+     */
     public static Machine split(Machine m, MmId mm, Va va) {
         Va first = m.mm(mm).leafOf(va);
         Pte.Present pmd = first == null ? null : m.mm(mm).present(first);

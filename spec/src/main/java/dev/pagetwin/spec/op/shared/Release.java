@@ -17,8 +17,8 @@ public final class Release {
     }
 
     /**
-     * {@code swap_free}: frees an unreferenced slot, and invalidates its saved tags. The slot goes to the swap slot cache unless
-     * that is disabled or swapoff is running.
+     * {@code swap_free}: frees an unreferenced slot, and invalidates its saved tags. The slot goes to the swap slot
+     * cache unless that is disabled or swapoff is running.
      */
     public static Machine swapFree(Machine m, SlotId slot) {
         return swapFree(m, slot, !m.bounds().profile().slotCache() || m.swapoffRunning());

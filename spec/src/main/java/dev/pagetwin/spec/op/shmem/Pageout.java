@@ -130,8 +130,8 @@ public final class Pageout {
     }
 
     /**
-     * Frees an unmapped page that was never written, and leaves a hole. With an extra reference it is put back (EBUSY). Locks:
-     * folio lock.
+     * Frees an unmapped page that was never written, and leaves a hole. With an extra reference it is put back (EBUSY).
+     * Locks: folio lock.
      */
     @Operation(kernel = "__remove_mapping", ends = WORK, text = "shmem page {page} is dropped")
     public record Drop(Pfn page) implements Op {

@@ -33,8 +33,8 @@ public final class LazyFree {
 
     /**
      * {@code MADV_FREE} on one page. A swap entry is freed at once; a page is cleaned, removed from the swap cache and
-     * marked lazyfree. Skipped if the page is KSM, dirty and locked, or in a large folio, if its slot has users, or if it is
-     * shared and another process could lose it. Locks: {@code mmap_lock} (read); page table lock; folio lock.
+     * marked lazyfree. Skipped if the page is KSM, dirty and locked, or in a large folio, if its slot has users, or if
+     * it is shared and another process could lose it. Locks: {@code mmap_lock} (read); page table lock; folio lock.
      */
     @Operation(kernel = "madvise_free_pte_range", by = PROGRAM, text = "{mm}: MADV_FREE on {va}")
     public record Mark(MmId mm, Va va) implements Op {
@@ -83,8 +83,8 @@ public final class LazyFree {
      * was redirtied or has an extra reference, fails with EBUSY and makes it swap-backed again. Locks: folio lock and
      * page table lock.
      *
-     * <p>Only this PTE's dirty bit counts. So a large folio loses the clean pages before its first dirty one, and is not
-     * split.
+     * <p>Only this PTE's dirty bit counts. So a large folio loses the clean pages before its first dirty one, and is
+     * not split.
      *
      * @param busy whether another task holds a transient reference
      */
@@ -116,9 +116,9 @@ public final class LazyFree {
     }
 
     /**
-     * Whether a shared folio may become lazyfree. Linux checks the map count only if the folio is dirty or in the swap cache,
-     * and otherwise relies on the dirty PTEs of the other processes. The model checks those too: after a swap cache bypass
-     * they are clean, and their content would vanish.
+     * Whether a shared folio may become lazyfree. Linux checks the map count only if the folio is dirty or in the swap
+     * cache, and otherwise relies on the dirty PTEs of the other processes. The model checks those too: after a swap
+     * cache bypass they are clean, and their content would vanish.
      */
     public static boolean sparesOtherProcesses(Machine m, MmId mm, Pfn page) {
         Folio folio = m.folio(page);

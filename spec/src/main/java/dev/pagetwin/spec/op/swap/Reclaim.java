@@ -133,9 +133,11 @@ public final class Reclaim {
 
     /**
      * Writes an unmapped folio to swap and saves its tags. With no swap entry left, it leaves the swap cache instead.
-     * If saving tags fails (ENOMEM), the tags saved for its earlier pages are freed, and it stays dirty in the swap cache. Locks: folio lock.
+     * If saving tags fails (ENOMEM), the tags saved for its earlier pages are freed, and it stays dirty in the swap
+     * cache. Locks: folio lock.
      *
-     * @param tagalloc the failing allocations, if the design saves tags in this step; Linux makes one for each tagged page
+     * @param tagalloc the failing allocations, if the design saves tags in this step; Linux makes one for each tagged
+     *     page
      */
     @Operation(kernel = "swap_writepage", ends = WORK, text = "{page} is written out")
     public record Writeback(Pfn page, Alloc tagalloc) implements Op, SavesTags {

@@ -19,9 +19,10 @@ import dev.pagetwin.spec.state.Va;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * A first write to a tagged VMA, for which the allocator picks frames whose tag storage holds data. It waits until that data has
- * migrated ({@code reserve_tag_storage} from {@code prep_new_page}, as in RFC v2). {@code storage.claim} then maps the folio, or
- * {@code storage.fail} frees it. In contrast, {@code fault} leaves the reservation to the next access.
+ * A first write to a tagged VMA, for which the allocator picks frames whose tag storage holds data. It waits until that
+ * data has migrated ({@code reserve_tag_storage} from {@code prep_new_page}, as in RFC v2). {@code storage.claim} then
+ * maps the folio, or {@code storage.fail} frees it. In contrast, {@code fault} leaves the reservation to the next
+ * access.
  *
  * <p>Locks: {@code mmap_lock} (read), and the mutex of tag storage, until the last claim.
  */

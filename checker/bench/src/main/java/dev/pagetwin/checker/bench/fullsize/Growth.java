@@ -33,7 +33,8 @@ public final class Growth {
     /**
      * Takes the layout, the sizes in MiB with commas between them, and the paths. Without paths, it runs all.
      *
-     * @throws IllegalStateException if an implementation differs from the specification, or a run takes no measurable time
+     * @throws IllegalStateException if an implementation differs from the specification, or a run takes no measurable
+     *     time
      */
     public static void main(String[] args) {
         List<String> paths = args.length > 2 ? List.of(args).subList(2, args.length) : Region1G.PATHS;
@@ -58,7 +59,9 @@ public final class Growth {
         }
     }
 
-    /** Compares both implementations with the specification after each path. Returns the number of addresses compared. */
+    /**
+     * Compares both implementations with the specification after each path. Returns the number of addresses compared.
+     */
     private static int compare() {
         int addresses = 0;
         for (String path : Region1G.PATHS) {

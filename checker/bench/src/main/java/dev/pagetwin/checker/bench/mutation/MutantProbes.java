@@ -2,7 +2,10 @@ package dev.pagetwin.checker.bench.mutation;
 
 import java.util.BitSet;
 
-/** The methods that instrumented code calls. They record where a mutant would differ, and stop a runaway without a clock. */
+/**
+ * The methods that instrumented code calls. They record where a mutant would differ, and stop a runaway without a
+ * clock.
+ */
 public final class MutantProbes {
     private static boolean[] reached = {};
     private static boolean[] differing = {};

@@ -41,7 +41,10 @@ final class Mutants {
         }
     }
 
-    /** The mutants of a package and those below it. The package's unit tests may be on the class path, and are not mutated. */
+    /**
+     * The mutants of a package and those below it. The package's unit tests may be on the class path, and are not
+     * mutated.
+     */
     static Mutants of(MutationTarget target) {
         List<File> roots = ClassPath.getClassPathElementsAsFiles().stream()
                 .filter(root -> !root.getName().equals("test-classes"))

@@ -29,7 +29,10 @@ final class MutationAnalysis {
         this.redefine = redefine;
     }
 
-    /** Runs each test on the original code, and returns the coverage. All mutants get probes, so that no verdict depends on the sample. */
+    /**
+     * Runs each test on the original code, and returns the coverage. All mutants get probes, so that no verdict depends
+     * on the sample.
+     */
     IBundleCoverage recordTests(Supplier<List<MutationTarget.Group>> plan, Consumer<String> progress)
             throws IOException, ClassNotFoundException {
         CodeCoverage coverage = new CodeCoverage();

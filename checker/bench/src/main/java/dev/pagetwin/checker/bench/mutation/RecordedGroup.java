@@ -39,7 +39,10 @@ final class RecordedGroup {
         return tests.stream().anyMatch(test -> test.reached().get(mutant.number()));
     }
 
-    /** The tests in which the mutant differs. A sample has up to {@code maxRuns} of them, within the cost of as many average tests. */
+    /**
+     * The tests in which the mutant differs. A sample has up to {@code maxRuns} of them, within the cost of as many
+     * average tests.
+     */
     List<RecordedTest> testsFor(Mutant mutant, int maxRuns) {
         List<RecordedTest> chosen = new ArrayList<>();
         double workLeft = maxRuns * meanWork;

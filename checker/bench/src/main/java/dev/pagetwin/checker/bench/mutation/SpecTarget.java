@@ -22,8 +22,8 @@ import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The specification's operations and states, judged by the invariants alone: no implementation runs, and no recorded result is compared. Each
- * step is drawn from those that the mutant enables, so a weakened guard shows too.
+ * The specification's operations and states, judged by the invariants alone: no implementation runs, and no recorded
+ * result is compared. Each step is drawn from those that the mutant enables, so a weakened guard shows too.
  */
 final class SpecTarget implements MutationTarget {
     private static final int RUNS_PER_PRESET = 12;
@@ -38,7 +38,10 @@ final class SpecTarget implements MutationTarget {
         return Machine.class.getPackageName();
     }
 
-    /** The rest of the module judges, or lists what to run. A bulk call only strings operations together, and no preset has one. */
+    /**
+     * The rest of the module judges, or lists what to run. A bulk call only strings operations together, and no preset
+     * has one.
+     */
     @Override
     public boolean includes(String className) {
         boolean isOperation =

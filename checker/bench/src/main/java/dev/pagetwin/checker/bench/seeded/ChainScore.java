@@ -32,7 +32,9 @@ import org.opentest4j.TestAbortedException;
 
 /** Runs a property with jqwik's defaults on seeded bugs. Neither pagetwin's engine nor its minimiser takes part. */
 public final class ChainScore {
-    /** jqwik would say for each property that it has no database. A logger keeps its level only while it is referenced. */
+    /**
+     * jqwik would say for each property that it has no database. A logger keeps its level only while it is referenced.
+     */
     private static final Logger JQWIK_LOG = Logger.getLogger("net.jqwik");
 
     // jqwik creates the test's instance, so its input and result must be static.

@@ -47,8 +47,8 @@ final class ChosenRun {
     }
 
     /**
-     * Takes what the user has chosen: a line of a step file, or one of the opening's {@link Moves}. A line with a number
-     * in front is always one step.
+     * Takes what the user has chosen: a line of a step file, or one of the opening's {@link Moves}. A line with a
+     * number in front is always one step.
      *
      * @param page the name of the chosen page, which gives the process and address that the line omits; may be empty
      * @throws BadInput if the line is malformed or not possible

@@ -8,7 +8,9 @@ import dev.pagetwin.spec.state.MmId;
 import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** What the live page takes besides steps and {@code finish}, and what its search tries. A caller may supply its own. */
+/**
+ * What the live page takes besides steps and {@code finish}, and what its search tries. A caller may supply its own.
+ */
 public interface Moves {
     /** The page takes nothing else, and the search tries steps. */
     Moves STEPS = new StepMoves();

@@ -16,8 +16,8 @@ import java.util.stream.Collectors;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The result of "Search from here". It tries the opening's {@link Moves} around the chosen page, breadth first, and gives
- * each run its cleanup. In a race, one move stops half-way, and another runs there.
+ * The result of "Search from here". It tries the opening's {@link Moves} around the chosen page, breadth first, and
+ * gives each run its cleanup. In a race, one move stops half-way, and another runs there.
  *
  * @param failed the run up to the failure, or null if there was none
  * @param message what was found, or how far the search has looked
@@ -100,7 +100,10 @@ record NearestFailure(@Nullable ChosenRun failed, String message) {
             return failed;
         }
 
-        /** Makes each move after a run, and returns the runs that reach a new state. They are also added to {@code level}. */
+        /**
+         * Makes each move after a run, and returns the runs that reach a new state. They are also added to
+         * {@code level}.
+         */
         private List<ChosenRun> movesAfter(ChosenRun before, List<ChosenRun> level) {
             if (isOver()) {
                 return List.of();

@@ -18,7 +18,9 @@ import java.util.Map;
 import java.util.Set;
 import java.util.stream.Stream;
 
-/** The steps and {@link Moves} that a state offers, grouped by who acts, and the reason for each one that it does not. */
+/**
+ * The steps and {@link Moves} that a state offers, grouped by who acts, and the reason for each one that it does not.
+ */
 final class NextSteps {
     /** The rest can be typed. */
     private static final int MOST_FORMS = 8;

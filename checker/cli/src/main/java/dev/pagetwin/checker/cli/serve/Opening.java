@@ -139,7 +139,9 @@ public record Opening(
         return new Opening(design, bug, compare, bounds, run().ops());
     }
 
-    /** A shrunk machine has no room for "and if it forks here?". This adds some, unless the steps then end differently. */
+    /**
+     * A shrunk machine has no room for "and if it forks here?". This adds some, unless the steps then end differently.
+     */
     private Opening withRoom() {
         int folio = 1 << bounds.order();
         int block = Math.max(folio, bounds.contPtes());

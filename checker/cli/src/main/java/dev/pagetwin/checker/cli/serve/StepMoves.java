@@ -16,8 +16,8 @@ import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The search tries each possible step, and lets the kernel complete the work in progress. A swap-out and a swapoff are seven steps
- * or more, which a search of bare steps would not reach while the user waits.
+ * The search tries each possible step, and lets the kernel complete the work in progress. A swap-out and a swapoff are
+ * seven steps or more, which a search of bare steps would not reach while the user waits.
  */
 final class StepMoves implements Moves {
     private record CompletedStep(Op op) implements Move {

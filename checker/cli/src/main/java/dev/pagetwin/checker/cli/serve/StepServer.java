@@ -36,10 +36,11 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * Serves the step-by-step page on the loopback interface. It keeps no state: each request has all its steps, and replays them.
+ * Serves the step-by-step page on the loopback interface. It keeps no state: each request has all its steps, and
+ * replays them.
  *
- * <p>Other users of the machine lack the token in the address. A web site that has its own name resolve to this machine sends
- * another {@code Host}.
+ * <p>Other users of the machine lack the token in the address. A web site that has its own name resolve to this machine
+ * sends another {@code Host}.
  */
 public final class StepServer implements AutoCloseable {
     private static final int THREADS = 4;
@@ -194,8 +195,8 @@ public final class StepServer implements AutoCloseable {
     }
 
     /**
-     * Sends a line whenever the search reports. Each begins with {@code progress}, {@code found}, {@code result} or {@code error}. The
-     * page cancels by closing the connection, which makes the next line fail.
+     * Sends a line whenever the search reports. Each begins with {@code progress}, {@code found}, {@code result} or
+     * {@code error}. The page cancels by closing the connection, which makes the next line fail.
      */
     private void search(HttpExchange exchange, StepQuery query) throws IOException {
         ChosenRun run = replay(query);

@@ -30,16 +30,16 @@ import java.util.function.Predicate;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The chosen page, and the values of arguments that concern it. All values would be too many to offer or to search: one free
- * frame is as good as the next.
+ * The chosen page, and the values of arguments that concern it. All values would be too many to offer or to search: one
+ * free frame is as good as the next.
  */
 public record Surroundings(Machine machine, MmId mm, Va va) {
     /** With no more addresses or folios than this, all of them are near. */
     private static final int FEW = 4;
 
     /**
-     * The page of this name, such as {@code A v0}. Without a name, the one at which the run has failed, or else the last
-     * that a step has named.
+     * The page of this name, such as {@code A v0}. Without a name, the one at which the run has failed, or else the
+     * last that a step has named.
      *
      * @throws BadInput if the machine has no such page
      */
@@ -53,7 +53,10 @@ public record Surroundings(Machine machine, MmId mm, Va va) {
                 .orElseThrow(() -> new BadInput("page: found '" + name + "', expected one such as 'A v0'"));
     }
 
-    /** A page with a torn contpte block, or else one that has a part in the first difference, or else one that the last step changed. */
+    /**
+     * A page with a torn contpte block, or else one that has a part in the first difference, or else one that the last
+     * step changed.
+     */
     private static Surroundings ofFailure(ChosenRun run) {
         RecordedRun recording = run.recording();
         RecordedRun.Frame end = recording.after(recording.lastStep());
@@ -175,7 +178,9 @@ public record Surroundings(Machine machine, MmId mm, Va va) {
                                         space.vmas().get(address), space.vmas().get(address.plus(-1)))));
     }
 
-    /** For each operation, its possible steps on or near the page; or else the one that comes nearest to being possible. */
+    /**
+     * For each operation, its possible steps on or near the page; or else the one that comes nearest to being possible.
+     */
     List<Op> steps() {
         List<Op> steps = new ArrayList<>();
         Map<String, List<@Nullable Object>> values = new HashMap<>();

@@ -68,7 +68,9 @@ record RuleSource(String file, String comment, String code) {
                 .strip();
     }
 
-    /** The resource with the source of a class, or null unless it belongs to the core, a chapter or the shared rules. */
+    /**
+     * The resource with the source of a class, or null unless it belongs to the core, a chapter or the shared rules.
+     */
     private static @Nullable String resource(String file) {
         return Stream.concat(Ops.CHAPTERS.stream().map(chapter -> "op/" + chapter), Stream.of("op/shared", "core"))
                 .map(directory -> "/spec-site/" + directory + "/" + file + ".java")

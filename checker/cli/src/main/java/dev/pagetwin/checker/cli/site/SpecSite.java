@@ -33,7 +33,9 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** The browsable specification: an index with the diagrams, and a page for each arrow, rule, trace and counterexample. */
+/**
+ * The browsable specification: an index with the diagrams, and a page for each arrow, rule, trace and counterexample.
+ */
 public final class SpecSite {
     /** The first page. All others lie one directory below it. */
     public static final String INDEX = "index.html";

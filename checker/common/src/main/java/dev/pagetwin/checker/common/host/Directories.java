@@ -70,7 +70,10 @@ public final class Directories {
         }
     }
 
-    /** Lists the temporary directories of {@link #replaceAtomically} in a parent directory. A killed process leaves them there. */
+    /**
+     * Lists the temporary directories of {@link #replaceAtomically} in a parent directory. A killed process leaves them
+     * there.
+     */
     public static List<Path> unfinished(Path parent) {
         String[] names = parent.toFile().list();
         if (names == null) {
@@ -205,7 +208,8 @@ public final class Directories {
     }
 
     /**
-     * Total size in bytes of the files below a directory, which another run may be changing. Each hard link counts separately.
+     * Total size in bytes of the files below a directory, which another run may be changing. Each hard link counts
+     * separately.
      *
      * @throws UncheckedIOException if listing a directory fails partway
      */

@@ -8,7 +8,9 @@ import java.lang.annotation.Retention;
 import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
 
-/** Writes records as JSON. Keys are in component order, and timing-dependent values go in a final {@code timing} object. */
+/**
+ * Writes records as JSON. Keys are in component order, and timing-dependent values go in a final {@code timing} object.
+ */
 public final class Json {
     private static final Gson GSON = new GsonBuilder()
             .setPrettyPrinting()
@@ -17,7 +19,10 @@ public final class Json {
             .registerTypeAdapterFactory(new RecordLayout())
             .create();
 
-    /** The members of this record or map take its place in the enclosing object. Null adds none. Of equal keys, the first stays. */
+    /**
+     * The members of this record or map take its place in the enclosing object. Null adds none. Of equal keys, the
+     * first stays.
+     */
     @Retention(RetentionPolicy.RUNTIME)
     @Target(ElementType.FIELD)
     public @interface Inline {}

@@ -5,8 +5,9 @@ import java.util.List;
 import org.apiguardian.api.API;
 
 /**
- * Invalid user input: exit code 2. Each message is one line that begins with the location. For a wrong value it says "found X,
- * expected Y". For anything else, such as a missing file or options that conflict, it states the problem and what to do.
+ * Invalid user input: exit code 2. Each message is one line that begins with the location. For a wrong value it says
+ * "found X, expected Y". For anything else, such as a missing file or options that conflict, it states the problem and
+ * what to do.
  */
 @API(status = API.Status.MAINTAINED, since = "1.0")
 public class BadInput extends RuntimeException {

@@ -7,7 +7,8 @@ import java.util.Map;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The table of a litmus test, as JSON and HTML reports have it. A fact is named as in a claim, such as {@code after:order}.
+ * The table of a litmus test, as JSON and HTML reports have it. A fact is named as in a claim, such as
+ * {@code after:order}.
  *
  * @param columns the heading of each design or kernel
  * @param always the facts that all outcomes share

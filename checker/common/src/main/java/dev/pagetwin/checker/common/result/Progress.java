@@ -15,7 +15,10 @@ public interface Progress {
      */
     void at(String activity, long steps, long max);
 
-    /** The progress of a stage that takes this one from one percentage to another. It never falls, even if the limit grows. */
+    /**
+     * The progress of a stage that takes this one from one percentage to another. It never falls, even if the limit
+     * grows.
+     */
     default Progress between(int from, int to) {
         AtomicLong reached = new AtomicLong(from);
         return (activity, steps, max) -> {
@@ -27,6 +30,9 @@ public interface Progress {
     /** Receives a line that the work has printed, such as one of a user's program. It stays on the screen. */
     default void line(String text) {}
 
-    /** Receives the verdict's line ahead of long work that only explains it. From then on an interrupt changes no result. */
+    /**
+     * Receives the verdict's line ahead of long work that only explains it. From then on an interrupt changes no
+     * result.
+     */
     default void decided(String verdict) {}
 }

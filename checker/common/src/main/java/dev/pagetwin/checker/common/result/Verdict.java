@@ -25,7 +25,9 @@ public enum Verdict {
         };
     }
 
-    /** The verdict of a question with several parts, each of which must be answered. Without any, the question is open. */
+    /**
+     * The verdict of a question with several parts, each of which must be answered. Without any, the question is open.
+     */
     public static Verdict worstOf(List<Verdict> parts) {
         return Stream.of(FAIL, INCONCLUSIVE, SKIP, PASS)
                 .filter(parts::contains)

@@ -180,7 +180,9 @@ final class AdiInC extends Adi {
         }
     }
 
-    /** The ADI version tag at an address. A page may have more blocks than the model has granules, which then repeat. */
+    /**
+     * The ADI version tag at an address. A page may have more blocks than the model has granules, which then repeat.
+     */
     private long tag(int address) {
         byte[] blocks = written.get(pfnOf(address));
         return blocks != null ? blocks[blockOf(address)] : tagInModel(pfnOf(address), blockOf(address));

@@ -9,7 +9,8 @@ import java.util.Deque;
 import java.util.List;
 
 /**
- * Statements of a C function that run together: from its start, a branch, a label or the end of a branch, up to the next of these.
+ * Statements of a C function that run together: from its start, a branch, a label or the end of a branch, up to the
+ * next of these.
  *
  * @param before the unit that precedes the block in the text
  * @param guard the words of the branch or label that leads to the block; empty if there is none

@@ -9,7 +9,10 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 
-/** The macros, constants and variables that a patch adds or changes. They have no code of their own, so their uses count. */
+/**
+ * The macros, constants and variables that a patch adds or changes. They have no code of their own, so their uses
+ * count.
+ */
 final class ChangedDefinitions {
     private record Definition(Path file, Unit unit) {}
 

@@ -10,7 +10,9 @@ import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** The kernel functions whose effect the model cannot see: their stubs do nothing, or the model does their work anyway. */
+/**
+ * The kernel functions whose effect the model cannot see: their stubs do nothing, or the model does their work anyway.
+ */
 final class InertCalls {
     private static final Pattern INERT = Pattern.compile(
             "^\"?(smp_[rw]?mb|dsb|isb|membar|copy_page|flush_dcache_page|page_kasan_tag_reset|page_table_check_\\w+"
@@ -45,7 +47,10 @@ final class InertCalls {
         return names;
     }
 
-    /** The inert calls that a patch removes, edits or moves, and the weaker flushes that it adds. No run can show the harm of either. */
+    /**
+     * The inert calls that a patch removes, edits or moves, and the weaker flushes that it adds. No run can show the
+     * harm of either.
+     */
     static List<String> weakenedBy(SourceFile before, SourceFile after) {
         List<String> names = matches(INERT, code(before));
         matches(INERT, code(after)).forEach(names::remove);

@@ -86,7 +86,9 @@ public final class InheritedFailures {
                 : "breaks " + failure.broken().get(0);
     }
 
-    /** A patch that adds or removes accesses renumbers the moments of a race, so the base gets a sweep of the last step. */
+    /**
+     * A patch that adds or removes accesses renumbers the moments of a race, so the base gets a sweep of the last step.
+     */
     private boolean losesRaceAtOtherMoment(Bounds bounds, Compare compare, List<Op> ops, Divergence failure) {
         Op last = ops.get(ops.size() - 1);
         PteRace race = Raced.accessDuring(last);

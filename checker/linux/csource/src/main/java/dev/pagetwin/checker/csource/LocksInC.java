@@ -6,7 +6,9 @@ import dev.pagetwin.checker.model.twin.LockRules;
 import dev.pagetwin.checker.model.twin.LockRules.Taken;
 import java.util.function.IntFunction;
 
-/** Applies the {@link LockRules} to the C code in one sandbox. A lock is its address. {@code pt/locks.h} has the C side. */
+/**
+ * Applies the {@link LockRules} to the C code in one sandbox. A lock is its address. {@code pt/locks.h} has the C side.
+ */
 final class LocksInC {
     /** The bits of the argument {@code how}. */
     private static final int SHARED = 1;
@@ -79,7 +81,10 @@ final class LocksInC {
         rules.forget(lock -> (int) lock >= address && (int) lock < address + bytes);
     }
 
-    /** Appends the lock orders to a snapshot of the heap. A snapshot moves allocations, so only the orders of global locks are kept. */
+    /**
+     * Appends the lock orders to a snapshot of the heap. A snapshot moves allocations, so only the orders of global
+     * locks are kept.
+     */
     long[] save(long[] heap) {
         return LockOrderWords.append(heap, rules, lock -> (int) lock < Heap.BASE ? Long.valueOf((int) lock) : null);
     }

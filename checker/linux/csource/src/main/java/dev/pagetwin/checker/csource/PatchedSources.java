@@ -34,7 +34,8 @@ final class PatchedSources {
     }
 
     /**
-     * A source file whose code the patch changes: its name in the tree, its patched copy, its new or changed functions, the words of each basic block before the patch, and both versions.
+     * A source file whose code the patch changes: its name in the tree, its patched copy, its new or changed functions,
+     * the words of each basic block before the patch, and both versions.
      */
     record Change(
             String name,

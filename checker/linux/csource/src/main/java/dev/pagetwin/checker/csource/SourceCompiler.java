@@ -324,7 +324,9 @@ final class SourceCompiler {
         return code;
     }
 
-    /** The linker stops at a wrong signature, and then at undefined variables. The module that this leaves never runs. */
+    /**
+     * The linker stops at a wrong signature, and then at undefined variables. The module that this leaves never runs.
+     */
     private void linkToFindMore(List<Path> objects, List<String> options, Path module, MissingNames missing)
             throws SourceException {
         List<String> lenient = new ArrayList<>(options);

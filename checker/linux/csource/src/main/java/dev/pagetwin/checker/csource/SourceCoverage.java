@@ -277,7 +277,10 @@ final class SourceCoverage {
         return result;
     }
 
-    /** Names the code that ran for another CPU or for a CPU feature, the functions never called, and the other lines that never ran. */
+    /**
+     * Names the code that ran for another CPU or for a CPU feature, the functions never called, and the other lines
+     * that never ran.
+     */
     List<String> notes() {
         List<String> notes = new ArrayList<>(line(
                 "ran as another CPU's lockless reader: ",
@@ -298,7 +301,10 @@ final class SourceCoverage {
         return notes;
     }
 
-    /** What the harness did for the C code, and the first few functions that were never called, or never with a count above 1, and lines that never ran. */
+    /**
+     * What the harness did for the C code, and the first few functions that were never called, or never with a count
+     * above 1, and lines that never ran.
+     */
     List<String> reservations() {
         // The exported functions come first: a local one may have no other caller.
         Stream<Probe> uncalled = uncalledProbes()
@@ -379,7 +385,10 @@ final class SourceCoverage {
         return reasons;
     }
 
-    /** The barriers and the like that a change weakens, its edits of an {@code #if}, since only one configuration is compiled, and its new casts to 32 bits. */
+    /**
+     * The barriers and the like that a change weakens, its edits of an {@code #if}, since only one configuration is
+     * compiled, and its new casts to 32 bits.
+     */
     private static Stream<String> unseen(PatchedSources.Change change) {
         List<String> unseen = conditionsOf(change.before());
         List<String> added = conditionsOf(change.after());

@@ -308,7 +308,9 @@ public final class SourceDesign implements Design {
         return Boolean.TRUE.equals(savedTagsOnly) ? new PerSlotStoreInC(tags) : new StoreInC(tags);
     }
 
-    /** The failures so far that the files have without the patch too; null if there is no patch, or it adds them all. */
+    /**
+     * The failures so far that the files have without the patch too; null if there is no patch, or it adds them all.
+     */
     public @Nullable InheritedFailures inheritedFailures() {
         return inheritedFailures;
     }

@@ -8,7 +8,9 @@ import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Tells a gap in our stub headers from an error in the user's C, by the compiler's first error: the rest may cascade. */
+/**
+ * Tells a gap in our stub headers from an error in the user's C, by the compiler's first error: the rest may cascade.
+ */
 final class StubLimits {
     private static final Pattern ERROR = Pattern.compile("(.*):(\\d+):\\d+: (?:fatal )?error: (.*)");
     private static final Pattern MEMBER = Pattern.compile("no member named '\\w+' in '(?:struct |union )?(\\w+)'");

@@ -1,6 +1,9 @@
 package dev.pagetwin.checker.csource;
 
-/** Each place where the harness acts in the place of the C code, or changes a call. A result names those that took effect. */
+/**
+ * Each place where the harness acts in the place of the C code, or changes a call. A result names those that took
+ * effect.
+ */
 enum Substitution {
     SAVE_BY_PAGE(
             "saving a folio page by page",

@@ -510,7 +510,10 @@ final class TagCalls {
         return true;
     }
 
-    /** Calls the save hook for the page at {@code index} in a folio of {@code count} pages. Returns whether it succeeded. */
+    /**
+     * Calls the save hook for the page at {@code index} in a folio of {@code count} pages. Returns whether it
+     * succeeded.
+     */
     boolean prepare(int folio, @SlotNo int first, int count, int index) {
         head = folio;
         slot = first;

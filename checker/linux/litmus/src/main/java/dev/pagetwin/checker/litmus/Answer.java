@@ -85,7 +85,10 @@ public record Answer(List<Map<String, List<String>>> calls) {
         return differencesFrom(other).isEmpty();
     }
 
-    /** The facts in which this outcome differs from the most similar of some others. Empty if one agrees, or there is none. */
+    /**
+     * The facts in which this outcome differs from the most similar of some others. Empty if one agrees, or there is
+     * none.
+     */
     public Set<Fact> differencesFromClosest(List<Answer> others) {
         return others.stream()
                 .map(this::differencesFrom)

@@ -71,7 +71,9 @@ public final class AnyCalls {
         return FORMS.getOrDefault(type, List.of(Call.of(type)));
     }
 
-    /** The size of a test range in which the first {@code pages} can move to an aligned address, and to the next one. */
+    /**
+     * The size of a test range in which the first {@code pages} can move to an aligned address, and to the next one.
+     */
     static int withRoomToMove(int pages, Call setup) {
         int folio = folioPages(setup);
         return (pages + folio - 1) / folio * folio + pages + (folio > 1 ? 1 : 0);
@@ -93,7 +95,10 @@ public final class AnyCalls {
                 .orElse(arg.max());
     }
 
-    /** The calls that the specification defines in a state. An unchecked test gets no others, since those may crash a kernel. */
+    /**
+     * The calls that the specification defines in a state. An unchecked test gets no others, since those may crash a
+     * kernel.
+     */
     List<Call> definedIn(Memory memory) {
         Set<Call> calls = new LinkedHashSet<>();
         Set<Range> ranges = ranges(memory);
@@ -117,7 +122,10 @@ public final class AnyCalls {
         return calls.stream().filter(memory::defines).toList();
     }
 
-    /** Each stretch of mapped pages, its first and its last page, and the ranges of the test's calls. An {@code observe} must not add cases. */
+    /**
+     * Each stretch of mapped pages, its first and its last page, and the ranges of the test's calls. An {@code observe}
+     * must not add cases.
+     */
     private Set<Range> ranges(Memory memory) {
         Set<Range> ranges = new LinkedHashSet<>();
         for (Range mapped : mappedRanges(memory)) {
@@ -162,7 +170,10 @@ public final class AnyCalls {
         return call.with(Arg.MM, range.mm()).with(Arg.VA, range.va()).with(Arg.LEN, range.len());
     }
 
-    /** The first destination that keeps the pages' alignment in a folio, and the first that does not. mremap goes to a hole. */
+    /**
+     * The first destination that keeps the pages' alignment in a folio, and the first that does not. mremap goes to a
+     * hole.
+     */
     private static Collection<Integer> destinations(Memory memory, Call call) {
         Map<Boolean, Integer> byAlignment = new LinkedHashMap<>();
         for (int to = 0; to + call.len() <= memory.pages(); to++) {

@@ -15,8 +15,8 @@ import java.util.stream.Collectors;
  * What the {@code any} lines of a test stand for in one case.
  *
  * @param calls the calls in their place
- * @param places for each call of the file, its index in the case's program. That is {@link Litmus#NO_CALL} for an {@code any} line,
- *     and for a call that is not defined after the chosen ones. Empty for a test without {@code any}.
+ * @param places for each call of the file, its index in the case's program. That is {@link Litmus#NO_CALL} for an
+ *     {@code any} line, and for a call that is not defined after the chosen ones. Empty for a test without {@code any}.
  */
 public record AnyChoice(List<Call> calls, List<Integer> places) {
     /** The choice of a test without {@code any}. */

@@ -13,7 +13,10 @@ import java.util.Set;
 import java.util.regex.Pattern;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** The costs and counters of a call. They would split the rows of a table, so only a test that names one has it as a fact. */
+/**
+ * The costs and counters of a call. They would split the rows of a table, so only a test that names one has it as a
+ * fact.
+ */
 public enum CallMeasure {
     FAULTS("faults"),
     COPIES("copies"),

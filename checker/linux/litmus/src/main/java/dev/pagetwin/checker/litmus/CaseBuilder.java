@@ -146,7 +146,10 @@ final class CaseBuilder {
                 Phrases.count(call.get(Arg.RACE), "more call") + " for the second thread");
     }
 
-    /** The error for an undefined last call. It suggests arguments of that call, of an earlier one or of the setup that make it defined. */
+    /**
+     * The error for an undefined last call. It suggests arguments of that call, of an earlier one or of the setup that
+     * make it defined.
+     */
     private BadInput undefined(LitmusWord line, Program written) {
         Program program = Variant.inSequence(written);
         int last = program.calls().size() - 1;
@@ -167,7 +170,10 @@ final class CaseBuilder {
                 : line.mistake(line.text() + " needs " + String.join(", or ", remedies));
     }
 
-    /** For each argument of a call, the first value that makes the program around the call defined, as {@code name=value}. */
+    /**
+     * For each argument of a call, the first value that makes the program around the call defined, as
+     * {@code name=value}.
+     */
     private static List<String> definingArguments(Call call, Function<Call, Program> programWith) {
         List<String> arguments = new ArrayList<>();
         for (Arg arg : call.type().args()) {

@@ -54,7 +54,10 @@ public final class CaseRuns {
                 .toList();
     }
 
-    /** Adds runs that have failed. {@code reason} is for the table, and is empty for a kernel, whose failures may be private. */
+    /**
+     * Adds runs that have failed. {@code reason} is for the table, and is empty for a kernel, whose failures may be
+     * private.
+     */
     public void addFailures(String reason, long count) {
         failure = reason;
         failed += count;

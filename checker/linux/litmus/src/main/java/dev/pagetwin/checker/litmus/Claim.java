@@ -25,7 +25,9 @@ public record Claim(int line, String text, Kind kind, Map<String, List<String>> 
         FORBID,
         /** Every outcome matches, on every page. */
         REQUIRE,
-        /** As {@link #REQUIRE}, for the state that a question is about. A case that misses this state is inconclusive. */
+        /**
+         * As {@link #REQUIRE}, for the state that a question is about. A case that misses this state is inconclusive.
+         */
         ASSUME,
         /** Some outcome matches, on some page. */
         EXISTS;

@@ -19,7 +19,8 @@ public record ClaimCheck(Litmus test, Claim claim, boolean namesCases) {
     /**
      * The claims of a table's test that do not hold, or cannot be judged.
      *
-     * @param namesCases false for a test with a possible security bug, since naming the other cases would give its case away
+     * @param namesCases false for a test with a possible security bug, since naming the other cases would give its case
+     *     away
      */
     public static List<UnmetClaim> unmetIn(OutcomeTable<?> table, boolean namesCases) {
         List<UnmetClaim> unmet = new ArrayList<>();
@@ -172,7 +173,10 @@ public record ClaimCheck(Litmus test, Claim claim, boolean namesCases) {
         return test.cases().stream().filter(claim::covers).toList();
     }
 
-    /** Whether one case settles the claim for its whole family. With {@code any}, an assumption only selects among the choices. */
+    /**
+     * Whether one case settles the claim for its whole family. With {@code any}, an assumption only selects among the
+     * choices.
+     */
     private boolean needsOneWitness() {
         return claim.kind() == Claim.Kind.EXISTS || claim.kind() == Claim.Kind.ASSUME && test.hasAny();
     }
@@ -202,7 +206,10 @@ public record ClaimCheck(Litmus test, Claim claim, boolean namesCases) {
         return open;
     }
 
-    /** Describes the run with the fewest calls that bears out an {@code exists}. Null for another claim, or if there is no such run. */
+    /**
+     * Describes the run with the fewest calls that bears out an {@code exists}. Null for another claim, or if there is
+     * no such run.
+     */
     private @Nullable String shortestWitness(Column column) {
         if (claim.kind() != Claim.Kind.EXISTS) {
             return null;

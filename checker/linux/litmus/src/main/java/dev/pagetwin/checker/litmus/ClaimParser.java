@@ -14,7 +14,8 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * Parses the claims of a litmus test. A term that could never match would make a claim pass, so facts and values are checked.
+ * Parses the claims of a litmus test. A term that could never match would make a claim pass, so facts and values are
+ * checked.
  *
  * @param variables the values of each variable
  * @param labels the name of each call

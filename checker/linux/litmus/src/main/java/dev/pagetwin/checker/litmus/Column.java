@@ -19,10 +19,16 @@ public interface Column {
         return false;
     }
 
-    /** The releases of Linux that the runs stand for, such as {@code 6.12}: a kernel's own, or those that the model follows. */
+    /**
+     * The releases of Linux that the runs stand for, such as {@code 6.12}: a kernel's own, or those that the model
+     * follows.
+     */
     List<String> releases();
 
-    /** What Linux does where the model has met a limit in some cases, and so does not know a fact. One sentence for each limit. */
+    /**
+     * What Linux does where the model has met a limit in some cases, and so does not know a fact. One sentence for each
+     * limit.
+     */
     default List<String> limitsHiding(String fact, List<Litmus.Case> cases) {
         return List.of();
     }

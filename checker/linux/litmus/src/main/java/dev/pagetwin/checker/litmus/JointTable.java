@@ -18,13 +18,19 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
-/** The outcomes of one litmus test on several designs and kernels, none of which is another's base. Their page sizes may differ. */
+/**
+ * The outcomes of one litmus test on several designs and kernels, none of which is another's base. Their page sizes may
+ * differ.
+ */
 public final class JointTable {
     private record Headed(String heading, OutcomeTable<?> table) {}
 
     private final List<Headed> columns = new ArrayList<>();
 
-    /** For the key of each case, the outcomes that a kernel shows and the reference forbids, with the facts that set each apart. */
+    /**
+     * For the key of each case, the outcomes that a kernel shows and the reference forbids, with the facts that set
+     * each apart.
+     */
     private final Map<Object, Map<Answer, Set<Fact>>> gaps = new HashMap<>();
 
     /** Adds a column. Designs come before kernels. */
@@ -38,8 +44,8 @@ public final class JointTable {
     }
 
     /**
-     * Marks the outcomes of the kernels so far that the model forbids for their releases. Only kernels with its {@code pageSize}
-     * are held to it.
+     * Marks the outcomes of the kernels so far that the model forbids for their releases. Only kernels with its
+     * {@code pageSize} are held to it.
      *
      * @param allowed all outcomes of a case on the reference, for a release; empty if those are not known
      */
@@ -161,8 +167,8 @@ public final class JointTable {
     }
 
     /**
-     * Beside a design, the facts that only some outcomes of a case know, and that would split its rows. The facts that the test
-     * names stay, and so do those of a gap.
+     * Beside a design, the facts that only some outcomes of a case know, and that would split its rows. The facts that
+     * the test names stay, and so do those of a gap.
      */
     private Set<Fact> hiddenFacts(Litmus test) {
         if (!hasDesign()) {

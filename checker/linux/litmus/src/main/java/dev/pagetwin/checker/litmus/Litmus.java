@@ -98,7 +98,9 @@ public record Litmus(
             return new Case(values, program, injected, preempted, named, choice);
         }
 
-        /** Whether the case can be compared between kernels. A fixed delay or fail-nth hits another place in each build. */
+        /**
+         * Whether the case can be compared between kernels. A fixed delay or fail-nth hits another place in each build.
+         */
         public boolean comparable() {
             for (int i = 0; i < program.calls().size(); i++) {
                 Call call = program.calls().get(i);
@@ -157,7 +159,9 @@ public record Litmus(
         return new Litmus(name, text, pageSize, question, labels, calls, runnable, claims, families);
     }
 
-    /** Whether the {@code setup} line names a swap device. A program does not tell {@code swap=zram} from the default. */
+    /**
+     * Whether the {@code setup} line names a swap device. A program does not tell {@code swap=zram} from the default.
+     */
     public boolean namesSwap() {
         return NAMES_SWAP.matcher(text).find();
     }

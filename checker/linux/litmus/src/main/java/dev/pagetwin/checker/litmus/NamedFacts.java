@@ -14,7 +14,8 @@ import java.util.function.BiFunction;
  * The facts that a litmus test asks for.
  *
  * @param named the facts of its {@code show} lines and claims
- * @param narrowed the calls of {@code observe} that a {@code show} line names, counted from 0. They have only named facts.
+ * @param narrowed the calls of {@code observe} that a {@code show} line names, counted from 0. They have only named
+ *     facts.
  */
 public record NamedFacts(List<Fact> named, List<Integer> narrowed) {
 
@@ -51,7 +52,10 @@ public record NamedFacts(List<Fact> named, List<Integer> narrowed) {
         return names;
     }
 
-    /** Returns the outcome of a run that has {@code shown} some facts. {@code measures} gives the value of a cost or a counter. */
+    /**
+     * Returns the outcome of a run that has {@code shown} some facts. {@code measures} gives the value of a cost or a
+     * counter.
+     */
     public Answer outcomeOf(Answer shown, BiFunction<CallMeasure, Fact, String> measures) {
         List<Map<String, List<String>>> calls = new ArrayList<>();
         for (int call = 0; call < shown.calls().size(); call++) {

@@ -41,7 +41,8 @@ public record OutcomeTable<C extends Column>(
     }
 
     /**
-     * One row of the table. For each column, it says whether all cases of the row or none have the outcome, and have run.
+     * One row of the table. For each column, it says whether all cases of the row or none have the outcome, and have
+     * run.
      *
      * @param release the only release for which the designs have the outcome; otherwise empty
      */

@@ -14,7 +14,10 @@ import java.util.function.Function;
 import java.util.function.ToLongFunction;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** Prints an {@link OutcomeTable}: the calls with the facts that all outcomes share, and then a row with the other facts for each outcome. */
+/**
+ * Prints an {@link OutcomeTable}: the calls with the facts that all outcomes share, and then a row with the other facts
+ * for each outcome.
+ */
 final class OutcomeText {
     private static final int MIN_COLUMN_WIDTH = 8;
 

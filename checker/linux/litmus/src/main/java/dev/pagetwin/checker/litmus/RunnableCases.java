@@ -27,7 +27,10 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param leftOut statements on the calls that {@code any} does not stand for here
  */
 public record RunnableCases(Litmus test, List<String> skipped, List<String> leftOut) {
-    /** Selects the cases for a page size in bytes. {@code whySkipped} is asked once about each, and returns null if it can run. */
+    /**
+     * Selects the cases for a page size in bytes. {@code whySkipped} is asked once about each, and returns null if it
+     * can run.
+     */
     public static RunnableCases of(Litmus parsed, int pageSize, Function<Litmus.Case, @Nullable String> whySkipped) {
         Litmus written;
         try {

@@ -9,8 +9,8 @@ import dev.pagetwin.impl.mm.PteCodec;
 import java.util.List;
 
 /**
- * Bugs in folding and unfolding contpte blocks; see also {@link ContpteAgeBugs} and {@link ContpteRaceBugs}. Not seeded, because the model cannot
- * detect them: kernel page tables, hugetlb, and redundant fold attempts.
+ * Bugs in folding and unfolding contpte blocks; see also {@link ContpteAgeBugs} and {@link ContpteRaceBugs}. Not
+ * seeded, because the model cannot detect them: kernel page tables, hugetlb, and redundant fold attempts.
  */
 final class ContpteBugs {
     private ContpteBugs() {}

@@ -14,7 +14,9 @@ import java.util.List;
 import java.util.function.Supplier;
 import java.util.stream.LongStream;
 
-/** Misuse of the services that a user's design gets. Only these bugs show that the implementation notices such misuse. */
+/**
+ * Misuse of the services that a user's design gets. Only these bugs show that the implementation notices such misuse.
+ */
 final class ServiceBugs {
     private ServiceBugs() {}
 

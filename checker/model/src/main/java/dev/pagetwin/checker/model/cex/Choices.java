@@ -67,7 +67,10 @@ public final class Choices {
         return arg.name().equals("tagalloc");
     }
 
-    /** The index of the value with this text, or -1. The search starts near the number in the text, since there may be many values. */
+    /**
+     * The index of the value with this text, or -1. The search starts near the number in the text, since there may be
+     * many values.
+     */
     private int indexOf(String text) {
         int number = 0;
         for (char digit : text.toCharArray()) {

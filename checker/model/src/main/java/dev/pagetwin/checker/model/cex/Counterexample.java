@@ -205,8 +205,8 @@ public record Counterexample(
     }
 
     /**
-     * A copy whose id has the design, the failing operation, and a digest of the machine and the steps, such as {@code mte-unuse-3af631fe}.
-     * So a file that is kept as a test replaces another only if that is the same test.
+     * A copy whose id has the design, the failing operation, and a digest of the machine and the steps, such as
+     * {@code mte-unuse-3af631fe}. So a file that is kept as a test replaces another only if that is the same test.
      */
     public Counterexample namedBySteps() {
         String digest = Digest.of(

@@ -9,11 +9,16 @@ import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.impl.arch.DesignHooks;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** The {@code design} field of a counterexample: the design's name and its parameters, such as {@code tag-pool(8,true)}. */
+/**
+ * The {@code design} field of a counterexample: the design's name and its parameters, such as {@code tag-pool(8,true)}.
+ */
 public final class DesignField {
     private DesignField() {}
 
-    /** The field for a failure of this design. A user's class never gets the name of a design of ours, on which its file would replay. */
+    /**
+     * The field for a failure of this design. A user's class never gets the name of a design of ours, on which its file
+     * would replay.
+     */
     public static String of(Design design) {
         String field =
                 Texts.kebab(DesignParameters.strip(design.name()), Texts.NAME) + DesignParameters.in(design.name());
@@ -42,7 +47,8 @@ public final class DesignField {
     }
 
     /**
-     * Keeps a file from passing only because its design is given other parameters. The files of other designs are just steps.
+     * Keeps a file from passing only because its design is given other parameters. The files of other designs are just
+     * steps.
      *
      * @throws BadInput if the file was recorded on this design with other parameters
      */

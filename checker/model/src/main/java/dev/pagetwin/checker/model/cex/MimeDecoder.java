@@ -30,7 +30,8 @@ public final class MimeDecoder {
     private MimeDecoder() {}
 
     /**
-     * The text of each part, in order. Input that needs no decoding is returned whole, so that errors have its line numbers.
+     * The text of each part, in order. Input that needs no decoding is returned whole, so that errors have its line
+     * numbers.
      *
      * @param file the name to use in errors
      * @throws CexException if the mail's MIME parts are malformed or nested too deeply

@@ -61,9 +61,9 @@ public final class Replay {
     }
 
     /**
-     * Whether the steps still give the recorded results and divergence, and pass on the reference design. This is all that
-     * a file of an earlier version can promise. A later one may check more properties, describe the harm in other words, or
-     * need fewer steps.
+     * Whether the steps still give the recorded results and divergence, and pass on the reference design. This is all
+     * that a file of an earlier version can promise. A later one may check more properties, describe the harm in other
+     * words, or need fewer steps.
      */
     public boolean reproduces(Counterexample cex, Design buggy, Design reference) {
         Run run = runner.run(cex.bounds(), buggy, cex.compare(), cex.ops());
@@ -82,7 +82,10 @@ public final class Replay {
                 && stillBreaks(recorded.broken(), found.broken());
     }
 
-    /** {@link #reproduces}, and the steps after the divergence do the recorded harm. This holds for the files of this version. */
+    /**
+     * {@link #reproduces}, and the steps after the divergence do the recorded harm. This holds for the files of this
+     * version.
+     */
     public boolean reproducesWithHarm(Counterexample cex, Design buggy, Design reference) {
         End recorded = cex.end();
         return reproduces(cex, buggy, reference)

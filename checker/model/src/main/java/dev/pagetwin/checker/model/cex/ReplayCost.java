@@ -28,7 +28,10 @@ public final class ReplayCost {
     private static final long ENTRY = 200;
     private static final long PAGE = 40;
 
-    /** A report has the states of as many steps as fit into this many {@link #rows}, and of at least {@link #MIN_STATES}. */
+    /**
+     * A report has the states of as many steps as fit into this many {@link #rows}, and of at least
+     * {@link #MIN_STATES}.
+     */
     private static final long REPORT_ROWS = 60_000;
 
     private static final int MIN_STATES = 16;

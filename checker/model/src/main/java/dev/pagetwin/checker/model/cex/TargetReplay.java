@@ -57,7 +57,10 @@ public record TargetReplay(
                         cex.id(), cex.design(), cex.preset(), bounds, judged, failed, unshrunk, cex.source()));
     }
 
-    /** If the specification refuses a step that the file took, agreement says nothing about the recorded run. Null if the results are as recorded. */
+    /**
+     * If the specification refuses a step that the file took, agreement says nothing about the recorded run. Null if
+     * the results are as recorded.
+     */
     private static @Nullable String whyAnotherBugRun(Counterexample cex, LiveRun run) {
         if (Counterexample.steps(run.recorded()).subList(0, cex.steps().size()).equals(cex.steps())) {
             return null;

@@ -24,7 +24,10 @@ import java.util.TreeSet;
 import java.util.function.Predicate;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** Spends the budget of a {@link RandomCheck}. It goes on past known failures, and past the budget while the coverage has a gap. */
+/**
+ * Spends the budget of a {@link RandomCheck}. It goes on past known failures, and past the budget while the coverage
+ * has a gap.
+ */
 final class BudgetedSearch {
     /** The steps of each extension of a search: to complete the coverage, or to find a clearer failure. */
     private static final long EXTENSION = 5_000;
@@ -101,7 +104,9 @@ final class BudgetedSearch {
         };
     }
 
-    /** A gap in the coverage must not be a matter of the seed, or of the machine's speed. Only {@code --steps} is exact. */
+    /**
+     * A gap in the coverage must not be a matter of the seed, or of the machine's speed. Only {@code --steps} is exact.
+     */
     private boolean needsExtension() {
         return context.budget().steps() == null
                 && extraSteps < MOST_EXTENSIONS * EXTENSION

@@ -24,7 +24,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 /**
  * A target that runs in this process, in lockstep with the specification: a Java design, or C compiled to WebAssembly.
  *
- * @param design null for the self-test: check uses the reference, replay and shrink use the design or seeded bug of each file
+ * @param design null for the self-test: check uses the reference, replay and shrink use the design or seeded bug of
+ *     each file
  * @param compare how check and replay judge the design
  * @param exhaustive the search with which shrink proves a length minimal, or null
  */

@@ -218,8 +218,9 @@ public record ExhaustiveCheck(
     }
 
     /**
-     * Searches as a part of a suite that also has a random search. That judges {@code @Sometimes}, which may need other presets, and tests a
-     * design whose states are endless or cannot be copied. So the search of such a design is skipped.
+     * Searches as a part of a suite that also has a random search. That judges {@code @Sometimes}, which may need other
+     * presets, and tests a design whose states are endless or cannot be copied. So the search of such a design is
+     * skipped.
      */
     public RunResult runBesideSearch(FailureWriter writer, RunContext context) {
         List<Question> questions;

@@ -17,7 +17,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 /**
  * Runs counterexamples and step files as tests.
  *
- * @param selected the design under test. If null, a counterexample runs on the design or seeded bug that it names, and a step file on the reference
+ * @param selected the design under test. If null, a counterexample runs on the design or seeded bug that it names, and
+ *     a step file on the reference
  */
 public record FileCheck(@Nullable Design selected, Compare compare, RunContext context) {
     /**

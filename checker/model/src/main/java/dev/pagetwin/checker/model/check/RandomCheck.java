@@ -52,7 +52,10 @@ import java.util.function.IntSupplier;
 import java.util.function.Predicate;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** The stages of {@code check} for a design: replays files, runs the {@link BudgetedSearch}, shrinks its failure, and reports. */
+/**
+ * The stages of {@code check} for a design: replays files, runs the {@link BudgetedSearch}, shrinks its failure, and
+ * reports.
+ */
 public final class RandomCheck {
     private static final int PERCENT_AFTER_FILES = 5, PERCENT_BEFORE_SUITE = 55, PERCENT_BEFORE_CORE = 95;
 
@@ -109,7 +112,10 @@ public final class RandomCheck {
         this.context = context;
     }
 
-    /** Keeps the summary of a PASS short enough for the lines that the caller will add. Their number is asked for at the end. */
+    /**
+     * Keeps the summary of a PASS short enough for the lines that the caller will add. Their number is asked for at the
+     * end.
+     */
     public void leaveRoomFor(IntSupplier lines) {
         linesOfCaller = lines;
     }

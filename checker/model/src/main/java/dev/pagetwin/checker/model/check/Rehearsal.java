@@ -13,8 +13,9 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * Runs counterexamples once before a design is loaded for its verdict. Loading calls the hooks thousands of times, to learn where
- * the design keeps tags. Without this, a breakpoint in a hook would stop there, and not in the steps of the file.
+ * Runs counterexamples once before a design is loaded for its verdict. Loading calls the hooks thousands of times, to
+ * learn where the design keeps tags. Without this, a breakpoint in a hook would stop there, and not in the steps of the
+ * file.
  */
 public final class Rehearsal {
     /** Loads a design by {@link UserDesign#uninspected}. */

@@ -90,7 +90,10 @@ final class Replays {
         }
     }
 
-    /** A seeded bug is meant to fail. The file of any other bug is a regression test, which passes once the bug is fixed. */
+    /**
+     * A seeded bug is meant to fail. The file of any other bug is a regression test, which passes once the bug is
+     * fixed.
+     */
     private TestResult onItsOwnDesign(CexFile file) {
         Counterexample cex = file.counterexample();
         Design design = DesignTarget.designOf(cex, null);

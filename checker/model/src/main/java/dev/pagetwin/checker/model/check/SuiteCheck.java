@@ -15,7 +15,8 @@ import java.util.stream.IntStream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Runs the parts of the implementation's suite that the search of {@code check} does not cover, up to the first failure.
+ * Runs the parts of the implementation's suite that the search of {@code check} does not cover, up to the first
+ * failure.
  *
  * @param summary says what has run
  * @param failed the run that has failed, or null
@@ -25,7 +26,10 @@ record SuiteCheck(String summary, @Nullable PlannedRun failed, RandomSearch.@Nul
     /** The result of a run. After an interrupt, the other runs are left out. */
     private record Outcome(boolean hasRun, RandomSearch.@Nullable Found failure, boolean isNew) {}
 
-    /** @param search the search before the suite. If its budget was small, the suite gets fewer runs of each part, spread evenly */
+    /**
+     * @param search the search before the suite. If its budget was small, the suite gets fewer runs of each part,
+     *     spread evenly
+     */
     static SuiteCheck run(BudgetedSearch search, int threads, RunContext context) {
         List<SuitePart> parts = List.copyOf(EnumSet.complementOf(EnumSet.of(SuitePart.CORE_MM)));
         context.progress().at("planning the suite", 0, parts.size());

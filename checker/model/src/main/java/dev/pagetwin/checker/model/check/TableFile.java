@@ -24,8 +24,9 @@ import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The file of {@code explore --table}, which gets each row as soon as it is finished. A row has too little for the report, so until the
- * table is complete, a directory beside it has each result in full. A later run takes those that the same code gave to the same question.
+ * The file of {@code explore --table}, which gets each row as soon as it is finished. A row has too little for the
+ * report, so until the table is complete, a directory beside it has each result in full. A later run takes those that
+ * the same code gave to the same question.
  */
 final class TableFile {
     private final Path file;
@@ -112,7 +113,8 @@ final class TableFile {
     }
 
     /**
-     * Writes the table for the last time. Unless the search was interrupted, the next one starts from the first row again.
+     * Writes the table for the last time. Unless the search was interrupted, the next one starts from the first row
+     * again.
      *
      * @throws BadInput if a file cannot be written
      */

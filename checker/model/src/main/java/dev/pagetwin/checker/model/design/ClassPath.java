@@ -118,8 +118,8 @@ public final class ClassPath {
     }
 
     /**
-     * A digest of the class files in the directories, and of the contents of the jars. What our jar has only for the browsable
-     * specification is left out, since that includes the table which a search writes.
+     * A digest of the class files in the directories, and of the contents of the jars. What our jar has only for the
+     * browsable specification is left out, since that includes the table which a search writes.
      *
      * @throws BadInput if an entry cannot be read
      */
@@ -159,8 +159,8 @@ public final class ClassPath {
     }
 
     /**
-     * Packs the jars and the class files of the directories into one archive, each under its position. A directory may be the
-     * user's home, so its other files stay here.
+     * Packs the jars and the class files of the directories into one archive, each under its position. A directory may
+     * be the user's home, so its other files stay here.
      *
      * @throws BadInput if an entry cannot be read
      */

@@ -33,7 +33,10 @@ final class DesignCompiler {
 
     private DesignCompiler() {}
 
-    /** Compiles a file into the directory {@code classes}, and returns the full name of its class. {@code directory} is where the file really is. */
+    /**
+     * Compiles a file into the directory {@code classes}, and returns the full name of its class. {@code directory} is
+     * where the file really is.
+     */
     static String compile(Path file, Path directory, List<Path> libraries, Path classes, Consumer<Path> searched) {
         JavaCompiler javac = Objects.requireNonNull(ToolProvider.getSystemJavaCompiler());
         StringWriter messages = new StringWriter();
@@ -90,8 +93,8 @@ final class DesignCompiler {
     }
 
     /**
-     * Gives javac the other sources. Those of the design's package lie beside its file. If the directories above are named
-     * after that package, as is usual, the other packages lie below the same root.
+     * Gives javac the other sources. Those of the design's package lie beside its file. If the directories above are
+     * named after that package, as is usual, the other packages lie below the same root.
      */
     private static final class SourceTree extends ForwardingJavaFileManager<StandardJavaFileManager> {
         private final Path directory;

@@ -19,14 +19,14 @@ import java.util.function.Consumer;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Loads a design and all that it uses. Whether a class is on the design's class path or on the parent's makes no difference,
- * so a test and the command line treat it alike:
+ * Loads a design and all that it uses. Whether a class is on the design's class path or on the parent's makes no
+ * difference, so a test and the command line treat it alike:
  *
  * <ul>
  *   <li>The JDK, pagetwin, logging frameworks and test tools run unchanged.
  *   <li>Every other class is defined anew, with assertions on, and rewritten by {@link GuardWriter}.
- *   <li>Among those, reports name and count only the lines of the design's {@linkplain #isOwn own} classes. The rest are
- *       libraries.
+ *   <li>Among those, reports name and count only the lines of the design's {@linkplain #isOwn own} classes. The rest
+ *       are libraries.
  * </ul>
  */
 final class DesignLoader extends URLClassLoader implements LineCoverage.Loader {
@@ -115,8 +115,8 @@ final class DesignLoader extends URLClassLoader implements LineCoverage.Loader {
     }
 
     /**
-     * Whether a class is in a directory, has a package that begins like the design's, or uses pagetwin. A package cannot be
-     * split between loaders, so its first class decides.
+     * Whether a class is in a directory, has a package that begins like the design's, or uses pagetwin. A package
+     * cannot be split between loaders, so its first class decides.
      */
     private boolean isOwn(String name, URL file) {
         return ownByPackage.computeIfAbsent(

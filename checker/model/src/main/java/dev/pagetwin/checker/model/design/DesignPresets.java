@@ -16,8 +16,8 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /**
- * Adapts presets to a design. Most presets have one granule and the tags 0 and 1. That is enough for the reference, which only
- * copies tags. Another design may encode them, so it also gets every bit of a tag and several granules.
+ * Adapts presets to a design. Most presets have one granule and the tags 0 and 1. That is enough for the reference,
+ * which only copies tags. Another design may encode them, so it also gets every bit of a tag and several granules.
  */
 public final class DesignPresets {
     private static final int TAG_VALUES = 16;
@@ -95,8 +95,8 @@ public final class DesignPresets {
     }
 
     /**
-     * The variants among which random runs choose. Few values make equal pages likely, one granule makes every page uniform,
-     * several granules test their order, and a real page tests an encoding.
+     * The variants among which random runs choose. Few values make equal pages likely, one granule makes every page
+     * uniform, several granules test their order, and a real page tests an encoding.
      */
     public static List<Preset> forRandomRuns(Preset preset, Design design) {
         Preset fitting = fitting(preset, design);
@@ -136,7 +136,10 @@ public final class DesignPresets {
         return new Preset(preset.name(), preset.theme(), wider, Preset.MORE, Set.of());
     }
 
-    /** The variant to exhaust. It has no more states than the preset: programs store 0 or 15 to the last granule, in place of 0 or 1 to the only one. */
+    /**
+     * The variant to exhaust. It has no more states than the preset: programs store 0 or 15 to the last granule, in
+     * place of 0 or 1 to the only one.
+     */
     public static Preset forExhaustiveSearch(Preset preset, Design design) {
         Preset fitting = fitting(preset, design);
         if (design == Designs.reference()

@@ -15,8 +15,8 @@ import java.util.function.Consumer;
 import java.util.regex.Pattern;
 
 /**
- * A design that was given as a Java file, and is compiled into a temporary directory. That is deleted when the JVM ends, if
- * not before.
+ * A design that was given as a Java file, and is compiled into a temporary directory. That is deleted when the JVM
+ * ends, if not before.
  *
  * @param file the absolute path of the Java file
  * @param className the full name of the class that the file is named after

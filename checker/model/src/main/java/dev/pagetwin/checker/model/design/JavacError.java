@@ -2,7 +2,10 @@ package dev.pagetwin.checker.model.design;
 
 import dev.pagetwin.checker.common.result.BadInput;
 
-/** The source of a design does not compile. The lines are javac's, and editors can read them if they are printed unchanged. */
+/**
+ * The source of a design does not compile. The lines are javac's, and editors can read them if they are printed
+ * unchanged.
+ */
 public final class JavacError extends BadInput {
     private static final long serialVersionUID = 1;
 

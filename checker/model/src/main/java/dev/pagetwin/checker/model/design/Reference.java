@@ -69,7 +69,10 @@ public record Reference(String name, Function<Profile, ArchHooks> hooks, Paths p
         return new Kernel(geometry, tuning, hooks, paths);
     }
 
-    /** Like {@link #boot(Bounds, ArchHooks, Paths)}, for code that we have not written. That must not count on zero tags in a frame's first use. */
+    /**
+     * Like {@link #boot(Bounds, ArchHooks, Paths)}, for code that we have not written. That must not count on zero tags
+     * in a frame's first use.
+     */
     public static Kernel bootWithStaleTags(Bounds bounds, ArchHooks hooks, Paths paths) {
         Kernel kernel = boot(bounds, hooks, paths);
         kernel.leaveStaleTags(bounds.tags() - 1);

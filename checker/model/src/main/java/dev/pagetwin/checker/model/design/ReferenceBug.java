@@ -7,7 +7,10 @@ import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.op.Op;
 import java.util.List;
 
-/** Ends the check of a design with a failure that the reference implementation has too. Every design runs on its core mm code. */
+/**
+ * Ends the check of a design with a failure that the reference implementation has too. Every design runs on its core mm
+ * code.
+ */
 public final class ReferenceBug extends RuntimeException {
     private static final long serialVersionUID = 1L;
 

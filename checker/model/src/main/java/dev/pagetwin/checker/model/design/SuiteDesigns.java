@@ -13,8 +13,8 @@ import dev.pagetwin.impl.arch.mte.MteSpilled;
 import java.util.List;
 
 /**
- * Our own classes that the implementation's suite loads as it would a user's. They are correct, so a failure of one is a bug of the
- * implementation, and its file replays without {@code --design}.
+ * Our own classes that the implementation's suite loads as it would a user's. They are correct, so a failure of one is
+ * a bug of the implementation, and its file replays without {@code --design}.
  */
 public final class SuiteDesigns {
     /** All of these classes. */

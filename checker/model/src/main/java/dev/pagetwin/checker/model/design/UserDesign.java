@@ -247,7 +247,10 @@ public final class UserDesign implements Design {
         return className() + call.text();
     }
 
-    /** Closes the jars of the class path, which Java would else go on reading after they are replaced. The design must not run afterwards. */
+    /**
+     * Closes the jars of the class path, which Java would else go on reading after they are replaced. The design must
+     * not run afterwards.
+     */
     public void closeJars() {
         loader.closeJars();
     }
@@ -266,7 +269,10 @@ public final class UserDesign implements Design {
         return type().getName();
     }
 
-    /** The class path on which another process can repeat what has run. A test's many jars are left out if none was needed. */
+    /**
+     * The class path on which another process can repeat what has run. A test's many jars are left out if none was
+     * needed.
+     */
     public List<Path> classpath() {
         Stream<Path> inherited = ClassPath.of(loader.getParent()).stream()
                 .filter(entry -> loader.usesJars() || Files.isDirectory(entry));
@@ -415,7 +421,9 @@ public final class UserDesign implements Design {
         return inspector.knownLeaks();
     }
 
-    /** Random numbers, clocks and threads are refused where they are used, so identity hash codes are the likely cause. */
+    /**
+     * Random numbers, clocks and threads are refused where they are used, so identity hash codes are the likely cause.
+     */
     @Override
     public RuntimeException notRepeated() {
         Set<String> identityHashes = loader.identityHashes;

@@ -114,7 +114,8 @@ public final class Hunt {
     }
 
     /**
-     * Describes a failing run whose steps the user has chosen, and keeps them all. {@code bug} is null unless the bug is seeded.
+     * Describes a failing run whose steps the user has chosen, and keeps them all. {@code bug} is null unless the bug
+     * is seeded.
      *
      * @throws ReferenceBug if the reference implementation fails the same steps
      */
@@ -364,7 +365,8 @@ public final class Hunt {
     }
 
     /**
-     * Shrinks a failure of the user's own test. With operations that the test does not use, shrinking could end at another bug.
+     * Shrinks a failure of the user's own test. With operations that the test does not use, shrinking could end at
+     * another bug.
      *
      * @throws ReferenceBug if the reference implementation fails the same steps
      */

@@ -19,7 +19,10 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 
-/** Uses exhaustive search to prove that a counterexample is the shortest within its bounds, among the runs without a race if it has none. */
+/**
+ * Uses exhaustive search to prove that a counterexample is the shortest within its bounds, among the runs without a
+ * race if it has none.
+ */
 public final class Proof {
     private final Counterexample cex;
     private final Design design;

@@ -39,7 +39,8 @@ final class Canonicalizer {
     private final int[][] zeroIds;
 
     /**
-     * Section indices in the encoding: one section per address space, frame and swap slot, then one for the file and the devices.
+     * Section indices in the encoding: one section per address space, frame and swap slot, then one for the file and
+     * the devices.
      */
     private final int file;
 

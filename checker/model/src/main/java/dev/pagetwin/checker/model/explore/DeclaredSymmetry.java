@@ -31,11 +31,11 @@ import java.util.stream.IntStream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Tests a design's declaration that it treats ids alike: takes random runs of a preset twice, once with the processes, frames or slots
- * renamed, and requires the same results.
+ * Tests a design's declaration that it treats ids alike: takes random runs of a preset twice, once with the processes,
+ * frames or slots renamed, and requires the same results.
  *
- * <p>A search cannot rename what the design itself stores. So the test also finds the kinds of id that show in the design's saved
- * state, and the search keeps those apart.
+ * <p>A search cannot rename what the design itself stores. So the test also finds the kinds of id that show in the
+ * design's saved state, and the search keeps those apart.
  */
 final class DeclaredSymmetry {
     private static final int RUNS = 8;

@@ -10,9 +10,9 @@ import dev.pagetwin.spec.op.catalog.Teardown;
 
 /**
  * Proves progress on the explored graph without storing an edge. A state needs one transition that lowers {@link
- * Remaining#total}: a {@link Finishing} step or, if the machine is idle, a step of {@link Teardown}. The search visits that
- * successor too, or one that differs only in its ids and so has the same measure. The measure cannot fall forever, so each
- * chain ends in a state without such a transition. Only those states get the {@link LivenessCheck}.
+ * Remaining#total}: a {@link Finishing} step or, if the machine is idle, a step of {@link Teardown}. The search visits
+ * that successor too, or one that differs only in its ids and so has the same measure. The measure cannot fall forever,
+ * so each chain ends in a state without such a transition. Only those states get the {@link LivenessCheck}.
  *
  * <p>The proof needs all states, but a failed check is a violation however the search ends.
  */

@@ -10,8 +10,9 @@ import java.util.function.IntUnaryOperator;
 import java.util.stream.IntStream;
 
 /**
- * Permutations of page frames or swap slots that preserve the machine's structure. Only aligned groups of the largest folio size
- * move, which keeps alignment and contiguity. A trailing partial group stays in place. The identity comes first.
+ * Permutations of page frames or swap slots that preserve the machine's structure. Only aligned groups of the largest
+ * folio size move, which keeps alignment and contiguity. A trailing partial group stays in place. The identity comes
+ * first.
  */
 final class FolioPermutations {
     /** The most permutations: each one costs an encoding per state. Groups that would make more stay in place. */

@@ -26,8 +26,8 @@ import org.checkerframework.checker.nullness.qual.EnsuresNonNullIf;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Encodes specification states as bit strings, which {@link MachineDecoder} reads. Two states are equal exactly if their
- * encodings are. {@code MachineEncoderTest} fails if a component of the state is missing here. Not thread-safe.
+ * Encodes specification states as bit strings, which {@link MachineDecoder} reads. Two states are equal exactly if
+ * their encodings are. {@code MachineEncoderTest} fails if a component of the state is missing here. Not thread-safe.
  */
 final class MachineEncoder {
     /** The width of an enum constant, a tag, a data value, a folio order and the type of a call. */

@@ -78,7 +78,10 @@ abstract class MachineExpander implements Expander {
         return taken == null ? moves.op(action) : taken;
     }
 
-    /** The action as a save in which every allocation fails, or null. Such an action also stands for each nth allocation. */
+    /**
+     * The action as a save in which every allocation fails, or null. Such an action also stands for each nth
+     * allocation.
+     */
     final @Nullable SavesTags failingSave(int action) {
         return moves.op(action) instanceof SavesTags save && save.tagalloc().injects() ? save : null;
     }

@@ -134,7 +134,9 @@ final class PairExpander extends MachineExpander {
         kernel.restore(snapshot);
     }
 
-    /** With refinement, the step that reached a state has judged it. The invariants then run only for their coverage. */
+    /**
+     * With refinement, the step that reached a state has judged it. The invariants then run only for their coverage.
+     */
     @Override
     public @Nullable String violation() {
         if (question.trustsSpecification()) {
@@ -251,7 +253,10 @@ final class PairExpander extends MachineExpander {
 
     // ---- failing allocations
 
-    /** Takes a failing save again for each allocation that the design reaches. All of them count as the save's own action. */
+    /**
+     * Takes a failing save again for each allocation that the design reaches. All of them count as the save's own
+     * action.
+     */
     private void stepWithEachNth(int action, SavesTags save, Sink sink) {
         for (int nth = 1; nth <= Op.Alloc.MAX_NTH; nth++) {
             Op lasting = save.withTagalloc(Op.Alloc.failsFrom(nth));
@@ -399,7 +404,10 @@ final class PairExpander extends MachineExpander {
         }
     }
 
-    /** Judges a step that the fast checks did not accept. Reports a failure if it matches the filter. Returns whether the step is right after all. */
+    /**
+     * Judges a step that the fast checks did not accept. Reports a failure if it matches the filter. Returns whether
+     * the step is right after all.
+     */
     private boolean disagree(int action, Sink sink) {
         leaveSpecification();
         Machine doubtedState = doubted;
@@ -471,7 +479,10 @@ final class PairExpander extends MachineExpander {
         }
     }
 
-    /** Emits the state after a step that only refinement accepts. It is not cached, as the cache stands for the fast checks. */
+    /**
+     * Emits the state after a step that only refinement accepts. It is not cached, as the cache stands for the fast
+     * checks.
+     */
     private void emitRefined(int action, JudgedStep refined, Sink sink) {
         if (refined.differs()) {
             sink.count(CoverageCounters.DIFFERING);

@@ -36,8 +36,9 @@ public record Question(
     public static final int ANY = Integer.MAX_VALUE;
 
     /**
-     * Explores a whole preset up to the first divergence. Disables symmetry reduction with contpte blocks, which depend on
-     * actual PFNs, and with dynamic tag storage unless both the design and the preset treat the pages of a block alike.
+     * Explores a whole preset up to the first divergence. Disables symmetry reduction with contpte blocks, which depend
+     * on actual PFNs, and with dynamic tag storage unless both the design and the preset treat the pages of a block
+     * alike.
      */
     public static Question all(Preset preset, @Nullable Design design, boolean symmetry) {
         boolean folds = design != null && preset.bounds().cont() > 0;

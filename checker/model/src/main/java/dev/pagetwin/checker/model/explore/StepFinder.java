@@ -9,7 +9,10 @@ import java.util.List;
 import java.util.Objects;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** Finds the race or the failing allocation of a transition. The engine records only its action, which all variants of a step share. */
+/**
+ * Finds the race or the failing allocation of a transition. The engine records only its action, which all variants of a
+ * step share.
+ */
 final class StepFinder implements Sink {
     private final MachineExpander expander;
     private final ShortestTrace.Step wanted;

@@ -38,7 +38,10 @@ public final class RandomSearch {
 
     /** A diverging run, before shrinking. */
     public record Found(Preset preset, List<Op> ops, Divergence divergence) {
-        /** The failure of the reference on the same steps, or null. Every design runs on the reference's code, so a bug there is best shown without the design. */
+        /**
+         * The failure of the reference on the same steps, or null. Every design runs on the reference's code, so a bug
+         * there is best shown without the design.
+         */
         public @Nullable Found onReference() {
             Run run = Run.of(preset.bounds(), Designs.reference(), Compare.STATE, ops);
             return run.divergence() == null ? null : new Found(preset, run.ops(), run.failure());

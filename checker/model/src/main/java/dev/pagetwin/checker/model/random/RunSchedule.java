@@ -37,11 +37,12 @@ import java.util.function.Predicate;
 import java.util.stream.IntStream;
 
 /**
- * What each run of a random search does. {@code check}, its workers on a cluster and {@code LockstepContract} all follow it. A run
- * depends only on the design, its number and its seed. Thread-safe.
+ * What each run of a random search does. {@code check}, its workers on a cluster and {@code LockstepContract} all
+ * follow it. A run depends only on the design, its number and its seed. Thread-safe.
  *
- * <p>The first runs replay the steps of each seeded bug once. Then short runs from boot alternate with runs that continue such steps,
- * and with mutants of earlier short runs. Now and then there is a {@link StressRun} or an {@link ExhaustiveRun}. Every run ends by reading back and freeing all.
+ * <p>The first runs replay the steps of each seeded bug once. Then short runs from boot alternate with runs that
+ * continue such steps, and with mutants of earlier short runs. Now and then there is a {@link StressRun} or an
+ * {@link ExhaustiveRun}. Every run ends by reading back and freeing all.
  */
 public final class RunSchedule {
     /** One in so many short runs starts from boot. */
@@ -65,7 +66,10 @@ public final class RunSchedule {
     /** Each size of stress run comes within so many runs. For hooks, these lie within the first 1,000 runs. */
     private static final int FIRST_LAP = 700;
 
-    /** A change to core mm is most likely wrong in some interleaving, so short runs come first. Hooks are few, and soon covered. */
+    /**
+     * A change to core mm is most likely wrong in some interleaving, so short runs come first. Hooks are few, and soon
+     * covered.
+     */
     private static final int RUNS_BEFORE_STRESS_RUNS_OF_CORE_MM = 3_000;
 
     /** Later stress runs are rarer, since each costs as much as dozens of short runs. */
@@ -73,7 +77,10 @@ public final class RunSchedule {
 
     private static final int RETRIES_PER_STRESS_RUN = 8;
 
-    /** The exhaustive runs lie among so many of the runs that are neither replays nor stress runs, and so within the first lap. */
+    /**
+     * The exhaustive runs lie among so many of the runs that are neither replays nor stress runs, and so within the
+     * first lap.
+     */
     private static final int TURNS_WITH_EXHAUSTIVE_RUNS = 600;
 
     /** The default budget is so many steps for each preset that applies, but at least {@link #MIN_STEPS}. */
@@ -104,7 +111,10 @@ public final class RunSchedule {
 
     private final List<ExhaustiveRun> exhaustive;
 
-    /** The machines of the {@link ActivityRun}s. A change to core mm needs the variety of single steps more, and gets none. */
+    /**
+     * The machines of the {@link ActivityRun}s. A change to core mm needs the variety of single steps more, and gets
+     * none.
+     */
     private final List<Preset> wholeCalls;
 
     private final boolean variesCpu;
@@ -138,7 +148,8 @@ public final class RunSchedule {
     /**
      * Plans a search. Presets and seeded bugs' runs that do not apply to the design are left out.
      *
-     * @param presets {@link Presets#forRandomTests} for the whole search. With any others, there are no stress runs, and seeded bugs' runs are only replayed
+     * @param presets {@link Presets#forRandomTests} for the whole search. With any others, there are no stress runs,
+     *     and seeded bugs' runs are only replayed
      * @throws BadInput if no preset applies to the design
      */
     public RunSchedule(Design design, Compare compare, List<Preset> presets, List<SeededBugRun> bugRuns) {
@@ -429,7 +440,10 @@ public final class RunSchedule {
         });
     }
 
-    /** Frees everything, and takes the steps again while trylocks fail. Not those of a save, which would then leave nothing to test. */
+    /**
+     * Frees everything, and takes the steps again while trylocks fail. Not those of a save, which would then leave
+     * nothing to test.
+     */
     private static void replayWithBusyLocks(LiveRun run, List<Op> ops) {
         MmId first = MmId.of(0);
         Cleanup.of(run).appendKeeping(run.machine().alive(first) ? first : null);
@@ -480,7 +494,10 @@ public final class RunSchedule {
         return !design.hasOnlyHooks();
     }
 
-    /** Most races need a CPU that manages the dirty bit, so those get three runs in four. The reference meets the others here. */
+    /**
+     * Most races need a CPU that manages the dirty bit, so those get three runs in four. The reference meets the others
+     * here.
+     */
     private Preset onSomeCpu(Preset preset, RandomNumbers random) {
         if (!variesCpu || !preset.runsOnAnyCpu()) {
             return preset;
@@ -488,7 +505,10 @@ public final class RunSchedule {
         return preset.on(new Cpu(random.pick(design.cpus()).bbmLevel(), /* managesDirty= */ !random.oneIn(4)));
     }
 
-    /** Each start has its turn. A store of saved tags does little without swap, so it gets every second run in a preset that swaps. */
+    /**
+     * Each start has its turn. A store of saved tags does little without swap, so it gets every second run in a preset
+     * that swaps.
+     */
     private Start choose(List<Start> starts, long turn, RandomNumbers random) {
         if (design.isStore() && turn % 2 == 1) {
             List<Start> swapping =

@@ -14,7 +14,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 
-/** The steps of a counterexample. They lead to a state in which some design has gone wrong, so the search goes on from there. */
+/**
+ * The steps of a counterexample. They lead to a state in which some design has gone wrong, so the search goes on from
+ * there.
+ */
 public record SeededBugRun(Preset preset, List<Op> ops) {
     /** The steps of a file, in its bounds. A file without a known preset may go on with any operation. */
     public static SeededBugRun of(Counterexample cex) {

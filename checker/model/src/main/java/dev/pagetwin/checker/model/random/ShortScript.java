@@ -20,7 +20,9 @@ record ShortScript(Supplier<Generator> generator, Supplier<List<Op>> original, l
         takeSteps(run).end();
     }
 
-    /** Runs this script up to its cleanup, and returns the steps. They were judged in their own turn, so few checks run. */
+    /**
+     * Runs this script up to its cleanup, and returns the steps. They were judged in their own turn, so few checks run.
+     */
     List<Op> repeatOn(LiveRun run) {
         takeSteps(run.withShortcuts().compareEvery(Integer.MAX_VALUE));
         return run.ops();

@@ -15,8 +15,8 @@ public final class ShorterFailure {
     private ShorterFailure() {}
 
     /**
-     * The shortest wanted failure of fewer than {@code steps} steps that is found within the limit, or null. Each run is
-     * cut off below the shortest failure so far, so later runs cost less.
+     * The shortest wanted failure of fewer than {@code steps} steps that is found within the limit, or null. Each run
+     * is cut off below the shortest failure so far, so later runs cost less.
      */
     public static RandomSearch.@Nullable Found search(
             RunSchedule schedule, long seed, int steps, Predicate<RandomSearch.Found> wanted, Limit limit) {

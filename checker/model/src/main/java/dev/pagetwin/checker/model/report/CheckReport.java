@@ -35,8 +35,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * The results and coverage of a random check. {@code limit} describes the budget,
- * {@code realSizes} the stress runs, {@code exhausted} the races that were all tried, and {@code suite} the other parts of the implementation's suite, if the reference was checked.
- * {@code core} has the searches of the cores.
+ * {@code realSizes} the stress runs, {@code exhausted} the races that were all tried, and {@code suite} the other parts
+ * of the implementation's suite, if the reference was checked. {@code core} has the searches of the cores.
  * {@code divergence} is the failure that ended the search, and {@code untested} lists gaps in patch coverage.
  */
 public record CheckReport(

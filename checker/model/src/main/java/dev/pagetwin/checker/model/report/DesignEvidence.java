@@ -214,7 +214,10 @@ final class DesignEvidence {
                 || FLAG_WRITES.contains(service.name());
     }
 
-    /** The writes of the last hook that has changed a field, in the failing step or for a slot whose saved tags are wrong. */
+    /**
+     * The writes of the last hook that has changed a field, in the failing step or for a slot whose saved tags are
+     * wrong.
+     */
     private List<String> lastFieldWrites() {
         for (Hook hook : hooks) {
             if (!hook.call.changes().isEmpty() && (hook.step >= failure.step() || isGivenWrongSlot(hook))) {

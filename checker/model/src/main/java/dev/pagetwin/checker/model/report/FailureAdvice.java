@@ -26,13 +26,18 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** The lines of a failure besides its steps: the evidence above them, and below them how to replay it and to keep it. */
+/**
+ * The lines of a failure besides its steps: the evidence above them, and below them how to replay it and to keep it.
+ */
 public final class FailureAdvice {
     private static final Path LAUNCHER = Path.of("checker", "pagetwin");
 
     private FailureAdvice() {}
 
-    /** The lines below the steps of a counterexample in a file. Its paths are absolute, so that a line works in any directory. */
+    /**
+     * The lines below the steps of a counterexample in a file. Its paths are absolute, so that a line works in any
+     * directory.
+     */
     public static List<String> lines(Counterexample cex, Design design, Path file) {
         List<String> lines = new ArrayList<>(relatedFiles(cex, design));
         if (isUsers(design)) {

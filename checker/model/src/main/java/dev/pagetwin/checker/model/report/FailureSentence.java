@@ -20,9 +20,9 @@ import java.util.regex.Pattern;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Says in one sentence what a failure means for the program, such as "process A reads tag 0 at v0, but stored 1". It reads the words of a
- * {@link Counterexample}, since {@code show} has only the file. The sentence names only processes, calls and stores that
- * occur in its steps.
+ * Says in one sentence what a failure means for the program, such as "process A reads tag 0 at v0, but stored 1". It
+ * reads the words of a {@link Counterexample}, since {@code show} has only the file. The sentence names only processes,
+ * calls and stores that occur in its steps.
  */
 public final class FailureSentence {
     private static final Pattern WRONG_READ = Pattern.compile("([A-Z]) reads wrong (tags|data) at (v[0-9]+)");
@@ -33,7 +33,10 @@ public final class FailureSentence {
 
     private FailureSentence() {}
 
-    /** The sentence, in lower case and without a full stop. It is about the kernel's state if no effect on the program is known. */
+    /**
+     * The sentence, in lower case and without a full stop. It is about the kernel's state if no effect on the program
+     * is known.
+     */
     public static String of(Counterexample cex) {
         Divergence failure = cex.divergence();
         Counterexample.Step last = cex.steps().get(cex.steps().size() - 1);

@@ -96,7 +96,10 @@ public record Focus(List<String> ids, List<Integer> steps) {
         return ID.matcher(text).results().map(MatchResult::group).collect(Collectors.toCollection(LinkedHashSet::new));
     }
 
-    /** Whether a changed field, such as {@code saved[37]}, has the number of a slot or address of the failure in its key or value. */
+    /**
+     * Whether a changed field, such as {@code saved[37]}, has the number of a slot or address of the failure in its key
+     * or value.
+     */
     boolean isAboutField(String change) {
         return NUMBER.matcher(change)
                 .results()

@@ -18,7 +18,10 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** Prints the design's part in a step: its hooks, and under each the services that it called and the fields that it changed. */
+/**
+ * Prints the design's part in a step: its hooks, and under each the services that it called and the fields that it
+ * changed.
+ */
 public final class HookText {
     /** A longer loop is shown by its first call, its last, and a few that are about the failure. */
     private static final int REPEATS = 4;

@@ -23,7 +23,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * A run in the Informal Trace Format of Apalache and Quint: a state after each step, of both sides; the action that led
  * there stands in the state's meta data with its arguments and result, and as a variable, in one line.
  *
- * <p>itf-py makes a Python class of each variant and record. So their names and fields are identifiers, and no keywords of Python.
+ * <p>itf-py makes a Python class of each variant and record. So their names and fields are identifiers, and no keywords
+ * of Python.
  */
 public final class Itf {
     private static final String FORMAT = "https://apalache-mc.org/docs/adr/015adr-trace.html";

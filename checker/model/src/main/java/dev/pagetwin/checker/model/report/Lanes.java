@@ -53,7 +53,10 @@ public final class Lanes {
         return List.copyOf(lanes.lanes);
     }
 
-    /** At most this many timelines, in their order. Those that differ or are about the failure are kept first, then those that changed last. */
+    /**
+     * At most this many timelines, in their order. Those that differ or are about the failure are kept first, then
+     * those that changed last.
+     */
     public static List<Lane> mostRelevant(List<Lane> lanes, Focus focus, int limit) {
         Set<Lane> kept = lanes.stream()
                 .sorted(Comparator.comparing((Lane lane) -> !focus.isAbout(lane.name()))

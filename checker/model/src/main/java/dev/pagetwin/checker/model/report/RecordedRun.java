@@ -28,7 +28,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param frames the states at boot, then after each step; for a large run, only after the last steps
  * @param divergence the failure, or null if the replay passed
  * @param focus the steps and objects that matter
- * @param calls the design's part in each step that calls it, by step number; of the steps without a frame, only those of the focus
+ * @param calls the design's part in each step that calls it, by step number; of the steps without a frame, only those
+ *     of the focus
  * @param progressCheck the further steps in which the progress check found a user's design stuck or leaking
  */
 public record RecordedRun(

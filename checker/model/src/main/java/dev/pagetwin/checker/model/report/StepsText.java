@@ -16,8 +16,8 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /**
- * Prints the steps of a failure, each with its meaning and the design's part in it. The later steps of a call are indented below its
- * first, and the failing step is marked.
+ * Prints the steps of a failure, each with its meaning and the design's part in it. The later steps of a call are
+ * indented below its first, and the failing step is marked.
  */
 public final class StepsText {
     /** The meanings begin no further right, so that one long step does not squeeze them all. */

@@ -15,11 +15,12 @@ import java.util.List;
 import java.util.function.Function;
 
 /**
- * The outcome that the specification allows for a step that the implementation has just run. Where it allows several, this is the one
- * that the implementation has taken.
+ * The outcome that the specification allows for a step that the implementation has just run. Where it allows several,
+ * this is the one that the implementation has taken.
  *
  * @param byChoice whether the design has chosen another result than the reference would
- * @param lostDirtyBit whether the implementation has reached no allowed outcome of a race, and lacks a dirty bit of this one
+ * @param lostDirtyBit whether the implementation has reached no allowed outcome of a race, and lacks a dirty bit of
+ *     this one
  */
 record Allowed(Outcome outcome, boolean byChoice, boolean lostDirtyBit) {
     /** Takes the step in the specification. {@code answer} is the implementation's result. */
@@ -38,7 +39,9 @@ record Allowed(Outcome outcome, boolean byChoice, boolean lostDirtyBit) {
         return withoutRace(op, before, answer, compare);
     }
 
-    /** Whether the PTE of the access had {@code PTE_CONT} when the step began, as the step's first write to it shows. */
+    /**
+     * Whether the PTE of the access had {@code PTE_CONT} when the step began, as the step's first write to it shows.
+     */
     private static boolean wasFolded(PteRace access, List<HardwareEvent> events) {
         for (HardwareEvent event : events) {
             if (event instanceof HardwareEvent.PteWritten write
@@ -64,7 +67,9 @@ record Allowed(Outcome outcome, boolean byChoice, boolean lostDirtyBit) {
         return new Allowed(Refinement.outcome(op, before, answer), /* byChoice= */ true, /* lostDirtyBit= */ false);
     }
 
-    /** The order of step and access that the implementation has taken, or else the one that shows best what it lacks. */
+    /**
+     * The order of step and access that the implementation has taken, or else the one that shows best what it lacks.
+     */
     private static Allowed ofRace(PteRace access, Result answer, Implementation impl, List<Outcome> orders) {
         Outcome dirtier = null;
         for (Outcome order : orders) {

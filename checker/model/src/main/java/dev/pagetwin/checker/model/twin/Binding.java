@@ -42,8 +42,8 @@ public abstract class Binding {
     abstract long call(Kernel kernel, Op op);
 
     /**
-     * Evaluates the guards of the operations {@code from} (inclusive) to {@code to} (exclusive), and calls the kernel with those
-     * that are rejected.
+     * Evaluates the guards of the operations {@code from} (inclusive) to {@code to} (exclusive), and calls the kernel
+     * with those that are rejected.
      *
      * @param reasons receives the ordinal of each operation's rejection, or {@link QuickChecks#ENABLED}
      * @return whether the kernel gave the same rejections; if not, {@code reasons} is incomplete

@@ -19,8 +19,8 @@ import org.objectweb.asm.Opcodes;
 import org.objectweb.asm.Type;
 
 /**
- * Writes the {@link Binding} of one kind of operation. An exhaustive search tries every operation in every state, and most
- * are rejected in less time than an indirect call takes. In a class of its own, each kind has only direct calls.
+ * Writes the {@link Binding} of one kind of operation. An exhaustive search tries every operation in every state, and
+ * most are rejected in less time than an indirect call takes. In a class of its own, each kind has only direct calls.
  */
 final class BindingCompiler {
     private static final String BINDING = Type.getInternalName(Binding.class);

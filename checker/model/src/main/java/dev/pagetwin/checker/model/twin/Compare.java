@@ -10,7 +10,9 @@ public enum Compare {
     REFINEMENT,
     /** Only the results of steps, the kernel's own included. For seeded bugs. */
     RESULTS,
-    /** {@link #REFINEMENT}, and the {@link LivenessCheck} of the state after each step. For counterexamples of progress. */
+    /**
+     * {@link #REFINEMENT}, and the {@link LivenessCheck} of the state after each step. For counterexamples of progress.
+     */
     PROGRESS;
 
     /** Whether the specification adopts a design's choices. */

@@ -25,7 +25,10 @@ public interface Design {
         return true;
     }
 
-    /** Whether the design's author declares that it treats ids alike. That allows symmetry reduction too, whatever state it has. */
+    /**
+     * Whether the design's author declares that it treats ids alike. That allows symmetry reduction too, whatever state
+     * it has.
+     */
     default boolean declaresSymmetry() {
         return false;
     }
@@ -35,12 +38,18 @@ public interface Design {
         return false;
     }
 
-    /** The CPUs on which the design is tested with contpte. One that has the reference's page tables needs only the default. */
+    /**
+     * The CPUs on which the design is tested with contpte. One that has the reference's page tables needs only the
+     * default.
+     */
     default List<Cpu> cpus() {
         return List.of(Cpu.DEFAULT);
     }
 
-    /** Whether the design has code of its own for dynamic tag storage. A litmus test then gets a machine with such storage. */
+    /**
+     * Whether the design has code of its own for dynamic tag storage. A litmus test then gets a machine with such
+     * storage.
+     */
     default boolean managesTagStorage() {
         return false;
     }
@@ -96,7 +105,9 @@ public interface Design {
         return false;
     }
 
-    /** Called by the thread that has just ended a random run or a replay, so that coverage can leave out failed runs. */
+    /**
+     * Called by the thread that has just ended a random run or a replay, so that coverage can leave out failed runs.
+     */
     default void runEnded(boolean passed) {}
 
     /** Lines that show the author how to close a gap of {@link #untested}. */
@@ -124,7 +135,10 @@ public interface Design {
         return false;
     }
 
-    /** About how many of the reference's steps cost as much as one of this design. Shrinking tries fewer runs of a slow one. */
+    /**
+     * About how many of the reference's steps cost as much as one of this design. Shrinking tries fewer runs of a slow
+     * one.
+     */
     default int stepCost() {
         return 1;
     }

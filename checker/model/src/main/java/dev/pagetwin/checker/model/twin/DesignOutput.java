@@ -9,8 +9,8 @@ import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Drops what a design prints, since a search runs each hook millions of times. {@link #show} repeats the steps of a report
- * with their output. The stack tells who prints, so a logger or {@code printStackTrace} is covered too.
+ * Drops what a design prints, since a search runs each hook millions of times. {@link #show} repeats the steps of a
+ * report with their output. The stack tells who prints, so a logger or {@code printStackTrace} is covered too.
  */
 public final class DesignOutput {
     private static final StackWalker STACK = StackWalker.getInstance(StackWalker.Option.RETAIN_CLASS_REFERENCE);

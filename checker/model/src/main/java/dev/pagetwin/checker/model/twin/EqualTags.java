@@ -5,7 +5,10 @@ import dev.pagetwin.spec.state.Tags;
 import java.util.Arrays;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** Compares a frame's packed tags with the specification's. Most steps change neither, and unpacking a real page costs more than a step. */
+/**
+ * Compares a frame's packed tags with the specification's. Most steps change neither, and unpacking a real page costs
+ * more than a step.
+ */
 final class EqualTags {
     private final byte[] unpacked;
 

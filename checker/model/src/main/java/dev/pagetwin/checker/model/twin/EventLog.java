@@ -17,7 +17,10 @@ import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 import org.eclipse.collections.impl.list.mutable.primitive.LongArrayList;
 
-/** The hardware events of one step, as numbers. Many steps have the same log, so an exhaustive search decodes and judges it once. */
+/**
+ * The hardware events of one step, as numbers. Many steps have the same log, so an exhaustive search decodes and judges
+ * it once.
+ */
 final class EventLog implements HardwareListener {
     private enum EventType {
         ALLOCATED,

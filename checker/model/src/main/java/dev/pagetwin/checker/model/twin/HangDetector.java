@@ -114,7 +114,8 @@ public final class HangDetector {
     }
 
     /**
-     * Throws the reason, or that of an earlier abort of this step. Never returns: the result lets a caller write {@code throw}.
+     * Throws the reason, or that of an earlier abort of this step. Never returns: the result lets a caller write
+     * {@code throw}.
      *
      * @throws RuntimeException or whatever else the reason is
      */

@@ -3,8 +3,9 @@ package dev.pagetwin.checker.model.twin;
 import java.util.Arrays;
 
 /**
- * Implementation state that the specification does not model: raw tag memory, dirty cache lines, saved tags and swap device content.
- * Indexed by frame and swap slot so that symmetry reduction can permute them. Each read overwrites the arrays.
+ * Implementation state that the specification does not model: raw tag memory, dirty cache lines, saved tags and swap
+ * device content. Indexed by frame and swap slot so that symmetry reduction can permute them. Each read overwrites the
+ * arrays.
  */
 public final class HiddenState {
     private final int granules;

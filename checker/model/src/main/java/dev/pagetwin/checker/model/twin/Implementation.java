@@ -22,7 +22,9 @@ import java.util.List;
 import java.util.Map;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** A model kernel as the checker sees it: runs steps, and reads the state in the specification's types. Judges nothing. */
+/**
+ * A model kernel as the checker sees it: runs steps, and reads the state in the specification's types. Judges nothing.
+ */
 public final class Implementation {
     private final Kernel kernel;
     private final Bounds bounds;
@@ -41,7 +43,10 @@ public final class Implementation {
     /** A state with its reference counts and leaked saved tags. */
     record Observed(Machine machine, Accounting accounting) {}
 
-    /** Registers as the kernel's hardware event listener. To know its dirty cache lines, this must precede its first step. */
+    /**
+     * Registers as the kernel's hardware event listener. To know its dirty cache lines, this must precede its first
+     * step.
+     */
     public Implementation(Kernel kernel, Bounds bounds) {
         this.kernel = kernel;
         this.bounds = bounds;
@@ -87,7 +92,9 @@ public final class Implementation {
         return resultCode;
     }
 
-    /** A listener would switch the fast loops off, and the monitors judge single steps. So a bulk call has no events. */
+    /**
+     * A listener would switch the fast loops off, and the monitors judge single steps. So a bulk call has no events.
+     */
     private long callBulk(Bulk call) {
         // Dynamic tag storage has no fast loops, and its dirty cache lines follow from the events.
         kernel.setListener(bounds.regions().isEmpty() ? null : log);
@@ -105,7 +112,10 @@ public final class Implementation {
         return Abstraction.result(resultCode);
     }
 
-    /** Sets the listener for {@link #run}. The trials of the exhaustive search and of the progress check do not reach it. */
+    /**
+     * Sets the listener for {@link #run}. The trials of the exhaustive search and of the progress check do not reach
+     * it.
+     */
     public void setStepListener(StepListener listener) {
         log.stepListener = listener;
     }
@@ -120,7 +130,10 @@ public final class Implementation {
         return events;
     }
 
-    /** Adds to the events that the step has dropped the dirty bit of a racing store. Only a comparison of states shows that. */
+    /**
+     * Adds to the events that the step has dropped the dirty bit of a racing store. Only a comparison of states shows
+     * that.
+     */
     void addLostDirtyBit() {
         events.add(0, new HardwareEvent.EndedClean());
     }
@@ -148,7 +161,10 @@ public final class Implementation {
         return abstraction.accounting(spec);
     }
 
-    /** The current state, with the tolerances that {@link Abstraction} lists. Its machine is {@code spec} itself if the two are equal. */
+    /**
+     * The current state, with the tolerances that {@link Abstraction} lists. Its machine is {@code spec} itself if the
+     * two are equal.
+     */
     Observed observe(Machine spec) {
         if (matchesExactly(spec)) {
             return new Observed(spec, counted.accounting());

@@ -8,8 +8,8 @@ import java.util.function.UnaryOperator;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Applies the {@link LockRules} to one instance of a Java design. The design's rewritten classes call the static methods, which do
- * nothing outside a step: the checker's own queries are no kernel code.
+ * Applies the {@link LockRules} to one instance of a Java design. The design's rewritten classes call the static
+ * methods, which do nothing outside a step: the checker's own queries are no kernel code.
  */
 public final class JavaLocks {
     private static final ThreadLocal<@Nullable JavaLocks> IN_STEP = new ThreadLocal<>();
@@ -50,7 +50,8 @@ public final class JavaLocks {
     /**
      * Runs a step, in which the locks that this thread takes belong to this design. Returns its result.
      *
-     * @throws LockRules.Violation if a lock is held afterwards. A hook of pagetwin's own base class can leave one, through a method that the design overrides
+     * @throws LockRules.Violation if a lock is held afterwards. A hook of pagetwin's own base class can leave one,
+     *     through a method that the design overrides
      */
     public long inStep(LongSupplier step) {
         rules.releaseIf(taken -> true);

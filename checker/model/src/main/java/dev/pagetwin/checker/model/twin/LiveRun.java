@@ -20,9 +20,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * A run in progress: takes steps on a twin. Every front end only chooses the steps, and then calls {@code Cleanup}.
  * A run is over at the first divergence or at its limit, and then ignores further steps.
  *
- * <p>This class also decides what is checked when. By default each step gets every check. A large machine and a run {@link
- * #withShortcuts} leave out the invariants of the specification's own states, and {@link #compareEvery} defers the comparison of whole
- * states. {@link #checkState} makes up for both.
+ * <p>This class also decides what is checked when. By default each step gets every check. A large machine and a run
+ * {@link #withShortcuts} leave out the invariants of the specification's own states, and {@link #compareEvery} defers
+ * the comparison of whole states. {@link #checkState} makes up for both.
  */
 public final class LiveRun {
     private final Twin twin;
@@ -110,12 +110,18 @@ public final class LiveRun {
         return this;
     }
 
-    /** Compares the whole states only in one of so many steps. The others check their result, their hardware events and the tags that they map. */
+    /**
+     * Compares the whole states only in one of so many steps. The others check their result, their hardware events and
+     * the tags that they map.
+     */
     public LiveRun compareEvery(int steps) {
         return comparingAt(number -> number % steps == 0);
     }
 
-    /** Prepares for {@code length} given steps. If they are as many as a stress run has, the whole states are compared only as often, and at the last. */
+    /**
+     * Prepares for {@code length} given steps. If they are as many as a stress run has, the whole states are compared
+     * only as often, and at the last.
+     */
     public LiveRun replaying(int length) {
         Bounds bounds = machine().bounds();
         return comparingAt(number -> ModelSize.comparesInReplay(bounds, number, length));
@@ -178,7 +184,10 @@ public final class LiveRun {
         return false;
     }
 
-    /** If the specification rejects a step, checks that the implementation does too. That costs far less than a step, and does not count as one. */
+    /**
+     * If the specification rejects a step, checks that the implementation does too. That costs far less than a step,
+     * and does not count as one.
+     */
     public void probe(Op op) {
         Rejection reason = op.guard(machine());
         if (reason != null && !isOver() && allows(op)) {

@@ -22,8 +22,8 @@ import java.util.function.Supplier;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Decides the {@link Liveness} properties for one state. It searches the {@link Finishing} steps for a way to an idle machine,
- * takes the next step of {@link Teardown}, and repeats. The result depends only on the state. Not thread-safe.
+ * Decides the {@link Liveness} properties for one state. It searches the {@link Finishing} steps for a way to an idle
+ * machine, takes the next step of {@link Teardown}, and repeats. The result depends only on the state. Not thread-safe.
  *
  * @param <S> the type of a state
  */

@@ -13,8 +13,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 import org.eclipse.collections.impl.list.mutable.primitive.LongArrayList;
 
 /**
- * Saves the lock orders of a design with its state, for an exhaustive search. Each order is its number of locks, and a word for each:
- * twice its id, plus 1 if it is shared. The places are left out, since a failure is reported from its replay.
+ * Saves the lock orders of a design with its state, for an exhaustive search. Each order is its number of locks, and a
+ * word for each: twice its id, plus 1 if it is shared. The places are left out, since a failure is reported from its
+ * replay.
  */
 public final class LockOrderWords {
     private LockOrderWords() {}
@@ -22,7 +23,8 @@ public final class LockOrderWords {
     /**
      * Appends the orders to a design's own words. The result does not depend on the sequence in which they were seen.
      *
-     * @param ids gives a lock's id, from 0 to 2^62, which must be the same after a load; or null, which drops the lock's orders
+     * @param ids gives a lock's id, from 0 to 2^62, which must be the same after a load; or null, which drops the
+     *     lock's orders
      */
     public static long[] append(long[] design, LockRules rules, Function<Object, @Nullable Long> ids) {
         Set<long[]> sorted = new TreeSet<>(Arrays::compare);

@@ -12,10 +12,12 @@ import java.util.function.Predicate;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The rules for the locks of one instance of a design, in Java or C: a hook returns with no lock held, and locks are taken in one
- * order. A design has one thread, so it never deadlocks here. As in lockdep, it is enough to see each order once in a run.
+ * The rules for the locks of one instance of a design, in Java or C: a hook returns with no lock held, and locks are
+ * taken in one order. A design has one thread, so it never deadlocks here. As in lockdep, it is enough to see each
+ * order once in a run.
  *
- * <p>A cycle is no violation if two of its steps hold a common outer lock, or if one of them is a trylock. Not thread-safe.
+ * <p>A cycle is no violation if two of its steps hold a common outer lock, or if one of them is a trylock. Not
+ * thread-safe.
  */
 public final class LockRules {
     private final List<Taken> held = new ArrayList<>();
@@ -99,7 +101,10 @@ public final class LockRules {
         }
     }
 
-    /** @param describe names a lock and the line that took it, such as {@code poolLock at Pool.java:31}; called only for a violation */
+    /**
+     * @param describe names a lock and the line that took it, such as {@code poolLock at Pool.java:31}; called only for
+     *     a violation
+     */
     public LockRules(Function<Taken, String> describe) {
         this.describe = describe;
     }
@@ -126,8 +131,8 @@ public final class LockRules {
     }
 
     /**
-     * Whether a trylock finds that another CPU holds the lock. None can if no hook has taken it yet, since it may be new. Nor can one if this
-     * task holds it already, or has exclusively a lock that has always been held around it.
+     * Whether a trylock finds that another CPU holds the lock. None can if no hook has taken it yet, since it may be
+     * new. Nor can one if this task holds it already, or has exclusively a lock that has always been held around it.
      */
     public boolean isBusy(Taken wanted) {
         Set<Object> outer = outerLocks.get(wanted.lock());
@@ -148,7 +153,9 @@ public final class LockRules {
         return orders.stream().noneMatch(known -> known.hasSameLocks(held, next));
     }
 
-    /** Extends a chain of tasks, each waiting for a lock that the next one holds, until the last waits for the first. */
+    /**
+     * Extends a chain of tasks, each waiting for a lock that the next one holds, until the last waits for the first.
+     */
     private boolean closesCycle(List<Order> chain) {
         Object wanted = chain.get(chain.size() - 1).next().lock();
         if (chain.size() > 1 && chain.get(0).holding(wanted) != null) {

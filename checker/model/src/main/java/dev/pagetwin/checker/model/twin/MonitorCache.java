@@ -8,7 +8,10 @@ import java.util.HashMap;
 import java.util.Map;
 import org.eclipse.collections.impl.list.mutable.primitive.LongArrayList;
 
-/** The verdicts of the monitors within one set of bounds, by all that they can see: a step's events and its {@link Monitor.Context}. */
+/**
+ * The verdicts of the monitors within one set of bounds, by all that they can see: a step's events and its
+ * {@link Monitor.Context}.
+ */
 final class MonitorCache {
     private static final int MAX_ENTRIES = 1 << 14;
 
@@ -16,7 +19,9 @@ final class MonitorCache {
     private final Map<LongArrayList, Integer> verdicts = new HashMap<>();
     private final LongArrayList key = new LongArrayList();
 
-    /** The bits of {@link Oracle#monitorsMet}, or {@link QuickChecks#WRONG} if one of {@link Monitors#ALL} is violated. */
+    /**
+     * The bits of {@link Oracle#monitorsMet}, or {@link QuickChecks#WRONG} if one of {@link Monitors#ALL} is violated.
+     */
     int judge(Machine before, EventLog log) {
         key.clear();
         log.appendTo(key);

@@ -25,8 +25,8 @@ import java.util.stream.IntStream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Checks states and steps against all invariants, and hardware events against all monitors. Counts how often each precondition is
- * met, to expose vacuous passes.
+ * Checks states and steps against all invariants, and hardware events against all monitors. Counts how often each
+ * precondition is met, to expose vacuous passes.
  */
 public final class Oracle {
     // Indices into Invariants.ALL.
@@ -84,7 +84,10 @@ public final class Oracle {
         return broken;
     }
 
-    /** Like {@link #judge(Machine, Accounting)}, for a large state whose mappings and counters are known to be the specification's. */
+    /**
+     * Like {@link #judge(Machine, Accounting)}, for a large state whose mappings and counters are known to be the
+     * specification's.
+     */
     List<String> judgeWithoutCounting(Machine m, Accounting accounting) {
         judged = null;
         return broken(m, accounting, /* countsHolders= */ false);

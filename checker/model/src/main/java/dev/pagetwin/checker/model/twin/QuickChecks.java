@@ -12,8 +12,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 import org.eclipse.collections.impl.list.mutable.primitive.LongArrayList;
 
 /**
- * The {@link StepChecker}'s rule in pieces, for searches that try many steps in one state. The two sides must match before each step.
- * A piece that fails proves nothing: the step then goes to the checker.
+ * The {@link StepChecker}'s rule in pieces, for searches that try many steps in one state. The two sides must match
+ * before each step. A piece that fails proves nothing: the step then goes to the checker.
  */
 public final class QuickChecks {
     /** In place of a rejection's ordinal: the operation is enabled. */
@@ -45,7 +45,10 @@ public final class QuickChecks {
 
     // ---- results and hardware events
 
-    /** Runs a step, and checks its result and hardware events. Returns the {@link Oracle#monitorsMet}, or {@link #WRONG}. */
+    /**
+     * Runs a step, and checks its result and hardware events. Returns the {@link Oracle#monitorsMet}, or
+     * {@link #WRONG}.
+     */
     public int step(Binding binding, Op op, Machine before, Result expected) {
         try {
             if (!Objects.equals(Abstraction.result(run(binding, op)), expected)) {
@@ -129,7 +132,10 @@ public final class QuickChecks {
 
     // ---- states
 
-    /** Whether the state passes the strict comparison, the design's own properties and the consistency check. The caller checks the invariants. */
+    /**
+     * Whether the state passes the strict comparison, the design's own properties and the consistency check. The caller
+     * checks the invariants.
+     */
     public boolean isConsistent(Machine spec) {
         try {
             if (!impl.matchesExactly(spec)
@@ -156,7 +162,10 @@ public final class QuickChecks {
         }
     }
 
-    /** Whether the implementation is exactly in this state, and the design's own properties hold. The invariants are not checked. */
+    /**
+     * Whether the implementation is exactly in this state, and the design's own properties hold. The invariants are not
+     * checked.
+     */
     public boolean isExactlyIn(Machine spec) {
         try {
             if (!impl.matchesExactly(spec)) {
@@ -191,7 +200,10 @@ public final class QuickChecks {
         }
     }
 
-    /** Hands the last step to the checker. A second run of it could hide the failure of a design that is not deterministic. */
+    /**
+     * Hands the last step to the checker. A second run of it could hide the failure of a design that is not
+     * deterministic.
+     */
     public JudgedStep judgeLastStep(StepChecker checker, Op op, Machine before, int number) {
         Throwable failure = lastFailure;
         if (failure != null) {

@@ -11,9 +11,9 @@ import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Tries one step with a race at each access that the design really makes: a store or load before each write of a PTE that hardware
- * can mark, and each change of a contpte block before each read of a lockless reader. A design need not be copyable, so each try
- * boots it again. Not thread-safe.
+ * Tries one step with a race at each access that the design really makes: a store or load before each write of a PTE
+ * that hardware can mark, and each change of a contpte block before each read of a lockless reader. A design need not
+ * be copyable, so each try boots it again. Not thread-safe.
  */
 public final class RaceSweep {
     private final Bounds bounds;

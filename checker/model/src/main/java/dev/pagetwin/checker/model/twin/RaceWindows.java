@@ -15,7 +15,9 @@ import java.util.stream.Stream;
 import org.eclipse.collections.api.bag.MutableBag;
 import org.eclipse.collections.api.factory.Bags;
 
-/** Derives from a step's PTE writes where another CPU could race with it. Valid until the implementation changes again. */
+/**
+ * Derives from a step's PTE writes where another CPU could race with it. Valid until the implementation changes again.
+ */
 public final class RaceWindows {
     private final Bounds bounds;
     private final Abstraction abstraction;
@@ -52,7 +54,10 @@ public final class RaceWindows {
         }
     }
 
-    /** An access just before each write to a PTE that hardware could mark, and readers at both ends of each contpte block that was written. */
+    /**
+     * An access just before each write to a PTE that hardware could mark, and readers at both ends of each contpte
+     * block that was written.
+     */
     List<PteRace> atEachWrite() {
         List<PteRace> windows = new ArrayList<>();
         MutableBag<List<Object>> written = Bags.mutable.empty();

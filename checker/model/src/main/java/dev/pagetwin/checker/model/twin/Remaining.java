@@ -15,8 +15,8 @@ import dev.pagetwin.spec.state.SlotId;
 import dev.pagetwin.spec.state.Va;
 
 /**
- * Measures how far a state is from the end of teardown. No measure is negative, or depends on the numbering of processes,
- * pages and slots. The weights only steer the progress check: a poor one costs time, and changes no verdict.
+ * Measures how far a state is from the end of teardown. No measure is negative, or depends on the numbering of
+ * processes, pages and slots. The weights only steer the progress check: a poor one costs time, and changes no verdict.
  */
 public final class Remaining {
     private static final int FIELD_BITS = 20;

@@ -15,8 +15,8 @@ import dev.pagetwin.spec.state.SlotId;
 import dev.pagetwin.spec.state.SwapDeviceId;
 
 /**
- * A {@link Machine} as reports and counterexample files name its parts. They show a slot's data and its saved tags together, as in
- * {@code slot s0 / content / tags}.
+ * A {@link Machine} as reports and counterexample files name its parts. They show a slot's data and its saved tags
+ * together, as in {@code slot s0 / content / tags}.
  */
 public record ReportedMachine(
         Bounds bounds,

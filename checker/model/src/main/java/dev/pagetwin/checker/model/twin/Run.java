@@ -15,7 +15,10 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  */
 public record Run(
         List<Op> ops, List<Result> results, @Nullable Divergence divergence) {
-    /** Takes exactly these steps from boot, up to the first divergence. Without the cleanup this can confirm a failure, but is no PASS. */
+    /**
+     * Takes exactly these steps from boot, up to the first divergence. Without the cleanup this can confirm a failure,
+     * but is no PASS.
+     */
     public static Run of(Bounds bounds, Design design, Compare compare, List<Op> ops) {
         Run run = take(ops, boot(bounds, design, compare).replaying(ops.size()));
         int end = run.ops().size();
@@ -26,7 +29,10 @@ public record Run(
         return of(bounds, design, compare, run.ops(), end - ModelSize.stepsPerComparison(bounds));
     }
 
-    /** Like {@link #of(Bounds, Design, Compare, List)}, but the first {@code briefSteps} steps do not compare the whole states. */
+    /**
+     * Like {@link #of(Bounds, Design, Compare, List)}, but the first {@code briefSteps} steps do not compare the whole
+     * states.
+     */
     public static Run of(Bounds bounds, Design design, Compare compare, List<Op> ops, int briefSteps) {
         return take(ops, boot(bounds, design, compare).comparingAt(number -> number > briefSteps));
     }

@@ -18,7 +18,9 @@ public final class RunLengths {
         return digits.length() <= GRANULES ? digits : of(digits.length(), digits::charAt);
     }
 
-    /** The run-length encoding, such as {@code 0*255 a}. If that is cut, a hash of all values tells unequal rows apart. */
+    /**
+     * The run-length encoding, such as {@code 0*255 a}. If that is cut, a hash of all values tells unequal rows apart.
+     */
     public static String of(int length, IntFunction<Object> values) {
         StringJoiner text = new StringJoiner(" ");
         int from = 0;

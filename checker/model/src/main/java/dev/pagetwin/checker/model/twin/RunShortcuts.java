@@ -10,19 +10,23 @@ import dev.pagetwin.spec.state.Pte;
 import java.util.function.Function;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** The two cheaper ways in which a long run takes a step. A step that does not pass here goes to the {@link StepChecker}. */
+/**
+ * The two cheaper ways in which a long run takes a step. A step that does not pass here goes to the
+ * {@link StepChecker}.
+ */
 record RunShortcuts(Implementation impl, Compare compare, Oracle oracle, StepChecker checker) {
     /**
-     * Passes a step without the invariants of states if it ends exactly in the specification's state. There they would judge the
-     * specification and not the design, so {@code before} must be a state that the specification reaches alone.
+     * Passes a step without the invariants of states if it ends exactly in the specification's state. There they would
+     * judge the specification and not the design, so {@code before} must be a state that the specification reaches
+     * alone.
      */
     JudgedStep stepQuickly(Op op, Machine before, int number) {
         return step(op, before, number, allowed -> equalState(new TakenStep(before, op, allowed)));
     }
 
     /**
-     * Checks only the result, the hardware events, the use of tag storage, and the tags of the pages that the step maps. This is no verdict on the rest of
-     * the state: the caller must have that judged later.
+     * Checks only the result, the hardware events, the use of tag storage, and the tags of the pages that the step
+     * maps. This is no verdict on the rest of the state: the caller must have that judged later.
      */
     JudgedStep stepBriefly(Op op, Machine before, int number) {
         return step(op, before, number, allowed -> stateWithActualTags(allowed.machine()));

@@ -28,8 +28,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *   <li>Check the invariants, the monitors, the design's own properties and the implementation's internal consistency.
  * </ol>
  *
- * <p>Only this class fails a step. {@link RunShortcuts} and {@link QuickChecks} recognise common passing steps at less cost, and
- * leave all others to it.
+ * <p>Only this class fails a step. {@link RunShortcuts} and {@link QuickChecks} recognise common passing steps at less
+ * cost, and leave all others to it.
  */
 public final class StepChecker {
     private final Implementation impl;
@@ -61,7 +61,10 @@ public final class StepChecker {
         }
     }
 
-    /** Judges a step that the implementation has just run, with the result {@code answer}. The caller catches what the design throws. */
+    /**
+     * Judges a step that the implementation has just run, with the result {@code answer}. The caller catches what the
+     * design throws.
+     */
     JudgedStep judge(Op op, Machine before, Result answer, int number) {
         Allowed allowed = Allowed.of(op, before, answer, impl, compare);
         if (allowed.lostDirtyBit()) {
@@ -135,7 +138,10 @@ public final class StepChecker {
         return promise == null ? List.of() : List.of(promise.property());
     }
 
-    /** Counting the holders of each page takes quadratic time. A large machine does without it if its mappings and counts are the specification's. */
+    /**
+     * Counting the holders of each page takes quadratic time. A large machine does without it if its mappings and
+     * counts are the specification's.
+     */
     private List<String> brokenInvariants(Machine spec, Observed after) {
         boolean needsNoCounting = ModelSize.isLarge(spec.bounds())
                 && Refinement.brokenBy(spec, after.machine()) == null
@@ -145,7 +151,10 @@ public final class StepChecker {
                 : oracle.judge(after.machine(), after.accounting());
     }
 
-    /** The strict comparison also forbids a change between two steps, and any change of internal state by a rejected step. */
+    /**
+     * The strict comparison also forbids a change between two steps, and any change of internal state by a rejected
+     * step.
+     */
     private JudgedStep stepStrictly(Op op, Machine before, int number) {
         List<Difference> changes = new ArrayList<>();
         for (Difference change : impl.differences(before, impl.observe(before))) {

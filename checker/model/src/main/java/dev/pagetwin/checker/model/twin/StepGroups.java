@@ -26,7 +26,8 @@ import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Which steps of a run belong to one call. Reclaim or migration of a folio counts as a call, from its lock to its unlock.
+ * Which steps of a run belong to one call. Reclaim or migration of a folio counts as a call, from its lock to its
+ * unlock.
  *
  * @param firstSteps for each step, the index of the first step of its call
  * @param overlaps how far the calls race: 0 if each runs without another's step between its own

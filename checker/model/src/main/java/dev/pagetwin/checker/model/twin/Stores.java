@@ -19,8 +19,8 @@ import java.util.Set;
 import java.util.stream.IntStream;
 
 /**
- * The stores that the processes of a run have made themselves. A page also gets its content from fork, mremap, a device, a
- * debugger or another mapper, and a report must not then say that the process stored it there.
+ * The stores that the processes of a run have made themselves. A page also gets its content from fork, mremap, a
+ * device, a debugger or another mapper, and a report must not then say that the process stored it there.
  */
 public final class Stores {
     /** What a store writes. */

@@ -61,7 +61,10 @@ public final class Thrown {
         return failure;
     }
 
-    /** Whether a hook or the implementation ran out of memory although most of the heap is free without it. Only the first few such errors have a stack trace. */
+    /**
+     * Whether a hook or the implementation ran out of memory although most of the heap is free without it. Only the
+     * first few such errors have a stack trace.
+     */
     private static boolean isHugeAllocation(OutOfMemoryError error) {
         boolean inDesign = error.getStackTrace().length == 0
                 ? PLACES.containsKey(text(error))
@@ -112,7 +115,8 @@ public final class Thrown {
     }
 
     /**
-     * The innermost frames, if the reference implementation has thrown; else null. The first is often in a helper that got a wrong argument.
+     * The innermost frames, if the reference implementation has thrown; else null. The first is often in a helper that
+     * got a wrong argument.
      */
     private static @Nullable String placeInImplementation(Throwable e) {
         List<StackTraceElement> frames = Stream.of(e.getStackTrace())

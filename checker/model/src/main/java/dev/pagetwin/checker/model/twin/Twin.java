@@ -16,8 +16,9 @@ import org.apiguardian.api.API;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The specification and an implementation in lockstep. A step compares their results and states, and checks the invariants, the
- * hardware event monitors and the implementation's internal consistency. The first divergence ends the run.
+ * The specification and an implementation in lockstep. A step compares their results and states, and checks the
+ * invariants, the hardware event monitors and the implementation's internal consistency. The first divergence ends the
+ * run.
  */
 @API(status = API.Status.MAINTAINED, since = "1.0")
 public final class Twin {
@@ -35,7 +36,10 @@ public final class Twin {
     private final List<Result> results = new ArrayList<>();
     private @Nullable Divergence divergence;
 
-    /** Whether the specification has adopted a choice of the design, and so may be in a state that it cannot reach alone. */
+    /**
+     * Whether the specification has adopted a choice of the design, and so may be in a state that it cannot reach
+     * alone.
+     */
     private boolean hasAdopted;
 
     /**
@@ -155,7 +159,8 @@ public final class Twin {
     }
 
     /**
-     * Runs one step on specification and implementation, with every check. Returns the divergence, which ends the run, or null.
+     * Runs one step on specification and implementation, with every check. Returns the divergence, which ends the run,
+     * or null.
      *
      * @throws IllegalStateException if an earlier step diverged
      * @throws Unsupported if the progress check reaches its limit of states
@@ -191,7 +196,10 @@ public final class Twin {
         return reportState(adopt(checker.judgeState(machine, ops.size())));
     }
 
-    /** Counts a step. A race that cannot happen in this state is dropped, as in a file that was written for another design. */
+    /**
+     * Counts a step. A race that cannot happen in this state is dropped, as in a file that was written for another
+     * design.
+     */
     private Op begin(Op op) {
         if (divergence != null) {
             throw new IllegalStateException("the run is over");

@@ -13,8 +13,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Ends a check with a failure that cannot be shrunk, because its steps cannot be run again: the implementation crashes while it boots,
- * does not return from a step, or does not fail twice in the same way. The message says which.
+ * Ends a check with a failure that cannot be shrunk, because its steps cannot be run again: the implementation crashes
+ * while it boots, does not return from a step, or does not fail twice in the same way. The message says which.
  */
 public final class UnshrunkFailure extends RuntimeException {
     private static final long serialVersionUID = 1L;
@@ -67,7 +67,9 @@ public final class UnshrunkFailure extends RuntimeException {
         return results;
     }
 
-    /** Whether the {@link Watchdog} has given up. Among several threads, it is a matter of chance which is stuck first. */
+    /**
+     * Whether the {@link Watchdog} has given up. Among several threads, it is a matter of chance which is stuck first.
+     */
     public boolean isEndless() {
         return run.failure().differences().stream()
                 .anyMatch(first -> first.impl().startsWith(Watchdog.ENDLESS));

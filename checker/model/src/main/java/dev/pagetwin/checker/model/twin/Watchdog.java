@@ -16,9 +16,10 @@ import java.util.function.Supplier;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Ends a check in which the reference implementation does not return from a step. The {@link HangDetector} counts the work of a user's
- * design, but the reference runs unchanged, for speed. So the check gets a thread of its own, and the caller watches the stacks of all threads
- * that take steps for it. The limit is CPU time, so neither load nor a debugger matters. Java cannot stop the thread that is stuck: it runs until the process ends.
+ * Ends a check in which the reference implementation does not return from a step. The {@link HangDetector} counts the
+ * work of a user's design, but the reference runs unchanged, for speed. So the check gets a thread of its own, and the
+ * caller watches the stacks of all threads that take steps for it. The limit is CPU time, so neither load nor a
+ * debugger matters. Java cannot stop the thread that is stuck: it runs until the process ends.
  */
 public final class Watchdog {
     /** The CPU time that one boot or step may spend in the implementation. */

@@ -27,8 +27,8 @@ import dev.pagetwin.checker.model.verdict.SearchEvidence.Reviewed;
 import java.util.List;
 
 /**
- * Turns {@link ModelEvidence} into verdicts, for the command line and for JUnit. The first row that matches decides, and the last row of
- * each kind has no condition. {@code checker/docs/verdicts.md} shows the same rows.
+ * Turns {@link ModelEvidence} into verdicts, for the command line and for JUnit. The first row that matches decides,
+ * and the last row of each kind has no condition. {@code checker/docs/verdicts.md} shows the same rows.
  */
 public final class ModelVerdicts {
     static final List<VerdictRow> ROWS = List.of(

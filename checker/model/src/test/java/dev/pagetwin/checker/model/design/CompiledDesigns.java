@@ -90,7 +90,9 @@ public final class CompiledDesigns {
         return run;
     }
 
-    /** Calls a test's static {@code search(String)} in a new class loader, where the classes of a directory come first. */
+    /**
+     * Calls a test's static {@code search(String)} in a new class loader, where the classes of a directory come first.
+     */
     public static String searchAmong(Path classes, Class<?> test, String argument) throws Exception {
         List<URL> classPath = new ArrayList<>(List.of(classes.toUri().toURL()));
         for (String entry : System.getProperty("java.class.path").split(File.pathSeparator)) {

@@ -28,7 +28,10 @@ class ConsideredDesignsTest {
         check(preset);
     }
 
-    /** The fault reads a large folio whose slots belong to other addresses, and drops it again. Only its second page has tags. */
+    /**
+     * The fault reads a large folio whose slots belong to other addresses, and drops it again. Only its second page has
+     * tags.
+     */
     @Test
     void aLargeFolioThatAFaultDropsHasItsTagsSavedAgain() throws CexException {
         Counterexample dropped = Counterexamples.parse("dropped.cex", """

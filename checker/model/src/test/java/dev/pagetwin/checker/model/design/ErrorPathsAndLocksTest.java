@@ -30,7 +30,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The random and the exhaustive search both find bugs in error paths and locks, and pass the correct designs beside them. */
+/**
+ * The random and the exhaustive search both find bugs in error paths and locks, and pass the correct designs beside
+ * them.
+ */
 class ErrorPathsAndLocksTest {
     private static Design design(String name) throws Exception {
         return UserDesign.of(Class.forName("outside.ErrorPathDesigns$" + name));

@@ -17,7 +17,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Every transition of the full specification is a row of the {@link SwapTable}, in each preset that the core describes. */
+/**
+ * Every transition of the full specification is a row of the {@link SwapTable}, in each preset that the core describes.
+ */
 class SwapTieTest {
     /** Returns how often each operation has taken each of its sequences of core steps. */
     private static Map<String, Long> assertRefines(List<Preset> presets) {
@@ -48,7 +50,10 @@ class SwapTieTest {
         assertRefines(presets);
     }
 
-    /** Only here can a late fault claim a slot that another process has reused, and then outlast that process's swap entry. */
+    /**
+     * Only here can a late fault claim a slot that another process has reused, and then outlast that process's swap
+     * entry.
+     */
     @Test
     @Tag("slow")
     void theCoreDoesNotSeeASlotThatOnlyAFaultHolds() {
@@ -67,7 +72,10 @@ class SwapTieTest {
                 .containsAll(steps);
     }
 
-    /** A sequence that is never taken would only let a mistake through. An interrupted swapoff always fails, and so has none. */
+    /**
+     * A sequence that is never taken would only let a mistake through. An interrupted swapoff always fails, and so has
+     * none.
+     */
     @Test
     @Tag("nightly")
     void theCoreExplainsAllPresetsAndTheTableAllowsNothingElse() throws IOException {

@@ -135,7 +135,10 @@ class SymmetryTest {
         assertThat(reached).isEqualTo(distinct);
     }
 
-    /** Each renumbering of frames that the reduction uses turns a reachable state into a reachable one. Processes differ at boot. */
+    /**
+     * Each renumbering of frames that the reduction uses turns a reachable state into a reachable one. Processes differ
+     * at boot.
+     */
     private static void assertPagesAreAlike(List<State> states, List<Renamer> renamers) {
         Set<String> reachable = states.stream().map(State::text).collect(Collectors.toSet());
         for (Renamer renamer : renamers) {

@@ -26,7 +26,10 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 @Tag("slow")
 class RandomSearchTest {
-    /** A default check covers every stress run, every operation and every property's precondition, so no check is vacuous. */
+    /**
+     * A default check covers every stress run, every operation and every property's precondition, so no check is
+     * vacuous.
+     */
     @Test
     void everyOperationAndEveryPreconditionIsReachedOverThePresets() {
         RunSchedule schedule =

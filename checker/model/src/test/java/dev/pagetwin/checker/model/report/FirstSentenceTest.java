@@ -23,7 +23,9 @@ import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The first sentence of a FAIL names only processes, calls and stores of its run. The judge reads the steps as text. */
+/**
+ * The first sentence of a FAIL names only processes, calls and stores of its run. The judge reads the steps as text.
+ */
 class FirstSentenceTest {
     /** For each word that tells of a call or an access, the steps that make it true. */
     private static final Map<String, String> CALLS = Map.ofEntries(

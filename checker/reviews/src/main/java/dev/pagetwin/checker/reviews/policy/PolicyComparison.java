@@ -14,7 +14,10 @@ import java.util.function.Supplier;
  */
 public record PolicyComparison(Size size, long seed, List<PolicyMeasurement> rows) {
 
-    /** Runs all combinations in sequence, unless stopped. The listener gets each finished workload, with the results so far. */
+    /**
+     * Runs all combinations in sequence, unless stopped. The listener gets each finished workload, with the results so
+     * far.
+     */
     public static PolicyComparison of(
             Size size, long seed, Progress progress, Stop stop, BiConsumer<Workload, PolicyComparison> listener) {
         List<PolicyMeasurement> rows = new ArrayList<>();

@@ -33,7 +33,10 @@ public record ReviewReport(
         List<List<Answer>> proposals,
         List<List<Answer>> others,
         boolean interrupted) {
-    /** INCONCLUSIVE after an interrupt. Else FAIL if the series or an alternative has a counterexample, and INCONCLUSIVE if a search met a limit. */
+    /**
+     * INCONCLUSIVE after an interrupt. Else FAIL if the series or an alternative has a counterexample, and INCONCLUSIVE
+     * if a search met a limit.
+     */
     public Verdict verdict() {
         List<Answer> answers = Stream.concat(series.stream(), others.stream().flatMap(List::stream))
                 .toList();
@@ -62,7 +65,10 @@ public record ReviewReport(
                 .toList();
     }
 
-    /** Notes which questions were checked on a fixed variant instead of the series as posted; {@code pass} names their result. */
+    /**
+     * Notes which questions were checked on a fixed variant instead of the series as posted; {@code pass} names their
+     * result.
+     */
     public static List<String> rest(Review review, String pass) {
         List<Concern> whole = review.concerns().stream()
                 .filter(concern -> concern.bug() == null)

@@ -7,8 +7,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * A sparse map from swap entry to long, with default 0. As in an XArray, 64 adjacent keys share a node, so a value
  * costs from about 8 bytes in a full node to 540 alone.
  *
- * <p>The nodes of a swap device are in a table that grows by 12 bytes for 64 slots. A bitmap per node, updated with the values,
- * answers most misses without reading the node. {@code SlotIndexTest} compares this class with a plain map.
+ * <p>The nodes of a swap device are in a table that grows by 12 bytes for 64 slots. A bitmap per node, updated with the
+ * values, answers most misses without reading the node. {@code SlotIndexTest} compares this class with a plain map.
  */
 final class SlotIndex {
     private static final int SHIFT = 6;

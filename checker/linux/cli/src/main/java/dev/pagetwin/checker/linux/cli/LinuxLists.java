@@ -25,7 +25,9 @@ import java.util.stream.Stream;
 final class LinuxLists {
     private LinuxLists() {}
 
-    /** A property, with the targets that are checked for it. {@code modelled} if the model's steps have what it needs. */
+    /**
+     * A property, with the targets that are checked for it. {@code modelled} if the model's steps have what it needs.
+     */
     private record CheckedProperty(Catalog.Property property, boolean modelled) {
         List<String> lines() {
             List<String> lines = new ArrayList<>(property.lines());

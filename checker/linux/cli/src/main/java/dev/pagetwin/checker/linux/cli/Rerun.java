@@ -10,7 +10,10 @@ import picocli.CommandLine.Model.OptionSpec;
 
 /** The lines of a report that say how to run its command again. */
 final class Rerun {
-    /** The options that can change what a command on a kernel finds. The others concern only this machine, or the output. */
+    /**
+     * The options that can change what a command on a kernel finds. The others concern only this machine, or the
+     * output.
+     */
     private static final List<String> OPTIONS = List.of(
             "--tree",
             "--patch",

@@ -110,7 +110,9 @@ final class SourceVerdict {
         };
     }
 
-    /** A leak of the base ends each run that meets it. So if there is one, the command runs again without leak checks. */
+    /**
+     * A leak of the base ends each run that meets it. So if there is one, the command runs again without leak checks.
+     */
     private RunResult judge(Function<SourceDesign, RunResult> command) {
         RunResult result = command.apply(design);
         if (prefix.isEmpty()) {

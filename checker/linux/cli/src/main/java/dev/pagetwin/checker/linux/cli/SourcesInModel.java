@@ -134,7 +134,9 @@ record SourcesInModel(@Nullable Path patch) implements ModelCheck {
         return new RunResult(List.of(ModelVerdicts.judge(new Gaps("stubs", reasons))), failed.summary());
     }
 
-    /** The options with which the user's tree gives the patched file. That tree need not be at either end of the series. */
+    /**
+     * The options with which the user's tree gives the patched file. That tree need not be at either end of the series.
+     */
     private String replayOptions(KernelSource source, Path tree, Series series) {
         String options = " --source " + String.join(",", source.files()) + KernelOptions.word("--tree", tree);
         if (series.base().files().isEmpty()) {

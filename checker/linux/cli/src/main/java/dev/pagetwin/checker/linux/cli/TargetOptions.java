@@ -44,8 +44,8 @@ final class TargetOptions {
     private LinuxOptions linux = new LinuxOptions();
 
     /**
-     * Takes the current directory as the tree if no option names a target, and rejects the options that the target would
-     * ignore.
+     * Takes the current directory as the tree if no option names a target, and rejects the options that the target
+     * would ignore.
      *
      * @param onlyForSource the command's own options that need {@code --source}
      * @throws BadInput if there is no target, and the current directory is no kernel tree

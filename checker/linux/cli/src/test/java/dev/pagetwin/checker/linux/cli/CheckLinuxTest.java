@@ -42,7 +42,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** {@code linux check --tree} and {@code linux explore --tree} from the patch to the exit code, on a tree that has a bug of its own. */
+/**
+ * {@code linux check --tree} and {@code linux explore --tree} from the patch to the exit code, on a tree that has a bug
+ * of its own.
+ */
 @Tag("slow")
 @Needs("patch")
 class CheckLinuxTest {

@@ -18,7 +18,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** {@code linux run} and {@code linux check --run} from a litmus test to the exit code, on a tree that has a bug of its own. */
+/**
+ * {@code linux run} and {@code linux check --run} from a litmus test to the exit code, on a tree that has a bug of its
+ * own.
+ */
 @Tag("slow")
 @Needs("patch")
 class RunLitmusTest {

@@ -47,7 +47,8 @@ public abstract class LitmusContract implements RunsLitmusTests {
     }
 
     /**
-     * The design passes the litmus tests, and their claims hold. A test that the model cannot run is counted as skipped.
+     * The design passes the litmus tests, and their claims hold. A test that the model cannot run is counted as
+     * skipped.
      *
      * @throws AssertionError if a test fails, its {@code assume} lines leave no run, or the directory has no test
      * @throws TestAbortedException if all tests are skipped, or a limit of pagetwin leaves a test inconclusive

@@ -89,7 +89,10 @@ public final class DesignColumn implements Column {
         return column;
     }
 
-    /** Adds the runs that meet the assumptions. If none does, all stay: the table then shows why the test is inconclusive. */
+    /**
+     * Adds the runs that meet the assumptions. If none does, all stay: the table then shows why the test is
+     * inconclusive.
+     */
     private void addFamily(List<Litmus.Case> family) {
         Litmus test = runnable.test();
         boolean filters = meetsAssumptions(family);
@@ -129,8 +132,8 @@ public final class DesignColumn implements Column {
     }
 
     /**
-     * All outcomes of a case for a release such as {@code 6.12}, whatever the test assumes. A release that the model does not follow
-     * gets those of both. Empty unless all runs of the case were made and have passed.
+     * All outcomes of a case for a release such as {@code 6.12}, whatever the test assumes. A release that the model
+     * does not follow gets those of both. Empty unless all runs of the case were made and have passed.
      */
     public List<Answer> allowed(Litmus.Case testCase, String release) {
         List<Answer> allowed = new ArrayList<>();
@@ -255,7 +258,10 @@ public final class DesignColumn implements Column {
         return List.copyOf(byReason.values());
     }
 
-    /** A result for each claim that does not hold, or cannot be judged. No claim fails only because the model {@code hasGap}. */
+    /**
+     * A result for each claim that does not hold, or cannot be judged. No claim fails only because the model
+     * {@code hasGap}.
+     */
     public List<TestResult> brokenClaims(Predicate<Litmus.Case> hasGap) {
         List<Litmus.Case> cases = runnable.test().cases();
         if (cases.isEmpty()) {

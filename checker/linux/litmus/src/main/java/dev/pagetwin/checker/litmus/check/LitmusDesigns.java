@@ -44,7 +44,10 @@ public final class LitmusDesigns {
     private final RunContext context;
     private final Set<String> caveats = new LinkedHashSet<>();
 
-    /** One result for each test and design. The last line counts these, and not their claims, counterexamples and tables. */
+    /**
+     * One result for each test and design. The last line counts these, and not their claims, counterexamples and
+     * tables.
+     */
     private final List<TestResult> verdicts = new ArrayList<>();
 
     public LitmusDesigns(List<Judged> designs, RunContext context) {
@@ -93,8 +96,8 @@ public final class LitmusDesigns {
     }
 
     /**
-     * Adds a column for each design to the kernels' tables, which are keyed by the names of their tests. The conclusion has
-     * only the caveats.
+     * Adds a column for each design to the kernels' tables, which are keyed by the names of their tests. The conclusion
+     * has only the caveats.
      */
     public RunResult runBeside(List<Litmus> tests, Map<String, JointTable> tables) {
         List<TestResult> results = new ArrayList<>();

@@ -196,8 +196,8 @@ record AccessPlans(Call call, Span at, FolioSizes sizes) {
     }
 
     /**
-     * An mprotect, and the write faults with which it breaks COW in a locked VMA that becomes writable. It takes none after
-     * {@code MLOCK_ONFAULT}, which the model's VMAs do not record.
+     * An mprotect, and the write faults with which it breaks COW in a locked VMA that becomes writable. It takes none
+     * after {@code MLOCK_ONFAULT}, which the model's VMAs do not record.
      */
     Plan populatingLocked(Plan mprotect) {
         return given(before -> sequence(mprotect, given(m -> {

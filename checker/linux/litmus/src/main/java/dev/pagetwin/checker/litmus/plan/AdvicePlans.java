@@ -113,7 +113,10 @@ final class AdvicePlans {
         }));
     }
 
-    /** The model's VMAs lack the two flags, so the caller must keep out the large folios that they would change. A PMD mapping across either end is split. */
+    /**
+     * The model's VMAs lack the two flags, so the caller must keep out the large folios that they would change. A PMD
+     * mapping across either end is split.
+     */
     static Plan adviseHugePages(Span at) {
         return at.eachPage(va -> given(m -> {
             Va pmd = m.mm(at.mm()).leafOf(va);
@@ -148,7 +151,10 @@ final class AdvicePlans {
                 new MovePagesPlans(at, node, onlyExclusive).all());
     }
 
-    /** Linux 7.3 tracks two processes for each large folio. After a third, it may take the folio for shared when it is not. */
+    /**
+     * Linux 7.3 tracks two processes for each large folio. After a third, it may take the folio for shared when it is
+     * not.
+     */
     private static Plan needsExactSharing(Pfn folio) {
         return (m, choosing) -> {
             boolean isInDoubt = m.pagesOf(folio).size() > 1

@@ -20,7 +20,10 @@ import java.util.function.Function;
 import java.util.function.IntBinaryOperator;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** Chooses frames and swap slots, as a rule the lowest that fit. The lower half of the frames is NUMA node 0, and the upper half node 1. */
+/**
+ * Chooses frames and swap slots, as a rule the lowest that fit. The lower half of the frames is NUMA node 0, and the
+ * upper half node 1.
+ */
 public final class Allocation {
     /** The rejections after which another frame or slot may do. */
     private static final Set<Rejection> UNSUITABLE =
@@ -57,9 +60,9 @@ public final class Allocation {
     }
 
     /**
-     * As {@link #folio(int, Function)}, for a read from swap, which takes the highest frames. The lowest are those that the page
-     * has just left, and their stale tags would pass for restored ones. Each slot prefers another frame, so the order of reads
-     * does not show in the state.
+     * As {@link #folio(int, Function)}, for a read from swap, which takes the highest frames. The lowest are those that
+     * the page has just left, and their stale tags would pass for restored ones. Each slot prefers another frame, so
+     * the order of reads does not show in the state.
      */
     static Plan forSwapRead(SlotId slot, int order, Function<Pfn, Op> operation) {
         return search(
@@ -74,7 +77,10 @@ public final class Allocation {
         return orFailing(folio(0, operation::apply), sequence(take(operation.apply(null)), afterFailure));
     }
 
-    /** Whether a slot is among those that small folios prefer. As in Linux, they keep out of the clusters of large folios. */
+    /**
+     * Whether a slot is among those that small folios prefer. As in Linux, they keep out of the clusters of large
+     * folios.
+     */
     static boolean isForSmallFolios(Machine m, SlotId slot) {
         return slot.index() >= firstSlot(m, 0);
     }
@@ -89,7 +95,10 @@ public final class Allocation {
         return slots(order, 0, operation);
     }
 
-    /** @param place where a small page beside large folios begins to look, such as its address. Neighbours then get adjacent slots */
+    /**
+     * @param place where a small page beside large folios begins to look, such as its address. Neighbours then get
+     *     adjacent slots
+     */
     static Plan slots(int order, int place, Function<SlotId, Op> operation) {
         return given(m -> {
             int slots = m.bounds().slots();

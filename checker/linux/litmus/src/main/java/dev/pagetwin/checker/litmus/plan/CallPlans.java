@@ -68,7 +68,10 @@ public record CallPlans(FolioSizes sizes, List<Integer> shownGranules) {
     /** The values of other arguments that the table follows, besides their defaults. */
     private static final Set<String> FOLLOWED_VALUES = Set.of("prot=ro", "prot=none", "map=shared", "view=each");
 
-    /** The model's data value for a byte that a call writes. Only 0 gives 0, since the kernel tells zero-filled pages apart. */
+    /**
+     * The model's data value for a byte that a call writes. Only 0 gives 0, since the kernel tells zero-filled pages
+     * apart.
+     */
     public static int dataValue(int written) {
         return written == 0 ? 0 : 1 + (written - 1) % (DATA_VALUES - 1);
     }

@@ -55,7 +55,10 @@ public interface Choosing {
         return m.bounds().mms() > 2;
     }
 
-    /** Whether the run has met this limit before. A choice that changes only what the limit makes unknown need not be made then. */
+    /**
+     * Whether the run has met this limit before. A choice that changes only what the limit makes unknown need not be
+     * made then.
+     */
     default boolean hasMet(PlanLimit limit) {
         return false;
     }

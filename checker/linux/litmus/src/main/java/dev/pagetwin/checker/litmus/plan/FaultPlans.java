@@ -48,7 +48,9 @@ record FaultPlans(MmId mm, Va va, boolean write, FolioSizes sizes, Plan outOfMem
     /** The default of {@code fault_around_bytes} is 16 pages. */
     private static final int FAULT_AROUND_ORDER = 4;
 
-    /** Faults until the PTE permits the access, which then follows at once. {@code refused} gets the name of the signal. */
+    /**
+     * Faults until the PTE permits the access, which then follows at once. {@code refused} gets the name of the signal.
+     */
     Plan then(Plan access, Function<String, Plan> refused) {
         return sequence(when(m -> !ptePermits(m), show(Remark.Kind.FAULT, "")), resolve(access, refused));
     }

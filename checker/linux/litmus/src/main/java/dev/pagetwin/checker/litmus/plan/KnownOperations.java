@@ -6,8 +6,9 @@ import java.util.HashSet;
 import java.util.Set;
 
 /**
- * The operations of the specification that {@code pagetwin linux} has entries for. The specification may have newer ones. A
- * counterexample with such a step gives SKIP on a kernel, and the tests of the entries report the operation as skipped.
+ * The operations of the specification that {@code pagetwin linux} has entries for. The specification may have newer
+ * ones. A counterexample with such a step gives SKIP on a kernel, and the tests of the entries report the operation as
+ * skipped.
  *
  * <p>The names are listed, and not derived from the entries, so that a lost entry fails a test instead of giving SKIP.
  */

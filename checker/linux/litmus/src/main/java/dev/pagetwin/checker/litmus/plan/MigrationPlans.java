@@ -29,7 +29,9 @@ import java.util.function.BiPredicate;
 final class MigrationPlans {
     private MigrationPlans() {}
 
-    /** As {@link #migrate}, but a folio that Linux has queued as partly mapped is split, and its pages move one by one. */
+    /**
+     * As {@link #migrate}, but a folio that Linux has queued as partly mapped is split, and its pages move one by one.
+     */
     static Plan migrateOrSplit(Pfn folio, int node, Plan ifStays) {
         return given(m -> {
             Plan whole = migrate(folio, node, ifStays);
@@ -80,7 +82,10 @@ final class MigrationPlans {
         });
     }
 
-    /** Splits a folio into folios of an order; zero-filled pages give way to the zero page. Not enabled unless it is larger. */
+    /**
+     * Splits a folio into folios of an order; zero-filled pages give way to the zero page. Not enabled unless it is
+     * larger.
+     */
     static Plan split(Pfn page, int order) {
         return given(m -> {
             if (m.free(page) || m.folio(page).order() <= order || m.pinsOfFolio(page) > 0) {

@@ -13,8 +13,8 @@ import dev.pagetwin.spec.state.Va;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * move_pages(2). It collects folios until it meets a page that it does not add, and then migrates them. If one of them stays,
- * the call ends there.
+ * move_pages(2). It collects folios until it meets a page that it does not add, and then migrates them. If one of them
+ * stays, the call ends there.
  */
 record MovePagesPlans(Span at, int node, boolean onlyExclusive) {
     /** The executor gives the call at most this many addresses, spread over the range. */

@@ -30,8 +30,8 @@ import java.util.Locale;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The table of calls from right to left, for the operations that stand for a whole call. The plan of that call takes the
- * operation with the same arguments; a test checks this for each row.
+ * The table of calls from right to left, for the operations that stand for a whole call. The plan of that call takes
+ * the operation with the same arguments; a test checks this for each row.
  */
 public final class OpCalls {
     private OpCalls() {}

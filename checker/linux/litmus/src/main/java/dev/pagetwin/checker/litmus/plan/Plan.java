@@ -4,8 +4,8 @@ import dev.pagetwin.spec.Machine;
 import java.util.List;
 
 /**
- * What a call still has to do. A plan is immutable, and looks at the machine anew before each operation. So another task or a
- * design may change the machine in between.
+ * What a call still has to do. A plan is immutable, and looks at the machine anew before each operation. So another
+ * task or a design may change the machine in between.
  */
 @FunctionalInterface
 public interface Plan {

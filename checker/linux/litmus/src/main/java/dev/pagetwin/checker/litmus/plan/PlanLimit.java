@@ -1,8 +1,8 @@
 package dev.pagetwin.checker.litmus.plan;
 
 /**
- * A known way in which Linux may differ from the model. A run notes the limit where it meets it, and goes on. The checker's
- * {@code limits.txt} has the reason for each, and the facts that it makes unknown.
+ * A known way in which Linux may differ from the model. A run notes the limit where it meets it, and goes on. The
+ * checker's {@code limits.txt} has the reason for each, and the facts that it makes unknown.
  */
 public enum PlanLimit {
     UNMERGED_VMAS,

@@ -17,8 +17,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The neighbours that a swap fault reads along with its own page ({@code swapin_readahead}). Linux sizes its window by earlier
- * hits, and its slots are in another order than the model's. So each neighbour may be read or not.
+ * The neighbours that a swap fault reads along with its own page ({@code swapin_readahead}). Linux sizes its window by
+ * earlier hits, and its slots are in another order than the model's. So each neighbour may be read or not.
  */
 record ReadaheadPlans(MmId mm, Va va) {
     /** The default {@code vm.page-cluster} allows windows of 8 pages. */

@@ -45,7 +45,9 @@ import java.util.stream.IntStream;
 
 /** Reclaim and swapoff. */
 public final class ReclaimPlans {
-    /** The most pages that the executor itself has in the cgroup, and the same if all smaller folio sizes are enabled. */
+    /**
+     * The most pages that the executor itself has in the cgroup, and the same if all smaller folio sizes are enabled.
+     */
     private static final int EXECUTOR_PAGES = 32, EXECUTOR_PAGES_IN_FOLIOS = 160;
 
     /** The time in which reclaim comes to every page of a litmus test, and its I/O ends. */
@@ -62,8 +64,9 @@ public final class ReclaimPlans {
     }
 
     /**
-     * {@code memory.reclaim}. A folio needs up to three passes: to stop being lazyfree, to be written, and to be freed. A short call may end before it comes to a mapped
-     * folio, since the executor's own pages use up its amount or its time.
+     * {@code memory.reclaim}. A folio needs up to three passes: to stop being lazyfree, to be written, and to be freed.
+     * A short call may end before it comes to a mapped folio, since the executor's own pages use up its amount or its
+     * time.
      *
      * @param microseconds for how much longer the call may try
      */
@@ -115,15 +118,18 @@ public final class ReclaimPlans {
         });
     }
 
-    /** A locked VMA can leave a lazyfree folio partly mapped. Whether the shrinker comes to it in the same call depends on its counts. */
+    /**
+     * A locked VMA can leave a lazyfree folio partly mapped. Whether the shrinker comes to it in the same call depends
+     * on its counts.
+     */
     private static Plan shrinkPartlyDiscarded(Pfn folio) {
         return when(
                 m -> !m.free(folio) && !m.folio(folio).cached(), shrinkDeferredSplit(folio, /* mayEndBefore= */ true));
     }
 
     /**
-     * Linux queues no folio for a split while it is in the swap cache, but it may have queued it before. Reclaim may come to a lazyfree
-     * folio before the shrinker does.
+     * Linux queues no folio for a split while it is in the swap cache, but it may have queued it before. Reclaim may
+     * come to a lazyfree folio before the shrinker does.
      */
     private static Plan shrinkDeferredSplit(Pfn folio, boolean mayEndBefore) {
         Plan split = usuallyIf(m -> Rmap.of(m, folio).isPartlyMapped(m), MigrationPlans.split(folio, 0));
@@ -136,7 +142,9 @@ public final class ReclaimPlans {
                 split);
     }
 
-    /** One turn of a folio in {@code shrink_folio_list}. A lazyfree folio that was written again stays until the next. */
+    /**
+     * One turn of a folio in {@code shrink_folio_list}. A lazyfree folio that was written again stays until the next.
+     */
     static Plan reclaim(Pfn folio) {
         return given(m -> {
             if (m.free(folio)) {
@@ -176,7 +184,10 @@ public final class ReclaimPlans {
         });
     }
 
-    /** Linux 7.3 clears consecutive PTEs of a folio in one VMA together, so a dirty one saves them all. Without one, this is {@code va}. */
+    /**
+     * Linux 7.3 clears consecutive PTEs of a folio in one VMA together, so a dirty one saves them all. Without one,
+     * this is {@code va}.
+     */
     private static Va firstDirtyInBatch(Machine m, MmId mm, Va va) {
         Pte.Present first = m.mm(mm).present(va);
         Span vma = Span.ofVma(m, mm, va);

@@ -17,7 +17,10 @@ import java.util.List;
 import java.util.function.BiFunction;
 import java.util.function.BiPredicate;
 
-/** The PTEs and migration entries of a folio's pages, as {@code rmap_walk} finds them. The pages stay the same after a split. */
+/**
+ * The PTEs and migration entries of a folio's pages, as {@code rmap_walk} finds them. The pages stay the same after a
+ * split.
+ */
 record Rmap(Pfn head, int pages) {
     record Address(MmId mm, Va va) {}
 
@@ -53,7 +56,10 @@ record Rmap(Pfn head, int pages) {
                 || addresses.stream().map(Address::mm).distinct().count() > 1;
     }
 
-    /** One of two plans, by whether the kernel takes the folio for shared. Linux 6.12 only estimates that, from the first page. */
+    /**
+     * One of two plans, by whether the kernel takes the folio for shared. Linux 6.12 only estimates that, from the
+     * first page.
+     */
     Plan ifSeemsShared(Plan shared, Plan exclusive) {
         return given(m -> {
             Plan older = addresses(m).size() > pages || m.mappings(head) > 1 ? shared : exclusive;
@@ -67,8 +73,8 @@ record Rmap(Pfn head, int pages) {
     }
 
     /**
-     * Whether Linux has marked the folio as partly mapped. Only migration brings a folio to node 1. It unmaps PTE by PTE, which
-     * sets the mark, and the copy inherits that.
+     * Whether Linux has marked the folio as partly mapped. Only migration brings a folio to node 1. It unmaps PTE by
+     * PTE, which sets the mark, and the copy inherits that.
      */
     boolean isQueuedForSplit(Machine m) {
         boolean wasUnmappedByPtes = Allocation.nodeOf(m, head) != 0
@@ -110,7 +116,10 @@ record Rmap(Pfn head, int pages) {
         return walkUntil(Rmap::isLocked, plan);
     }
 
-    /** As {@link #walk}, up to and including the first address that ends the walk. Which that is depends on the {@link WalkOrder}. */
+    /**
+     * As {@link #walk}, up to and including the first address that ends the walk. Which that is depends on the
+     * {@link WalkOrder}.
+     */
     Plan walkUntil(BiPredicate<Machine, Address> ends, BiFunction<MmId, Va, Plan> plan) {
         return given(m -> {
             List<Address> addresses = addresses(m);
@@ -130,7 +139,10 @@ record Rmap(Pfn head, int pages) {
                 now -> addresses, at -> given(m -> isAt(m, at.mm(), at.va()) ? plan.apply(at.mm(), at.va()) : DONE));
     }
 
-    /** Runs a plan at the first address where it is enabled. Repeated, this also finds what fork or mremap adds meanwhile. */
+    /**
+     * Runs a plan at the first address where it is enabled. Repeated, this also finds what fork or mremap adds
+     * meanwhile.
+     */
     Plan atFirst(BiFunction<MmId, Va, Plan> plan) {
         return given(m -> first(
                 addresses(m).stream().map(at -> plan.apply(at.mm(), at.va())).toArray(Plan[]::new)));

@@ -5,8 +5,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A plan, and then the parts from an index on. Two ways through a plan that come to the same part have equal rests, so a
- * search can merge them. The array is never changed, and is compared by identity.
+ * A plan, and then the parts from an index on. Two ways through a plan that come to the same part have equal rests, so
+ * a search can merge them. The array is never changed, and is compared by identity.
  */
 record Sequence(Plan current, Plan[] parts, int from) implements Plan {
     @Override

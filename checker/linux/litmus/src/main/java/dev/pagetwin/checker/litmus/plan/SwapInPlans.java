@@ -82,7 +82,10 @@ record SwapInPlans(MmId mm, Va va, boolean write, FolioSizes sizes, Plan outOfMe
                 NEVER));
     }
 
-    /** Small pages come back as a large folio if they happen to have consecutive, aligned slots. Linux's are not the model's. */
+    /**
+     * Small pages come back as a large folio if they happen to have consecutive, aligned slots. Linux's are not the
+     * model's.
+     */
     private Plan read(Machine m, SlotId slot) {
         Plan small = prefer(readPage(slot, /* bypass= */ true), readPage(slot, /* bypass= */ false));
         Plan large = prefer(readLarge(slot, /* bypass= */ true), readLarge(slot, /* bypass= */ false));
@@ -101,7 +104,10 @@ record SwapInPlans(MmId mm, Va va, boolean write, FolioSizes sizes, Plan outOfMe
                 : sequence(meets(PlanLimit.ORDER_OF_SLOTS), prefer(large, small));
     }
 
-    /** Whether small pages in swap fill the range of this order around the fault, and a large folio could be read into it. */
+    /**
+     * Whether small pages in swap fill the range of this order around the fault, and a large folio could be read into
+     * it.
+     */
     private boolean isRangeOfSmallPages(Machine m, int order) {
         Va start = FolioSizes.alignDown(va, order);
         if (sizes.order() == 0
@@ -157,8 +163,8 @@ record SwapInPlans(MmId mm, Va va, boolean write, FolioSizes sizes, Plan outOfMe
     }
 
     /**
-     * Linux 7.3 maps a page that is not exclusive read-only, and then handles the write. If the folio has been mapped before, the
-     * first step queues it to be mlocked. That reference makes the second step copy it.
+     * Linux 7.3 maps a page that is not exclusive read-only, and then handles the write. If the folio has been mapped
+     * before, the first step queues it to be mlocked. That reference makes the second step copy it.
      */
     private Plan copyIfQueuedForMlock() {
         return given(m -> {
@@ -180,7 +186,10 @@ record SwapInPlans(MmId mm, Va va, boolean write, FolioSizes sizes, Plan outOfMe
         return map.guard(m) == null && !map.step(m).result().equals(Result.OK);
     }
 
-    /** Whether the fault has freed the slot of a page that only it maps, and no COW is going to make that page exclusive. */
+    /**
+     * Whether the fault has freed the slot of a page that only it maps, and no COW is going to make that page
+     * exclusive.
+     */
     private boolean isLeftToOwner(Machine m) {
         Pte.Present pte = m.mm(mm).present(va);
         if (pte == null || m.page(pte.page()).exclusive()) {

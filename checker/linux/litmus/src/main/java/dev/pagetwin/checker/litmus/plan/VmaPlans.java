@@ -147,7 +147,10 @@ final class VmaPlans {
         });
     }
 
-    /** {@code move_page_tables} can fail wherever the destination needs a new page table. In the model that is at every PTE or batch. */
+    /**
+     * {@code move_page_tables} can fail wherever the destination needs a new page table. In the model that is at every
+     * PTE or batch.
+     */
     private static Plan moveOrFail(Plan moveNext, Plan moved, Plan failed) {
         return first(orFailing(sequence(moveNext, given(m -> moveOrFail(moveNext, moved, failed))), failed), moved);
     }
@@ -188,7 +191,10 @@ final class VmaPlans {
                 sequence(take(new Fork(mm, child)), repeatWhile(m -> m.beingForked(child), skipOr(copyNext, mm))));
     }
 
-    /** fork copies no PTEs of a VMA without an {@code anon_vma}. One that maps only the zero page may have one from earlier. */
+    /**
+     * fork copies no PTEs of a VMA without an {@code anon_vma}. One that maps only the zero page may have one from
+     * earlier.
+     */
     private static Plan skipOr(Plan copyNext, MmId mm) {
         Plan skip = take(new ZeroPage.Skip(mm));
         return (m, choosing) -> {

@@ -13,9 +13,9 @@ import java.util.Set;
 import java.util.function.Predicate;
 
 /**
- * The orders in which {@code rmap_walk} can find the mappings of a folio. Linux sorts the VMAs by {@code vm_pgoff}, and those that
- * begin alike by when they last changed. The model has neither. So the VMAs of one process come in the order of the folio's pages,
- * and any process may be ahead of another.
+ * The orders in which {@code rmap_walk} can find the mappings of a folio. Linux sorts the VMAs by {@code vm_pgoff}, and
+ * those that begin alike by when they last changed. The model has neither. So the VMAs of one process come in the order
+ * of the folio's pages, and any process may be ahead of another.
  *
  * @param processes for each process, the VMAs that map the folio, up to the first that ends the walk
  */
@@ -71,7 +71,8 @@ record WalkOrder(List<List<Visit>> processes) {
     }
 
     /**
-     * The addresses of each possible walk: one process comes to the address that ends it, and each other has come any part of its way.
+     * The addresses of each possible walk: one process comes to the address that ends it, and each other has come any
+     * part of its way.
      *
      * @param isLarge whether it matters where the walk ends. For a small folio, only the addresses before that do
      */

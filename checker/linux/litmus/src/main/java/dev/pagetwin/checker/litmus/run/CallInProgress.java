@@ -28,7 +28,9 @@ public final class CallInProgress {
         this.choosing = choosing;
     }
 
-    /** A call on a machine that was not set up by a litmus test. Its faults take folios of the machine's largest size. */
+    /**
+     * A call on a machine that was not set up by a litmus test. Its faults take folios of the machine's largest size.
+     */
     public static CallInProgress on(Bounds bounds, Call call, Choosing choosing) {
         FolioSizes sizes = new FolioSizes(bounds.order(), /* smaller= */ false, /* pmd= */ false);
         return new CallInProgress(new CallPlans(sizes, List.of(0)).of(call), choosing);

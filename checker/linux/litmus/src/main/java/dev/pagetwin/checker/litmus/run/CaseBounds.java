@@ -17,7 +17,10 @@ import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
 
-/** Sizes the machine for a program. A step's cost grows with the machine, so that has little more than the program can use. */
+/**
+ * Sizes the machine for a program. A step's cost grows with the machine, so that has little more than the program can
+ * use.
+ */
 final class CaseBounds {
     /** {@code CONT_PTES} with 4K pages. */
     private static final int CONT_PTES = 16;
@@ -132,7 +135,10 @@ final class CaseBounds {
         return profile;
     }
 
-    /** Each node begins with its tag storage. Untagged pages land there first, and must move when a tagged page needs the block. */
+    /**
+     * Each node begins with its tag storage. Untagged pages land there first, and must move when a tagged page needs
+     * the block.
+     */
     private static Bounds withTagStorage(Bounds plain) throws ModelLacks {
         int tagPages = plain.pages() / 2;
         int perNode = (1 + STORAGE_RATIO) * tagPages;

@@ -96,7 +96,10 @@ final class CaseRun {
         return outcome();
     }
 
-    /** Most choices of readahead leave no trace once the pages are back. Without this, those of each swap-in would multiply. */
+    /**
+     * Most choices of readahead leave no trace once the pages are back. Without this, those of each swap-in would
+     * multiply.
+     */
     private void mergeWithEarlierRun(int nextCall) {
         if (hadChoiceOfReadahead && !run.isOver()) {
             List<Object> state =
@@ -137,7 +140,10 @@ final class CaseRun {
         }
     }
 
-    /** A call holds {@code mmap_lock} from unmapping a range to mapping it again, and from one VMA to the next. And nothing depends on when it returns. */
+    /**
+     * A call holds {@code mmap_lock} from unmapping a range to mapping it again, and from one VMA to the next. And
+     * nothing depends on when it returns.
+     */
     private static boolean isPreemptible(PlanMove move) {
         Op op = move.op();
         if (op == null) {

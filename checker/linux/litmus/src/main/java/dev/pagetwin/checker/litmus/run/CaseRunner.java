@@ -20,8 +20,9 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Runs a case of a litmus test on a design: once for each interleaving, each injected failure, each choice of readahead, and each
- * release of Linux that acts differently. A design cannot be copied, so each run starts at boot. Those with the fewest preemptions come first.
+ * Runs a case of a litmus test on a design: once for each interleaving, each injected failure, each choice of
+ * readahead, and each release of Linux that acts differently. A design cannot be copied, so each run starts at boot.
+ * Those with the fewest preemptions come first.
  */
 public final class CaseRunner {
     /** No further run of a case starts after this many steps, each weighted by the size of the machine. */

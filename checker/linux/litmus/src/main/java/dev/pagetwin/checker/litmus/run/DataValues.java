@@ -13,8 +13,9 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Translates the model's data back into a test's. A page of the model has one of 16 values, and a test writes any byte to any
- * granule. So the value stands for the granules that the test writes, and for the one byte of its kind that can reach the address.
+ * Translates the model's data back into a test's. A page of the model has one of 16 values, and a test writes any byte
+ * to any granule. So the value stands for the granules that the test writes, and for the one byte of its kind that can
+ * reach the address.
  */
 final class DataValues {
     private final Set<Integer> bytes = new HashSet<>();

@@ -9,7 +9,10 @@ import java.util.Queue;
 import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** Enumerates the runs of a case. A run repeats the decisions of an earlier one up to a point, and takes another option there. */
+/**
+ * Enumerates the runs of a case. A run repeats the decisions of an earlier one up to a point, and takes another option
+ * there.
+ */
 final class Decisions {
     /** A run that takes an option at its n-th decision, and the first option at each later one. */
     private record Branch(@Nullable Branch parent, int decision, int option, int preemptions, long serial) {}
@@ -55,8 +58,8 @@ final class Decisions {
     }
 
     /**
-     * Notes a state that decides all that follows in a run. Returns whether an earlier run has come to it by other decisions, and
-     * so has the same continuations.
+     * Notes a state that decides all that follows in a run. Returns whether an earlier run has come to it by other
+     * decisions, and so has the same continuations.
      */
     boolean revisits(Object state) {
         return !states.add(state) && nextDecision > current.decision();

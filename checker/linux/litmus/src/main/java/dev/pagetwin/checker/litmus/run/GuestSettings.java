@@ -27,7 +27,9 @@ import java.util.List;
 import java.util.Set;
 import java.util.stream.IntStream;
 
-/** The settings that calls change, and that the model's state lacks. A run goes on until such a setting would matter. */
+/**
+ * The settings that calls change, and that the model's state lacks. A run goes on until such a setting would matter.
+ */
 final class GuestSettings {
     /** The slots of the guest's swap file, and of its other devices that do not fill up on purpose. */
     private static final int FILE_SLOTS = 255, DEVICE_SLOTS = 4095;
@@ -39,7 +41,10 @@ final class GuestSettings {
     private boolean noHugePages;
     private boolean wantsHugePages;
 
-    /** The addresses at which {@code MADV_HUGEPAGE} or {@code MADV_MERGEABLE} has begun or ended, and so may have split a VMA. */
+    /**
+     * The addresses at which {@code MADV_HUGEPAGE} or {@code MADV_MERGEABLE} has begun or ended, and so may have split
+     * a VMA.
+     */
     private final Set<Integer> adviceEnds = new HashSet<>();
 
     private boolean hasMovedAdvice;

@@ -17,8 +17,8 @@ import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Knows which PTEs only hardware has made dirty, so that they lack the software bit. The implementation tells the two apart
- * only in contpte's page tables.
+ * Knows which PTEs only hardware has made dirty, so that they lack the software bit. The implementation tells the two
+ * apart only in contpte's page tables.
  */
 final class HardwareDirtyBits {
     /** A writable PTE, or a PMD mapping by its first address and page. */

@@ -15,7 +15,8 @@ import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * A known way in which the model differs from Linux. {@code limits.txt} has them, for {@code run} and for {@code conform}.
+ * A known way in which the model differs from Linux. {@code limits.txt} has them, for {@code run} and for
+ * {@code conform}.
  *
  * @param difference what Linux does, in one sentence
  * @param reason why the model does not

@@ -20,8 +20,9 @@ import java.util.Map;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The facts of {@code observe} for the pages of one process. The bits of a PTE are the design's own. A fact that the model
- * cannot tell is left out: {@code young}, since fork and swapoff do not age its PTEs, and the LRU list of a locked page.
+ * The facts of {@code observe} for the pages of one process. The bits of a PTE are the design's own. A fact that the
+ * model cannot tell is left out: {@code young}, since fork and swapoff do not age its PTEs, and the LRU list of a
+ * locked page.
  */
 final class PageFacts {
     /** The implementation encodes a present PTE as arm64 does. */

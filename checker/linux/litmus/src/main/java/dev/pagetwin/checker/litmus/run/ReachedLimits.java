@@ -21,7 +21,10 @@ final class ReachedLimits {
         met.add(limit);
     }
 
-    /** MADV_FREE keeps or discards whole folios. So if their sizes are unknown, what a process reads afterwards is unknown too. */
+    /**
+     * MADV_FREE keeps or discards whole folios. So if their sizes are unknown, what a process reads afterwards is
+     * unknown too.
+     */
     void afterMadvFree() {
         for (PlanLimit name : met) {
             if (ModelLimit.of(name).facts().containsAll(Set.of("head", "tail"))) {

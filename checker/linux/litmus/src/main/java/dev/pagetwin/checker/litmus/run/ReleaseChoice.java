@@ -16,7 +16,10 @@ import java.util.Map;
 import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** The default policy of Linux 6.12 or 7.3. A run decides for one of them when they first differ, so most cases need one run. */
+/**
+ * The default policy of Linux 6.12 or 7.3. A run decides for one of them when they first differ, so most cases need one
+ * run.
+ */
 final class ReleaseChoice implements Choosing {
     static final List<LinuxRelease> RELEASES = List.of(LinuxRelease.LINUX_6_12, LinuxRelease.LINUX_7_3);
 
@@ -55,7 +58,10 @@ final class ReleaseChoice implements Choosing {
         injectsFailure = allowed;
     }
 
-    /** @param knowsVmas false if Linux may keep VMAs apart that the model takes for one. Equal states may then be decided differently */
+    /**
+     * @param knowsVmas false if Linux may keep VMAs apart that the model takes for one. Equal states may then be
+     *     decided differently
+     */
     void afterCall(boolean knowsVmas) {
         this.knowsVmas = knowsVmas;
         hiddenChoices.clear();

@@ -15,9 +15,9 @@ import java.util.Objects;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Where Linux may keep two anonymous VMAs apart that the model takes for one, since their attributes are equal. They merge only if
- * they share an {@code anon_vma} and their {@code vm_pgoff} is consecutive ({@code can_vma_merge_after}). A VMA that has had no
- * fault merges more often than this class assumes.
+ * Where Linux may keep two anonymous VMAs apart that the model takes for one, since their attributes are equal. They
+ * merge only if they share an {@code anon_vma} and their {@code vm_pgoff} is consecutive ({@code can_vma_merge_after}).
+ * A VMA that has had no fault merges more often than this class assumes.
  */
 final class VmaOrigins {
     private record Address(MmId mm, int va) {}
@@ -93,7 +93,10 @@ final class VmaOrigins {
         }
     }
 
-    /** The origin of a neighbour, if the new VMA gets it too. Only their protections may differ ({@code find_mergeable_anon_vma}). */
+    /**
+     * The origin of a neighbour, if the new VMA gets it too. Only their protections may differ
+     * ({@code find_mergeable_anon_vma}).
+     */
     private @Nullable Origin sharedWith(Mmap mmap, Machine m, int neighbour) {
         Vma vma = anonymous(m, mmap.mm(), neighbour);
         Origin origin = origin(mmap.mm(), neighbour);

@@ -47,8 +47,9 @@ public enum Arg {
     TCO("PSTATE.TCO is set"),
     PREFERRED("the CPU's mte_tcf_preferred", "unchanged async sync asymm"),
     /**
-     * In {@code switch} a thread with other settings runs, and in {@code preempt} it does so after an interrupt. {@code move}
-     * goes to the CPU that has the preference. With {@code ptrace} a tracer makes the settings, in place of prctl().
+     * In {@code switch} a thread with other settings runs, and in {@code preempt} it does so after an interrupt.
+     * {@code move} goes to the CPU that has the preference. With {@code ptrace} a tracer makes the settings, in place
+     * of prctl().
      */
     ACROSS(
             "what comes between the settings and the observation",
@@ -99,7 +100,10 @@ public enum Arg {
     /** If not 0, the memfd's pages under test straddle the file offset 2^origin bytes. */
     ORIGIN("the file's pages lie around byte 2 to the power of this", 0, 62),
     SEALED("the memfd has F_SEAL_SHRINK"),
-    /** The swap device: synchronous (zram, brd), asynchronous (loop), one that soon is full, a file, a zram that reuses its only slot, or one with a backing device. */
+    /**
+     * The swap device: synchronous (zram, brd), asynchronous (loop), one that soon is full, a file, a zram that reuses
+     * its only slot, or one with a backing device.
+     */
     SWAP("the swap device; tiny (loop) and one-slot (zram) fill up", "zram brd loop tiny file one-slot zram-backed"),
     ORDER("the folio order", 0, 13),
     SMALLER("all smaller folio orders are enabled too"),

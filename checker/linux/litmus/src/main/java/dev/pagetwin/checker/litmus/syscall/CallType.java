@@ -6,8 +6,8 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * Every call that a program can make: its syntax, its rule, and how it behaves in races. {@code pagetwin linux list calls} says
- * what each means.
+ * Every call that a program can make: its syntax, its rule, and how it behaves in races.
+ * {@code pagetwin linux list calls} says what each means.
  */
 public enum CallType {
     /** The settings with which a program starts; not a step. */
@@ -181,7 +181,10 @@ public enum CallType {
         return args.contains(arg);
     }
 
-    /** Whether the call must leave all data, tags and VMAs as they are, and only {@link Compatibility} limits its result. */
+    /**
+     * Whether the call must leave all data, tags and VMAs as they are, and only {@link Compatibility} limits its
+     * result.
+     */
     public boolean invisible() {
         return rule.judge() == Rule.INVISIBLE.judge();
     }
@@ -212,13 +215,18 @@ public enum CallType {
         return has(CallFlag.BY_GUEST);
     }
 
-    /** Whether the call works on an address of the caller: not of a guest or another task, and not only to select pages of a report. */
+    /**
+     * Whether the call works on an address of the caller: not of a guest or another task, and not only to select pages
+     * of a report.
+     */
     public boolean passesAddress() {
         boolean ofAnotherTask = byGuest() || this == COREDUMP || text.startsWith("ptrace.");
         return takes(Arg.VA) && !ofAnotherTask && this != OBSERVE;
     }
 
-    /** Whether the call stands for several system calls by its definition, so that an error may come from any of them. */
+    /**
+     * Whether the call stands for several system calls by its definition, so that an error may come from any of them.
+     */
     public boolean isSeveralSystemCalls() {
         return switch (this) {
             case MUNMAP_ALL,

@@ -36,8 +36,8 @@ public final class Compatibility {
     }
 
     /**
-     * Compares two runs of a program up to their first difference. After an allowed one the two are in different states, and
-     * only a read of a poisoned frame still counts.
+     * Compares two runs of a program up to their first difference. After an allowed one the two are in different
+     * states, and only a read of a poisoned frame still counts.
      *
      * @param base an observation for each call that completed, with 0 in the granules and fields that it does not read
      * @return the regression, with its call counted from 0 and the base's value as the allowed one; or null
@@ -93,7 +93,10 @@ public final class Compatibility {
         return result.found() >= 0 && (call.type() == CallType.MIGRATE || countsPages && !isShortRead(call, result));
     }
 
-    /** Whether a call reads pagemap. That file has an entry for every page, mapped or not, and the call returns their number. */
+    /**
+     * Whether a call reads pagemap. That file has an entry for every page, mapped or not, and the call returns their
+     * number.
+     */
     public static boolean readsPagemap(Call call) {
         return call.type() == CallType.INSPECT && call.is(Arg.WALK, "pagemap");
     }

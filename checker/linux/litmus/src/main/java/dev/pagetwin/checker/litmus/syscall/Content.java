@@ -7,13 +7,17 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 /**
  * The data and tags of one page: for each granule, the byte that fills it and its tag. Immutable.
  *
- * <p>A 4K page has 256 granules. Of a larger page, programs use 256 that are spread evenly, the first and last included.
+ * <p>A 4K page has 256 granules. Of a larger page, programs use 256 that are spread evenly, the first and last
+ * included.
  */
 public final class Content {
     public static final int GRANULES = 256;
     public static final int TAGS = 16;
 
-    /** Stands for a granule whose bytes are those of no value, or lie in a poisoned frame. No program writes such a granule. */
+    /**
+     * Stands for a granule whose bytes are those of no value, or lie in a poisoned frame. No program writes such a
+     * granule.
+     */
     public static final int TORN = 255;
 
     /** The byte that fills the source of {@code UFFDIO_COPY}. */

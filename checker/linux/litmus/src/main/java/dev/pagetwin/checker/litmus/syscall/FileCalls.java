@@ -6,13 +6,20 @@ import dev.pagetwin.checker.litmus.syscall.Vma.Flag;
 import java.util.Set;
 import java.util.function.UnaryOperator;
 
-/** Calls on the program's file. Dropping a page resets data and tags; writing or zeroing bytes leaves the tags alone. */
+/**
+ * Calls on the program's file. Dropping a page resets data and tags; writing or zeroing bytes leaves the tags alone.
+ */
 final class FileCalls {
-    /** {@code FALLOC_FL_PUNCH_HOLE}, from a granule of the first page on ({@code shmem_undo_range}, {@code ext4_punch_hole}). */
+    /**
+     * {@code FALLOC_FL_PUNCH_HOLE}, from a granule of the first page on ({@code shmem_undo_range},
+     * {@code ext4_punch_hole}).
+     */
     static final Rule PUNCH =
             Rule.changing(Rule.ALWAYS, (memory, call) -> cut(memory, call, call.len(), page -> punched(memory, page)));
 
-    /** Truncates the file and grows it again. That also drops the copies in private mappings ({@code shmem_setattr}). */
+    /**
+     * Truncates the file and grows it again. That also drops the copies in private mappings ({@code shmem_setattr}).
+     */
     static final Rule TRUNCATE = Rule.changing(
             (memory, call) -> !memory.setup().has(Arg.SEALED) && !(memory.hugetlb() && call.has(Arg.GRANULE)),
             (memory, call) -> cut(
@@ -69,7 +76,10 @@ final class FileCalls {
         return memory.writeFile(offset, len, content -> Content.ZERO).updateMappers(offset, len, mapper);
     }
 
-    /** A private copy survives a hole in shmem, unless it is the zero page; hugetlbfs drops it if it gets the VMA's lock ({@code hugetlb_vmdelete_list}). */
+    /**
+     * A private copy survives a hole in shmem, unless it is the zero page; hugetlbfs drops it if it gets the VMA's lock
+     * ({@code hugetlb_vmdelete_list}).
+     */
     private static Page punched(Memory memory, Page page) {
         boolean copied = !Sets.any(page.values(), value -> value.anon() == null || Content.ZERO.equals(value.anon()));
         return (copied && !memory.hugetlb() ? page : page.or(page.zapped().values())).with(Flag.PINNED, false);

@@ -9,8 +9,9 @@ import java.util.stream.Stream;
 final class Images {
 
     /**
-     * A core file has what the process would read. Each PROT_MTE VMA has a {@code PT_AARCH64_MEMTAG_MTE} segment ({@code
-     * mte_dump_tag_range}); the result is the number of pages that lie in one. A page that the file lacks is an error.
+     * A core file has what the process would read. Each PROT_MTE VMA has a {@code PT_AARCH64_MEMTAG_MTE} segment
+     * ({@code mte_dump_tag_range}); the result is the number of pages that lie in one. A page that the file lacks is an
+     * error.
      */
     static final Rule COREDUMP = Rule.observing(Rule.every(Images::dumped), Images::coreFile)
             .limitedTo((memory, call) -> !memory.setup().has(Arg.LIMIT));

@@ -1,8 +1,8 @@
 package dev.pagetwin.checker.litmus.syscall;
 
 /**
- * Accesses by a KVM guest with {@code KVM_CAP_ARM_MTE}, whose memory is the process's range. They are the process's own,
- * except that every page has tags, also without {@code PROT_MTE} ({@code user_mem_abort}).
+ * Accesses by a KVM guest with {@code KVM_CAP_ARM_MTE}, whose memory is the process's range. They are the process's
+ * own, except that every page has tags, also without {@code PROT_MTE} ({@code user_mem_abort}).
  */
 final class KvmGuests {
     /** {@code ldg} in the guest, or {@code KVM_ARM_MTE_COPY_TAGS} from it. */
@@ -11,7 +11,9 @@ final class KvmGuests {
     /** A store or {@code stg} in the guest. */
     static final Rule WRITE = Writes.STORE.limitedTo(KvmGuests::limit);
 
-    /** {@code KVM_ARM_MTE_COPY_TAGS} to the guest. The dirty log would miss that, so it is refused while there is one. */
+    /**
+     * {@code KVM_ARM_MTE_COPY_TAGS} to the guest. The dirty log would miss that, so it is refused while there is one.
+     */
     static final Rule POKE = Rule.observing(Rule.ALWAYS, KvmGuests::poke).limitedTo(KvmGuests::limit);
 
     /** {@code KVM_ARM_MTE_COPY_TAGS} for all tags of a range, in one request. */

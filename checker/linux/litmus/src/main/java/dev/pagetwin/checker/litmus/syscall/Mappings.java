@@ -19,7 +19,9 @@ final class Mappings {
                     memory.all(call.range(), vma -> vma.mapped() && !(call.has(Arg.MTE) && memory.onDisk(vma))),
             (memory, call) -> memory.update(call.range(), page -> new Page(protect(page.vma(), call), page.values())));
 
-    /** Moves pages with their data and tags, or grows or shrinks in place ({@code move_vma}, {@code move_page_tables}). */
+    /**
+     * Moves pages with their data and tags, or grows or shrinks in place ({@code move_vma}, {@code move_page_tables}).
+     */
     static final Rule MREMAP =
             Rule.changing(Mappings::remappable, Mappings::remap).limitedTo(Mappings::mremapLimit);
 

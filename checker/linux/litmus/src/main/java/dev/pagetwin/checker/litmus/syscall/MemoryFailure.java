@@ -9,16 +9,20 @@ import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * How a patched kernel may differ from its base after {@code MADV_HWPOISON}. A page survives only if it has a clean copy in
- * swap or in its file, and whether to keep one is the kernel's choice. So either kernel may lose a page that the other keeps.
- * But it must report the loss, and must not let a process read the poisoned frame. Source: {@code memory_failure}.
+ * How a patched kernel may differ from its base after {@code MADV_HWPOISON}. A page survives only if it has a clean
+ * copy in swap or in its file, and whether to keep one is the kernel's choice. So either kernel may lose a page that
+ * the other keeps. But it must report the loss, and must not let a process read the poisoned frame. Source:
+ * {@code memory_failure}.
  *
  * <p>An injected failure leaves the bytes intact, so a load from a poisoned frame reports them as {@link Content#TORN}.
  */
 final class MemoryFailure {
     private MemoryFailure() {}
 
-    /** Whether the patched kernel differs only by reporting that a poisoned page is lost. The program ends with the call. */
+    /**
+     * Whether the patched kernel differs only by reporting that a poisoned page is lost. The program ends with the
+     * call.
+     */
     static boolean isReportedLoss(Program program, Call call, Mismatch now) {
         boolean fault = now.kind() == Kind.WRONG_FAULT;
         boolean reported = fault
@@ -34,8 +38,8 @@ final class MemoryFailure {
     }
 
     /**
-     * The first read of a poisoned frame whose loss the base reports. No earlier difference excuses it, not even that the
-     * patched kernel has refused to handle the failure.
+     * The first read of a poisoned frame whose loss the base reports. No earlier difference excuses it, not even that
+     * the patched kernel has refused to handle the failure.
      *
      * @param calls how many calls to compare
      */

@@ -3,7 +3,9 @@ package dev.pagetwin.checker.litmus.syscall;
 import dev.pagetwin.checker.litmus.syscall.Vma.Flag;
 import java.util.function.UnaryOperator;
 
-/** A pinned page stays the one that the process maps, so the process sees what a device writes ({@code pin_user_pages}). */
+/**
+ * A pinned page stays the one that the process maps, so the process sees what a device writes ({@code pin_user_pages}).
+ */
 final class Pins {
     /** Dirties a page and pins it for writing. A process has one pin; an earlier one ends. */
     static final Rule PIN = Rule.changing(

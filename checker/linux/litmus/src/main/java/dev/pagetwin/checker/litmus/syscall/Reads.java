@@ -29,7 +29,9 @@ final class Reads {
     /** {@code PTRACE_PEEKMTETAGS} ({@code __access_remote_tags}). */
     static final Rule PTRACE_PEEK = Rule.observing(Rule.every(Reads::showsTags), reading(Field.TAG));
 
-    /** A load through a tagged pointer, with synchronous tag checks. A failed allocation would lose the signal's code. */
+    /**
+     * A load through a tagged pointer, with synchronous tag checks. A failed allocation would lose the signal's code.
+     */
     static final Rule CHECKED_LOAD = Rule.observing(Rule.every(vma -> vma.permits(Flag.READ)), Reads::checkedLoad)
             .limitedTo(Rule::noInjection);
 

@@ -8,8 +8,8 @@ import java.util.function.UnaryOperator;
 /**
  * What the specification says about one type of call. It defines the call where both precondition and limit hold.
  *
- * <p>Precondition and limit read only VMAs, and only the effect changes VMAs. So the VMAs after each call are known before a program
- * runs, and a whole program can be sent to a kernel at once.
+ * <p>Precondition and limit read only VMAs, and only the effect changes VMAs. So the VMAs after each call are known
+ * before a program runs, and a whole program can be sent to a kernel at once.
  *
  * @param precondition what Linux requires; without it the call fails or does something else
  * @param limit what the executor or this specification requires, although Linux does not

@@ -7,7 +7,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 /**
  * One call, or a race: a first call, and the calls that another thread makes while the first is in progress.
  *
- * <p>A race must be linearizable per page: for each page, the first call takes effect before, between or after the others.
+ * <p>A race must be linearizable per page: for each page, the first call takes effect before, between or after the
+ * others.
  */
 public record Step(List<Call> calls) {
     public Step(Call call) {
@@ -93,7 +94,9 @@ public record Step(List<Call> calls) {
                 || others.stream().allMatch(call -> call.type().access() && samePage(call, others.get(0)));
     }
 
-    /** munmap drops the VMA before its PTEs. In between, an access that needs the kernel fails and a later one may not. */
+    /**
+     * munmap drops the VMA before its PTEs. In between, an access that needs the kernel fails and a later one may not.
+     */
     private boolean seesHalfOfMunmap() {
         return (first().type() == CallType.MUNMAP || first().has(Arg.SHRINK))
                 && calls.stream()

@@ -5,9 +5,10 @@ import dev.pagetwin.checker.litmus.syscall.Observation.Fault;
 import dev.pagetwin.checker.litmus.syscall.Vma.Flag;
 
 /**
- * One ptrace request for the tags from a granule of the first page to the end of the last ({@code __access_remote_tags}).
- * It stops at the first page that has no tags or cannot be accessed. Pages beyond the new {@code iov_len} have an error.
- * {@code KVM_ARM_MTE_COPY_TAGS} does the same for whole pages, and returns how far it got.
+ * One ptrace request for the tags from a granule of the first page to the end of the last
+ * ({@code __access_remote_tags}). It stops at the first page that has no tags or cannot be accessed. Pages beyond the
+ * new {@code iov_len} have an error. {@code KVM_ARM_MTE_COPY_TAGS} does the same for whole pages, and returns how far
+ * it got.
  */
 final class TagRanges {
     private static final int MAX_PAGES = 16;

@@ -11,9 +11,9 @@ import java.util.stream.Stream;
 /**
  * What {@code memory-tagging-extension.rst} and {@code tagged-address-abi.rst} promise a thread.
  *
- * <p>Each call runs in a new thread with a page of its own. That takes the call's settings, goes through the event {@link
- * Arg#ACROSS}, observes one thing and ends. So a result depends on the arguments alone, and {@link Memory} has no thread
- * state.
+ * <p>Each call runs in a new thread with a page of its own. That takes the call's settings, goes through the event
+ * {@link Arg#ACROSS}, observes one thing and ends. So a result depends on the arguments alone, and {@link Memory} has
+ * no thread state.
  */
 public final class ThreadAbi {
     /** The allocation tag of the granule that {@code mte.access} uses. */

@@ -8,8 +8,8 @@ import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 
 /**
- * The write protection of userfaultfd ({@code userfaultfd.rst}). It lasts for as long as the page's contents do, also if
- * they are zeros. A write is a userfault. In asynchronous mode it takes place instead, and ends the protection.
+ * The write protection of userfaultfd ({@code userfaultfd.rst}). It lasts for as long as the page's contents do, also
+ * if they are zeros. A write is a userfault. In asynchronous mode it takes place instead, and ends the protection.
  */
 final class WriteProtection {
     private static final BiPredicate<Memory, Call> REGISTERED = Rule.every(vma -> vma.has(Flag.UFFD_WP));
@@ -20,7 +20,10 @@ final class WriteProtection {
             (memory, call) ->
                     memory.update(call.range(), page -> protect(page, call.has(Arg.WP), skipsEmpty(memory, page))));
 
-    /** {@code PM_SCAN_WP_MATCHING} for the written pages, whose number it returns. Releases differ in whether an empty PTE is one. */
+    /**
+     * {@code PM_SCAN_WP_MATCHING} for the written pages, whose number it returns. Releases differ in whether an empty
+     * PTE is one.
+     */
     static final Rule SCAN = new Rule(
                     REGISTERED,
                     Rule.ALWAYS,
@@ -28,7 +31,9 @@ final class WriteProtection {
                     Rule.eachPage(page -> protect(page, true, /* skipsEmpty= */ true)))
             .requiring((memory, call) -> async(memory));
 
-    /** The number of pages with pagemap's uffd-wp bit. It can tell that pages of zeros had PTEs, and so are protected. */
+    /**
+     * The number of pages with pagemap's uffd-wp bit. It can tell that pages of zeros had PTEs, and so are protected.
+     */
     static final Rule COUNT = Rule.observing(REGISTERED, WriteProtection::count).limitedTo(Rule::noInjection);
 
     private WriteProtection() {}

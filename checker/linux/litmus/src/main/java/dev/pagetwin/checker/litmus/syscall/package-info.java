@@ -1,8 +1,10 @@
 /**
- * The system-call-level specification: the VMAs of each process, and the data and tags that it may read after each call.
+ * The system-call-level specification: the VMAs of each process, and the data and tags that it may read after each
+ * call.
  *
  * <p>It knows nothing of page frames, folios or swap slots, so it allows every kernel policy. Where Linux leaves a
  * choice, as after {@code MADV_FREE}, a page has several possible values until a read decides between them. Start with
- * {@link dev.pagetwin.checker.litmus.syscall.CallType}, then read {@link dev.pagetwin.checker.litmus.syscall.SyscallOracle}.
+ * {@link dev.pagetwin.checker.litmus.syscall.CallType}, then read
+ * {@link dev.pagetwin.checker.litmus.syscall.SyscallOracle}.
  */
 package dev.pagetwin.checker.litmus.syscall;

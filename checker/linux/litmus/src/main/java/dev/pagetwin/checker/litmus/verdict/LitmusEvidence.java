@@ -106,7 +106,10 @@ public sealed interface LitmusEvidence {
             return obstacle().or(this::unknown).orElseGet(this::answer);
         }
 
-        /** Whether the test is about a fact that the model lacks. If its claims hold, a {@code show} line does not change that. */
+        /**
+         * Whether the test is about a fact that the model lacks. If its claims hold, a {@code show} line does not
+         * change that.
+         */
         boolean asksOnlyForLackedFacts() {
             boolean claimsHold = openClaims.isEmpty()
                     && table.test().claims().stream().anyMatch(claim -> claim.kind() != Claim.Kind.ASSUME);

@@ -17,8 +17,8 @@ import java.util.List;
 import java.util.function.Predicate;
 
 /**
- * Turns {@link LitmusEvidence} into verdicts, for the command line and for JUnit. The first row that matches decides, and
- * the last row of each kind has no condition. {@code checker/linux/docs/verdicts.md} shows the same rows.
+ * Turns {@link LitmusEvidence} into verdicts, for the command line and for JUnit. The first row that matches decides,
+ * and the last row of each kind has no condition. {@code checker/linux/docs/verdicts.md} shows the same rows.
  */
 public final class LitmusVerdicts {
     static final List<VerdictRow> ROWS = List.of(

@@ -66,7 +66,10 @@ class CallPlansTest {
         }
     }
 
-    /** Makes the call of each enabled operation. The plan may leave out one that changes nothing, but takes no other instead. */
+    /**
+     * Makes the call of each enabled operation. The plan may leave out one that changes nothing, but takes no other
+     * instead.
+     */
     private List<Op> takenByOwnCall(List<Op> ops, Machine start) {
         List<Op> taken = new ArrayList<>();
         for (Op op : ops) {

@@ -26,8 +26,8 @@ import java.util.List;
 import java.util.stream.IntStream;
 
 /**
- * Cuts the calls of {@link OpCalls} into the parts that take effect at once. A step that has no call must change nothing that a
- * process can read.
+ * Cuts the calls of {@link OpCalls} into the parts that take effect at once. A step that has no call must change
+ * nothing that a process can read.
  */
 final class Linearization {
     private Linearization() {}
@@ -123,8 +123,8 @@ final class Linearization {
     }
 
     /**
-     * A write to a shmem page is a write to the file: every mapping shows it, also one without a PTE. A write to a private
-     * page must show at the pinned address or, after mremap or munmap, wherever the owner maps the page.
+     * A write to a shmem page is a write to the file: every mapping shows it, also one without a PTE. A write to a
+     * private page must show at the pinned address or, after mremap or munmap, wherever the owner maps the page.
      */
     private static List<Call> dma(Dma op, Machine m) {
         Mm mm = m.mm(op.mm());

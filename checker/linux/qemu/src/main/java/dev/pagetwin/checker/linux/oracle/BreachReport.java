@@ -18,7 +18,9 @@ import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** Tells how a kernel has broken an {@link MmuRule}: numbered events, each with the page table, the TLB and its stack. */
+/**
+ * Tells how a kernel has broken an {@link MmuRule}: numbered events, each with the page table, the TLB and its stack.
+ */
 public final class BreachReport {
     private static final String TABLE = "   page table: ";
     private static final String TLB = "   TLB may hold: ";

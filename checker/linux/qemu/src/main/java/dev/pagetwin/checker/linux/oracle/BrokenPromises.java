@@ -13,9 +13,9 @@ import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Separates the bugs that one program of a {@link Promise} shows. Its calls do not depend on each other, so those after a
- * failure are run too. Each failing call is then simplified, since a bug in synchronous checks also fails them after a fork
- * or under a tracer, and is still one bug.
+ * Separates the bugs that one program of a {@link Promise} shows. Its calls do not depend on each other, so those after
+ * a failure are run too. Each failing call is then simplified, since a bug in synchronous checks also fails them after
+ * a fork or under a tracer, and is still one bug.
  */
 public final class BrokenPromises {
     private BrokenPromises() {}

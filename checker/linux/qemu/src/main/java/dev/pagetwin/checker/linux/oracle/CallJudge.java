@@ -20,7 +20,9 @@ import java.util.Map;
 import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** Judges what the calls of one run have observed, and the page tables after them, step by step up to the first failure. */
+/**
+ * Judges what the calls of one run have observed, and the page tables after them, step by step up to the first failure.
+ */
 final class CallJudge {
     private static final int SIGKILL = 9;
     private static final long EIO = -5;
@@ -123,7 +125,10 @@ final class CallJudge {
         }
     }
 
-    /** Returns the outcome if the page tables or pages after a step are wrong. Otherwise records that it has passed, and returns null. */
+    /**
+     * Returns the outcome if the page tables or pages after a step are wrong. Otherwise records that it has passed, and
+     * returns null.
+     */
     private @Nullable Outcome judgePageTables(Step step, SyscallOracle oracle) {
         PageTables before = passed.tables();
         if (before != null) {

@@ -87,7 +87,10 @@ final class Crashes {
                 kind, subject(kind, message, text) + (ofLockdep ? " at " + locks : ""), call, message, detail, null, 0);
     }
 
-    /** The lock that is wanted and the one that is held. They are sorted, since either order may be the one that lockdep sees last. */
+    /**
+     * The lock that is wanted and the one that is held. They are sorted, since either order may be the one that lockdep
+     * sees last.
+     */
     private static String lockClasses(String report) {
         return LOCK_CLASS
                 .matcher(report)

@@ -45,7 +45,9 @@ public record Failure(
         this(kind, subject, call, message, detail, mismatch, amount, List.of());
     }
 
-    /** What makes two failures the same, for shrinking, grouping and comparing kernels. It has no task, CPU or address. */
+    /**
+     * What makes two failures the same, for shrinking, grouping and comparing kernels. It has no task, CPU or address.
+     */
     public record Identity(Kind kind, String subject) {}
 
     /** The oracle that noticed. */
@@ -199,7 +201,10 @@ public record Failure(
         return new Failure(kind, subject, 0, message, detail, null, amount);
     }
 
-    /** This crash, as one in the code of a leak counter's file. The message says so, since no call of the program reads it. */
+    /**
+     * This crash, as one in the code of a leak counter's file. The message says so, since no call of the program reads
+     * it.
+     */
     Failure whileReading(String path) {
         return new Failure(kind, subject, call, message + WHILE_READING + path, detail, mismatch, amount);
     }

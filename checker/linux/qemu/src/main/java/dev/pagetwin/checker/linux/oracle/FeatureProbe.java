@@ -27,7 +27,10 @@ public final class FeatureProbe {
     private static final Call PLAIN = Call.of(CallType.SETUP);
     private static final int MAX_HUGE_PAGE = 32 << 20;
 
-    /** The errors of a kernel that has understood a request. One that lacks a feature returns EINVAL, ENOSYS or the like. */
+    /**
+     * The errors of a kernel that has understood a request. One that lacks a feature returns EINVAL, ENOSYS or the
+     * like.
+     */
     private static final Set<String> FORBIDDING_ERRORS = Set.of("EPERM", "EACCES", "EBUSY");
 
     /** The result of all probes, their {@link Runner#cost}, and the instructions that they ran. */
@@ -36,7 +39,8 @@ public final class FeatureProbe {
     private FeatureProbe() {}
 
     /**
-     * Tries every feature, each from the initial state. If the image remembers the result, the runner counts the same work.
+     * Tries every feature, each from the initial state. If the image remembers the result, the runner counts the same
+     * work.
      *
      * @throws Runner.Crash if the kernel crashes before any call
      * @throws GuestException if QEMU fails
@@ -72,7 +76,8 @@ public final class FeatureProbe {
     }
 
     /**
-     * Whether the probe of a feature runs to its end. One that fails counts as a feature, so that the search reports the failure.
+     * Whether the probe of a feature runs to its end. One that fails counts as a feature, so that the search reports
+     * the failure.
      *
      * @throws Runner.Crash if the kernel crashes before any call
      * @throws GuestException if QEMU fails
@@ -88,7 +93,10 @@ public final class FeatureProbe {
                 : new Program(probe.setup().with(Arg.SWAP, kernel.anySwapDevice()), probe.calls());
     }
 
-    /** Returns why the kernel lacks a feature, or null if it has it. {@code found} has the features that were probed before. */
+    /**
+     * Returns why the kernel lacks a feature, or null if it has it. {@code found} has the features that were probed
+     * before.
+     */
     private static @Nullable Reason whyMissing(Capabilities found, Feature feature, Runner runner) {
         if (feature == Feature.TWO_CPUS) {
             String obstacle = runner.image().oneCpuBecause();

@@ -14,8 +14,8 @@ public final class Headlines {
     }
 
     /**
-     * Returns a title without the task, its preempt count and its CPU, and any other text as it is. Baselines and counterexamples may
-     * have titles with these, and are read through this method.
+     * Returns a title without the task, its preempt count and its CPU, and any other text as it is. Baselines and
+     * counterexamples may have titles with these, and are read through this method.
      */
     public static String withoutTask(String title) {
         if (title.startsWith("WARNING: ")) {

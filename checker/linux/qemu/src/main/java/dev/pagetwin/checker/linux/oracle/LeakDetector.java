@@ -16,7 +16,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** Repeats programs on a {@link Runner}, and finds the counters that drift in every repetition. */
 final class LeakDetector {
-    /** The readings for a batch of programs. One more run of it is much cheaper than a needless search for its culprit. */
+    /**
+     * The readings for a batch of programs. One more run of it is much cheaper than a needless search for its culprit.
+     */
     static final int BATCH_READINGS = 3;
 
     /**
@@ -39,8 +41,8 @@ final class LeakDetector {
     }
 
     /**
-     * Returns the least drift of each counter that has drifted at every reading. The programs must just have run from the
-     * initial state.
+     * Returns the least drift of each counter that has drifted at every reading. The programs must just have run from
+     * the initial state.
      *
      * @param readings the most readings to take
      * @param doubted the programs are repeated only for as long as one of these counters drifts
@@ -91,7 +93,10 @@ final class LeakDetector {
         return new Reading(drift, null);
     }
 
-    /** Runs the programs from the initial state, and returns those that moved one of these counters or crashed the kernel. */
+    /**
+     * Runs the programs from the initial state, and returns those that moved one of these counters or crashed the
+     * kernel.
+     */
     List<Program> suspects(Set<? extends LeakCounter> counters) {
         List<Program> suspects = new ArrayList<>();
         Call firstSetup = programs.get(0).setup();

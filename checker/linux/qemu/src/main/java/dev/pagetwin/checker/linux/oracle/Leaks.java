@@ -8,7 +8,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The failures for the counters that drift in each run of a program. One leak moves many counters, so not each is reported.
+ * The failures for the counters that drift in each run of a program. One leak moves many counters, so not each is
+ * reported.
  *
  * @param reported a failure for each {@link LeakCounter#primary} counter, or else one for the first counter
  * @param implied the failures for the other counters

@@ -33,7 +33,8 @@ public record Outcome(
     /**
      * Judges observations, page tables and states. What a process has seen says more than a broken invariant.
      *
-     * @param prefixes the judgements of paused traces. The one for {@link Trace#earlier} is continued, and this trace's added.
+     * @param prefixes the judgements of paused traces. The one for {@link Trace#earlier} is continued, and this trace's
+     *     added.
      */
     static Outcome judge(Program program, Trace trace, int pageSize, Map<Trace, CallJudge.Prefix> prefixes) {
         CallJudge judge = new CallJudge(program, trace, pageSize, prefixes, checksPageTables(program));
@@ -47,7 +48,10 @@ public record Outcome(
         return new Outcome(program, trace, passed, List.of(invariant), null, monitoring, List.of());
     }
 
-    /** Whether a program's page tables are checked. With two CPUs, the other one could be in the middle of changing them. */
+    /**
+     * Whether a program's page tables are checked. With two CPUs, the other one could be in the middle of changing
+     * them.
+     */
     public static boolean checksPageTables(Program program) {
         return !program.setup().has(Arg.CPUS);
     }

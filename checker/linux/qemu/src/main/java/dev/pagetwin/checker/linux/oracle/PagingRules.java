@@ -65,7 +65,9 @@ public final class PagingRules {
                 .with(Arg.WAIT, FULL_MICROSECONDS);
     }
 
-    /** Whether a full reclaim must take every page after these calls. Reclaim does not write the dirty pages of a disk. */
+    /**
+     * Whether a full reclaim must take every page after these calls. Reclaim does not write the dirty pages of a disk.
+     */
     public static boolean mustReclaimAll(Program program, Memory memory) {
         List<Call> calls = Stream.concat(Stream.of(program.setup()), program.calls().stream())
                 .toList();

@@ -38,7 +38,9 @@ public final class ProgramMonitor {
         /** Gets the instructions so far, and returns false to interrupt. */
         boolean goesOn(long instructions);
 
-        /** Gets what the program has printed in a slice of its first run that has passed, one character for each byte. */
+        /**
+         * Gets what the program has printed in a slice of its first run that has passed, one character for each byte.
+         */
         default void printed(String text) {}
     }
 
@@ -145,7 +147,10 @@ public final class ProgramMonitor {
         return failures.isEmpty() && breach == null && unfinished.isEmpty();
     }
 
-    /** Runs the program after a delay in microseconds. Returns its wait status, or a negative number if it has not ended. */
+    /**
+     * Runs the program after a delay in microseconds. Returns its wait status, or a negative number if it has not
+     * ended.
+     */
     private long runOnce(int delay) {
         long limit = instructions + budget;
         output.setLength(0);
@@ -170,7 +175,10 @@ public final class ProgramMonitor {
         return end == null ? -1 : end.seen().result();
     }
 
-    /** Repeats the program while a counter drifts, and returns what was checked. A drift that stops is taken for a cache. */
+    /**
+     * Repeats the program while a counter drifts, and returns what was checked. A drift that stops is taken for a
+     * cache.
+     */
     private String findLeaks(Usage initial) {
         // This comes first, since it looks at the console, and a file may warn only once.
         Usage usage = readCounters(settlingConsole);

@@ -22,7 +22,10 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 public final class Regression {
     private Regression() {}
 
-    /** Whether the base has to be asked: from call {@code first} on, a run ends early, or has a result or a read that no rule judges. */
+    /**
+     * Whether the base has to be asked: from call {@code first} on, a run ends early, or has a result or a read that no
+     * rule judges.
+     */
     public static boolean possible(Outcome outcome, int first) {
         Program program = outcome.program();
         int last = Math.min(passed(outcome), Compatibility.comparableCalls(program));
@@ -88,7 +91,9 @@ public final class Regression {
         return call.result() >= 0 && call.pages().stream().allMatch(page -> page.fault() == Fault.NONE);
     }
 
-    /** Returns the regression, or null. A base that has failed another oracle, or reads stale memory, sets no standard. */
+    /**
+     * Returns the regression, or null. A base that has failed another oracle, or reads stale memory, sets no standard.
+     */
     public static @Nullable Failure between(Outcome base, Outcome patched) {
         Violation violation = Compatibility.regression(patched.program(), observations(base), observations(patched));
         if (violation == null) {

@@ -25,8 +25,8 @@ import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Runs programs on a kernel, and applies the oracles. Apart from {@link #next} and {@link #growthNow}, every answer is a
- * function of its arguments, since it starts from the initial state. Not thread-safe.
+ * Runs programs on a kernel, and applies the oracles. Apart from {@link #next} and {@link #growthNow}, every answer is
+ * a function of its arguments, since it starts from the initial state. Not thread-safe.
  */
 public final class Runner implements AutoCloseable {
     /** How often a leak counter must have grown. A cache fills once or a few times, and a leak keeps growing. */
@@ -238,8 +238,8 @@ public final class Runner implements AutoCloseable {
     }
 
     /**
-     * Goes to the state after a program's calls, with its processes alive. {@link Outcome#paused} tells whether it got there.
-     * A second call with the same program costs only a restore.
+     * Goes to the state after a program's calls, with its processes alive. {@link Outcome#paused} tells whether it got
+     * there. A second call with the same program costs only a restore.
      *
      * @param earlier a program after which the kernel settles first, or null
      * @throws Crash if the kernel crashes before any call
@@ -322,7 +322,8 @@ public final class Runner implements AutoCloseable {
     }
 
     /**
-     * Runs a program after earlier ones, without a leak check. If an earlier one crashes the kernel, returns its outcome.
+     * Runs a program after earlier ones, without a leak check. If an earlier one crashes the kernel, returns its
+     * outcome.
      *
      * @throws Crash if the kernel crashes before any call
      * @throws GuestException if QEMU fails
@@ -357,8 +358,8 @@ public final class Runner implements AutoCloseable {
     }
 
     /**
-     * Runs programs with every oracle. They have leaked if they leave a counter at another value than a setup alone does,
-     * and each repetition moves it further.
+     * Runs programs with every oracle. They have leaked if they leave a counter at another value than a setup alone
+     * does, and each repetition moves it further.
      *
      * @param readings how often a counter must have moved, at least 2
      * @throws Crash if the kernel crashes before any call
@@ -410,8 +411,8 @@ public final class Runner implements AutoCloseable {
     }
 
     /**
-     * Returns the drift of the counters after programs that have just run from the initial state. Its few readings suffice
-     * only to suspect a leak.
+     * Returns the drift of the counters after programs that have just run from the initial state. Its few readings
+     * suffice only to suspect a leak.
      *
      * @throws Crash if the kernel crashes before any call
      * @throws GuestException if QEMU fails
@@ -452,8 +453,8 @@ public final class Runner implements AutoCloseable {
     }
 
     /**
-     * Does work that only a cache miss has made necessary, and so must not count towards a budget or the coverage. During
-     * the work, {@link #cost} and {@link #coverage} count it alone.
+     * Does work that only a cache miss has made necessary, and so must not count towards a budget or the coverage.
+     * During the work, {@link #cost} and {@link #coverage} count it alone.
      */
     <T> T withoutAccounting(Supplier<T> work) {
         long costBefore = cost;
@@ -533,7 +534,9 @@ public final class Runner implements AutoCloseable {
         return symbols().functions();
     }
 
-    /** Returns the kernel's symbols. The first call resets the VM, so use this only for failures that count as a crash. */
+    /**
+     * Returns the kernel's symbols. The first call resets the VM, so use this only for failures that count as a crash.
+     */
     Symbols symbols() {
         Symbols known = symbols;
         if (known == null) {

@@ -139,7 +139,10 @@ public final class KernelCexPage {
                 .collect(Collectors.joining(" or "));
     }
 
-    /** A row for each step, with the VMAs and pages that it has changed. {@code failing} is the number of the failing call. */
+    /**
+     * A row for each step, with the VMAs and pages that it has changed. {@code failing} is the number of the failing
+     * call.
+     */
     private static List<StepRow> steps(Program program, int failing, StateTable table) {
         List<StepRow> rows = new ArrayList<>();
         Memory before = Memory.initial(program.setup());

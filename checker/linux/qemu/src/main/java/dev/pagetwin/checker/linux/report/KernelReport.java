@@ -26,8 +26,8 @@ import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * All that a command on a kernel has found, for the terminal, the report file, JSON and HTML. The worst comes first. The terminal
- * may leave out whole statements, and then counts them; no statement is cut.
+ * All that a command on a kernel has found, for the terminal, the report file, JSON and HTML. The worst comes first.
+ * The terminal may leave out whole statements, and then counts them; no statement is cut.
  *
  * @param patch the title of the series; empty without one
  * @param tests they alone decide the verdict

@@ -311,7 +311,9 @@ public final class KernelSummary {
         searches.add(counts);
     }
 
-    /** Adds the behaviour changes of a comparison with the base, which may be none. They fail if it is {@code strict}. */
+    /**
+     * Adds the behaviour changes of a comparison with the base, which may be none. They fail if it is {@code strict}.
+     */
     public void compared(List<TestResult> found, boolean strict) {
         tests.addAll(found);
         if (!strict || found.isEmpty()) {

@@ -91,7 +91,10 @@ public record PatchPage(
         return Templates.page(PatchPage.class, "patch", model, data == null ? "" : "matrix.js");
     }
 
-    /** Whether a problem is shown in full. One bug fails many replayed files, and only the first has a counterexample of its own. */
+    /**
+     * Whether a problem is shown in full. One bug fails many replayed files, and only the first has a counterexample of
+     * its own.
+     */
     private boolean isUnfolded(TestResult test) {
         return test.counterexample() != null || test.equals(problems.get(0));
     }

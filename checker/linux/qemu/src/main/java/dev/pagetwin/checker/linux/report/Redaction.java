@@ -57,7 +57,10 @@ public final class Redaction {
         return withholds(ofBase) ? ofBase.failure().title() : ofBase.signature().toString();
     }
 
-    /** The transitions that a report may show. If the series fixes such a bug, any program that the base has not run may show it. */
+    /**
+     * The transitions that a report may show. If the series fixes such a bug, any program that the base has not run may
+     * show it.
+     */
     public static List<Transition> transitions(List<Transition> transitions, List<Finding> ofBase) {
         boolean fixes = ofBase.stream().anyMatch(finding -> withholds(finding));
         return transitions.stream()

@@ -284,7 +284,10 @@ public record SearchReport(
         return (calls.isEmpty() ? "" : "after " + calls + " ") + "in state " + state.start();
     }
 
-    /** The program that shows a behaviour change, the other observables that differ, and how far the search has followed it. */
+    /**
+     * The program that shows a behaviour change, the other observables that differ, and how far the search has followed
+     * it.
+     */
     public static List<String> details(Change change, List<Transition> transitions) {
         List<String> lines = new ArrayList<>(
                 change.program().toString().lines().map(line -> "    " + line).toList());

@@ -8,7 +8,10 @@ import java.util.List;
 public final class TriageLog {
     private TriageLog() {}
 
-    /** The name of a failure, and a line for each attempt. Those of a {@code withheld} failure would tell how to cause it. */
+    /**
+     * The name of a failure, and a line for each attempt. Those of a {@code withheld} failure would tell how to cause
+     * it.
+     */
     public static String text(String name, List<Attempt> attempts, boolean withheld) {
         if (withheld) {
             return name + ": not listed, since it may be a security bug";

@@ -22,8 +22,8 @@ import java.util.Map;
 import java.util.function.BiFunction;
 
 /**
- * Traces failures and behaviour changes to their patches. The searches only add questions. The answers take kernel builds, so they
- * wait until the verdict is printed, and each build and boot serves all questions.
+ * Traces failures and behaviour changes to their patches. The searches only add questions. The answers take kernel
+ * builds, so they wait until the verdict is printed, and each build and boot serves all questions.
  */
 final class Attribution {
     /** The builds for results that pass. A few more would cost as much as the whole search. */
@@ -65,7 +65,10 @@ final class Attribution {
         questionsByTest.putIfAbsent(new Key(test, message), question);
     }
 
-    /** Returns the report with the answers. An interrupt or a failed build makes those less precise, and leaves the verdict. */
+    /**
+     * Returns the report with the answers. An interrupt or a failed build makes those less precise, and leaves the
+     * verdict.
+     */
     KernelReport answer(KernelReport report) {
         List<Question> failures = new ArrayList<>();
         List<Question> changes = new ArrayList<>();

@@ -83,7 +83,10 @@ final class BaseKernel {
         return deletedLines;
     }
 
-    /** The features of the base. If it cannot be probed, the run is INCONCLUSIVE, and those of the patched kernel stand in. */
+    /**
+     * The features of the base. If it cannot be probed, the run is INCONCLUSIVE, and those of the patched kernel stand
+     * in.
+     */
     Capabilities features(Capabilities patched, KernelSummary summary) {
         Capabilities probed = features;
         if (probed == null) {

@@ -31,7 +31,10 @@ import java.util.function.BiFunction;
 import java.util.function.Function;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** Ties the new failures of one session to the series: each gets its first failing patch, a changed line, and a report to mail. */
+/**
+ * Ties the new failures of one session to the series: each gets its first failing patch, a changed line, and a report
+ * to mail.
+ */
 final class Blame {
     private final KernelPair pair;
     private final Session session;

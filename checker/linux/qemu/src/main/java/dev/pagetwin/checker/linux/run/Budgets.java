@@ -5,8 +5,8 @@ import dev.pagetwin.checker.linux.search.SearchBudget;
 import java.util.Set;
 
 /**
- * Divides the budget among the searches of one check. By default each further search comes on top of the first. With {@code --steps}
- * they all share that number, and the share of a search that is not needed stays unused.
+ * Divides the budget among the searches of one check. By default each further search comes on top of the first. With
+ * {@code --steps} they all share that number, and the share of a search that is not needed stays unused.
  *
  * @param given the user's budget
  * @param planned the kinds of search that the series may need

@@ -192,7 +192,9 @@ record BuiltSeries(
         return Objects.requireNonNullElse(base, patched);
     }
 
-    /** The files that broke the base are compiled first, so this fails within seconds unless the series repairs them. */
+    /**
+     * The files that broke the base are compiled first, so this fails within seconds unless the series repairs them.
+     */
     private static Build repaired(KernelBuilder builder, Series series, BadInput broken) {
         try {
             return builder.build(series, series.patched());

@@ -27,7 +27,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * A user's program that is ready to run.
  *
  * @param archive what the program adds to the initramfs
- * @param inBase whether the program is a selftest that the base has too. Many of those have cases that this guest cannot pass.
+ * @param inBase whether the program is a selftest that the base has too. Many of those have cases that this guest
+ *     cannot pass.
  */
 public record CompiledProgram(String name, byte[] archive, boolean inBase) {
     /** The instructions that one run may take. */
@@ -67,7 +68,10 @@ public record CompiledProgram(String name, byte[] archive, boolean inBase) {
         return ranOnBase;
     }
 
-    /** A result for each problem that the base does not excuse, and one for the program's end unless a problem says it all. */
+    /**
+     * A result for each problem that the base does not excuse, and one for the program's end unless a problem says it
+     * all.
+     */
     List<TestResult> results(ProgramJudge judged, Set<String> listed, Baseline accepted) {
         List<TestResult> tests = new ArrayList<>();
         for (ProgramJudge.Problem problem : judged.problems()) {

@@ -55,8 +55,8 @@ record CoverageStage(KernelPair pair) {
     }
 
     /**
-     * If the verdict hangs on deleted lines that have not run, searches the base for them. Such a line is tested only when the
-     * patched kernel has made the same calls, so a second search does that.
+     * If the verdict hangs on deleted lines that have not run, searches the base for them. Such a line is tested only
+     * when the patched kernel has made the same calls, so a second search does that.
      */
     SeriesResults searchDeletedLines(SeriesResults earlier, Budgets budgets) {
         Session session = pair.session();

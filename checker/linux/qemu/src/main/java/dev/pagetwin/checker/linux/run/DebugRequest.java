@@ -19,7 +19,8 @@ public record DebugRequest(DebugRequest.@Nullable Gdb gdb) {
      * A stop for gdb.
      *
      * @param before a call, counted from 1; null for the failing one
-     * @param files the files and directories of the tree that get types and variables; empty for the mm files and changed files that the program runs
+     * @param files the files and directories of the tree that get types and variables; empty for the mm files and
+     *     changed files that the program runs
      * @param terminal prints a line at once
      */
     public record Gdb(@Nullable Integer before, List<Path> files, Consumer<String> terminal) {

@@ -20,7 +20,10 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Objects;
 
-/** Adds to a failure the state of its pages: the first difference from the base, and the HTML report with the whole table. */
+/**
+ * Adds to a failure the state of its pages: the first difference from the base, and the HTML report with the whole
+ * table.
+ */
 record FailurePages(KernelRun run) {
     /** Explains the result of a bug, unless that is known or withheld. The verdict stays as it is. */
     TestResult explain(TestResult test, Bug bug) {
@@ -61,7 +64,9 @@ record FailurePages(KernelRun run) {
         return test.withDetail(calls.stripTrailing() + "\n" + String.join("\n", difference));
     }
 
-    /** Gives a result its HTML report, if the user wants one. The counterexample may have more details than the finding. */
+    /**
+     * Gives a result its HTML report, if the user wants one. The counterexample may have more details than the finding.
+     */
     TestResult withPage(TestResult test, Finding finding, KernelCex cex) {
         if (!run.context().html()) {
             return test;
@@ -94,7 +99,10 @@ record FailurePages(KernelRun run) {
                 : StateTable.read(finding, savedAfter, ShownKernel.of(run.runner(), vm), null, stop);
     }
 
-    /** The plugin gets a layout only at boot, and that of a stock kernel comes from the running kernel. So this needs another guest. */
+    /**
+     * The plugin gets a layout only at boot, and that of a stock kernel comes from the running kernel. So this needs
+     * another guest.
+     */
     private StateTable readStockKernel(Finding finding, int savedAfter, VmConfig vm, Stop stop) {
         Runner plain = run.runner();
         VmConfig readable;

@@ -16,13 +16,16 @@ import java.util.Map;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Runs the user's tests on several kernels, or beside designs, and prints one table for each litmus test. No kernel is another's base: each
- * may be a release, so each is judged alone, and keeps its possible security bugs private.
+ * Runs the user's tests on several kernels, or beside designs, and prints one table for each litmus test. No kernel is
+ * another's base: each may be a release, so each is judged alone, and keeps its possible security bugs private.
  */
 public final class KernelComparison implements OpenKernel {
     /** The designs that get columns beside the kernels. */
     public interface DesignColumns {
-        /** Runs tests, and adds their outcomes to the tables, which are keyed by the tests' names. The conclusion has the caveats. */
+        /**
+         * Runs tests, and adds their outcomes to the tables, which are keyed by the tests' names. The conclusion has
+         * the caveats.
+         */
         RunResult addTo(Map<String, JointTable> tables, List<Litmus> tests, RunContext context);
     }
 

@@ -53,7 +53,10 @@ record KernelFailures(KernelTarget target, Capabilities kernel, RunContext conte
         return write(file, cex(finding, file).print(), withheld(finding));
     }
 
-    /** Writes any text, and returns whether that worked. If it is {@code withheld}, only the owner can enter its directory. */
+    /**
+     * Writes any text, and returns whether that worked. If it is {@code withheld}, only the owner can enter its
+     * directory.
+     */
     boolean write(Path file, String text, boolean withheld) {
         return context.tryWrite(() -> {
             try {
@@ -72,7 +75,9 @@ record KernelFailures(KernelTarget target, Capabilities kernel, RunContext conte
         return new KernelFailures(target, kernel, context, exposureOf(bug));
     }
 
-    /** The rules for a failure that is not judged yet. Its program may crash the base, however harmless the failure is. */
+    /**
+     * The rules for a failure that is not judged yet. Its program may crash the base, however harmless the failure is.
+     */
     KernelFailures unjudged() {
         return target.base() == null ? this : new KernelFailures(target, kernel, context, Exposure.BUG_OF_BASE);
     }

@@ -44,7 +44,9 @@ record KernelPair(
         return new KernelPair(session, coverage, vm, guests.runner(vm), BaseKernel.boot(session, coverage, guests));
     }
 
-    /** Boots both kernels for a search. Until that starts only one thread has work, so another boots the guests for two. */
+    /**
+     * Boots both kernels for a search. Until that starts only one thread has work, so another boots the guests for two.
+     */
     static KernelPair bootForSearch(Session session, PatchCoverage coverage, Guests guests) {
         if (session.settings().cluster() != null || session.settings().threads(session.context()) == 1) {
             return boot(session, coverage, guests);

@@ -62,7 +62,9 @@ final class KernelReplay {
         run.findFixed(ofBase);
     }
 
-    /** Replays and reports one input. If it passes, returns its failures on the base, which the series may have fixed. */
+    /**
+     * Replays and reports one input. If it passes, returns its failures on the base, which the series may have fixed.
+     */
     private List<Finding> replayInput(KernelInput input, boolean strict, Debugger debugger) {
         BitSet ranEarlier = (BitSet) runner.coverage().clone();
         runner.coverage().clear();
@@ -105,7 +107,10 @@ final class KernelReplay {
                 .failures();
     }
 
-    /** The log of an input that has not failed. Empty if it may show a security bug of the base or, without a base, of another kernel. */
+    /**
+     * The log of an input that has not failed. Empty if it may show a security bug of the base or, without a base, of
+     * another kernel.
+     */
     private String listing(KernelInput input, List<Finding> ofBase, Debugger debugger) {
         Failure recorded = input.recordedFailure();
         boolean sensitiveElsewhere = base == null && recorded != null && recorded.sensitive();

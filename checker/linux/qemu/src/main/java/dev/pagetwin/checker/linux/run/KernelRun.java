@@ -72,7 +72,9 @@ record KernelRun(
         List<State> hits,
         BitSet ranOnBase) {
 
-    /** Boots and probes a kernel, and runs the command if it can be tested. Returns null if the boot or a probe fails. */
+    /**
+     * Boots and probes a kernel, and runs the command if it can be tested. Returns null if the boot or a probe fails.
+     */
     static @Nullable KernelRun run(
             KernelTarget target,
             Runner runner,
@@ -130,7 +132,10 @@ record KernelRun(
         return run;
     }
 
-    /** Returns whether the errors fail the run. Any test would then show only their consequences. {@code ofBase} is null without a base. */
+    /**
+     * Returns whether the errors fail the run. Any test would then show only their consequences. {@code ofBase} is null
+     * without a base.
+     */
     private static boolean reportBootErrors(
             @Nullable List<ExecutorError> ofBase,
             List<ExecutorError> errors,
@@ -270,7 +275,10 @@ record KernelRun(
                 : Stream.empty();
     }
 
-    /** Whether a pass of this program shows a fix. Any patch moves the window of a race, so such a bug may still be there. */
+    /**
+     * Whether a pass of this program shows a fix. Any patch moves the window of a race, so such a bug may still be
+     * there.
+     */
     static boolean canShowFix(Finding finding) {
         return finding.programs().stream().noneMatch(program -> program.uses(Arg.RACE) || program.uses(Arg.KILL));
     }

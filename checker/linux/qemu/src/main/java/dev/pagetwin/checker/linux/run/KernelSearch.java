@@ -43,7 +43,9 @@ import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** The commands {@code check} and {@code explore}: it connects the strategies to an engine, the judge and the report. */
+/**
+ * The commands {@code check} and {@code explore}: it connects the strategies to an engine, the judge and the report.
+ */
 final class KernelSearch {
     /** The parts of the remaining progress bar that the search before the index, the index and the main search take. */
     private static final double EARLY_PROGRESS = 0.05, INDEX_PROGRESS = 0.7, SEARCH_PROGRESS = 0.85;
@@ -150,8 +152,9 @@ final class KernelSearch {
     }
 
     /**
-     * Returns the search that gets the budget. The index costs more than that search, and most bugs show without it. So a short search
-     * comes first, and goes on if it finds one. It also precedes a cached index, since the report must not depend on the cache.
+     * Returns the search that gets the budget. The index costs more than that search, and most bugs show without it. So
+     * a short search comes first, and goes on if it finds one. It also precedes a cached index, since the report must
+     * not depend on the cache.
      */
     private Search chooseSearch(@Nullable Tree tree, List<KernelInput> inputs, Triage triage) {
         Dice dice = new Dice(seed);

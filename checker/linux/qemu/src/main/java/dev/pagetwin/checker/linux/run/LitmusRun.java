@@ -26,7 +26,10 @@ import dev.pagetwin.checker.litmus.syscall.Program;
 import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** Runs one litmus test: connects the sweeps of both kernels to an engine and to the judge. {@link SweptTest} collects the results. */
+/**
+ * Runs one litmus test: connects the sweeps of both kernels to an engine and to the judge. {@link SweptTest} collects
+ * the results.
+ */
 final class LitmusRun {
     private final KernelRun run;
     private final UserTests.@Nullable Built built;
@@ -60,7 +63,10 @@ final class LitmusRun {
         return "needs " + missing + " (pagetwin's probe: " + kernel.missing().get(missing) + ")" + advice;
     }
 
-    /** Watches the sweep of one kernel. Only the failures of the kernel under test go to the judge, which asks the base itself. */
+    /**
+     * Watches the sweep of one kernel. Only the failures of the kernel under test go to the judge, which asks the base
+     * itself.
+     */
     private final class Watcher implements Sweep.Listener {
         private final boolean ofBase;
 
@@ -163,7 +169,10 @@ final class LitmusRun {
         }
     }
 
-    /** Keeps the base's results on disk. An author runs a test again after each change of the patch, and the base stays the same. */
+    /**
+     * Keeps the base's results on disk. An author runs a test again after each change of the patch, and the base stays
+     * the same.
+     */
     private Engine cached(VmConfig base, Engine engine) {
         Patch oldCode = new Patch(Code.NONE, Code.NONE, Code.of(base.changedCode()));
         Campaign campaign = new Campaign(base, null, run.features(), oldCode);

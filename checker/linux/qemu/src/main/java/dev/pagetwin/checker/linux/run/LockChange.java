@@ -9,8 +9,8 @@ import java.util.regex.Pattern;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * A line that a series adds or deletes, and that takes, drops or annotates a lock. It is known by the names in its text. A call that is
- * only moved under a lock is not found.
+ * A line that a series adds or deletes, and that takes, drops or annotates a lock. It is known by the names in its
+ * text. A call that is only moved under a lock is not found.
  *
  * @param function the locking function or macro
  */

@@ -14,8 +14,9 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Runs many programs in one boot, for lockdep. It reports an inversion only when it has seen both orders, and each return to a
- * snapshot makes it forget. So the programs that reach the patch run in a row with the probes of all features.
+ * Runs many programs in one boot, for lockdep. It reports an inversion only when it has seen both orders, and each
+ * return to a snapshot makes it forget. So the programs that reach the patch run in a row with the probes of all
+ * features.
  */
 final class LockOrder {
     /** The most transitions of a search that take part. */
@@ -73,7 +74,9 @@ final class LockOrder {
         return programs;
     }
 
-    /** Mostly one earlier program has taken the locks in the other order. Shrinking the whole row would cost far more. */
+    /**
+     * Mostly one earlier program has taken the locks in the other order. Shrinking the whole row would cost far more.
+     */
     private List<Program> neededBefore(Program failing, List<Program> earlier) {
         for (Program program : earlier) {
             if (runner.run(List.of(program), failing, /* profile= */ false).crashed()) {

@@ -19,8 +19,8 @@ import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Tests a series that changes locking on a second pair of kernels, with lockdep. That makes a kernel several times slower, so the first
- * search runs without it, and this one starts from the calls that are known to reach the patch.
+ * Tests a series that changes locking on a second pair of kernels, with lockdep. That makes a kernel several times
+ * slower, so the first search runs without it, and this one starts from the calls that are known to reach the patch.
  */
 final class LockdepStage {
     private static final String NAME = "with lockdep";

@@ -8,8 +8,8 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * Tests the C files of a series in the model. That needs no kernel. QEMU also ignores {@code PTE_CONT}, so a guest misses
- * many bugs of {@code contpte.c}.
+ * Tests the C files of a series in the model. That needs no kernel. QEMU also ignores {@code PTE_CONT}, so a guest
+ * misses many bugs of {@code contpte.c}.
  */
 public interface ModelCheck {
     /** The paths of the C files that can run in the model, and that the series changes, be it through a header. */

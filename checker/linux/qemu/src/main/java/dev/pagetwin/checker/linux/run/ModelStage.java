@@ -12,7 +12,10 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Runs the {@link ModelCheck} on each file that a series affects. Only a new failure changes the verdict; a gap is named in it. */
+/**
+ * Runs the {@link ModelCheck} on each file that a series affects. Only a new failure changes the verdict; a gap is
+ * named in it.
+ */
 record ModelStage(ModelCheck model, KernelSummary summary) {
     /** Returns the new failures. */
     List<TestResult> run(Path tree, Series series, RunContext context) {

@@ -20,7 +20,9 @@ import java.util.List;
 import java.util.function.BiFunction;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** The kernels and guests of a {@link LinuxTarget}. Once the series has been built, the tree is not read for it again. */
+/**
+ * The kernels and guests of a {@link LinuxTarget}. Once the series has been built, the tree is not read for it again.
+ */
 final class OpenSeries implements OpenKernel {
     private final LinuxTarget target;
     private final Guests guests = new Guests();

@@ -32,7 +32,10 @@ final class OverallProgress implements Progress {
                 : context.withProgress(new OverallProgress(context.progress()));
     }
 
-    /** The progress of a search that was not planned. It has a name and a measure of its own, since the run's is used up. */
+    /**
+     * The progress of a search that was not planned. It has a name and a measure of its own, since the run's is used
+     * up.
+     */
     static Progress further(RunContext context, String name) {
         return new OverallProgress(new Named(shownIn(context), name));
     }

@@ -16,9 +16,13 @@ import dev.pagetwin.checker.litmus.syscall.Program;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Adds to the failure of a race the kernel stack at which its threads switch. A delay alone means nothing to a reader. */
+/**
+ * Adds to the failure of a race the kernel stack at which its threads switch. A delay alone means nothing to a reader.
+ */
 final class RaceStacks {
-    /** Each race costs a run, and a program that was not shrunk may have many. The last ones are nearest to the failure. */
+    /**
+     * Each race costs a run, and a program that was not shrunk may have many. The last ones are nearest to the failure.
+     */
     private static final int MAX_RACES = 3;
 
     private RaceStacks() {}

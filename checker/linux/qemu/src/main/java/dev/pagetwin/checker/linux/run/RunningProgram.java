@@ -6,7 +6,10 @@ import dev.pagetwin.checker.linux.report.ProgramReport;
 import java.time.Duration;
 import java.util.function.LongSupplier;
 
-/** Shows the progress of a user's program on one kernel. Once the first run has taken a second, it also shows the output. */
+/**
+ * Shows the progress of a user's program on one kernel. Once the first run has taken a second, it also shows the
+ * output.
+ */
 final class RunningProgram {
     /** A shorter run has its output in the report soon enough. */
     private static final Duration QUIET = Duration.ofSeconds(1);

@@ -14,7 +14,8 @@ import java.util.function.Consumer;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The settings with which a series' kernels are booted and tested once. A check has one session for its first search, and one for each further search.
+ * The settings with which a series' kernels are booted and tested once. A check has one session for its first search,
+ * and one for each further search.
  *
  * @param summary receives the results and the notes
  * @param attribution shared by all sessions of a command

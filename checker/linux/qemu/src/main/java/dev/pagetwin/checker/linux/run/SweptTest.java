@@ -87,7 +87,10 @@ record SweptTest(
         return results;
     }
 
-    /** The choices of {@code any} run in a fixed order, so the number of runs would tell which has a possible security bug. */
+    /**
+     * The choices of {@code any} run in a fixed order, so the number of runs would tell which has a possible security
+     * bug.
+     */
     private boolean hidesCounts() {
         return test().hasAny() && triage.withholdsAny();
     }
@@ -145,7 +148,10 @@ record SweptTest(
         return lines;
     }
 
-    /** Writes the table to a private file. It names the calls and the cases that pass, and so the case with a possible security bug. */
+    /**
+     * Writes the table to a private file. It names the calls and the cases that pass, and so the case with a possible
+     * security bug.
+     */
     private List<String> withhold(List<String> tableLines) {
         String text = String.join("\n", tableLines) + "\n";
         Path file = run.target().privateDirectory().resolve("outcomes-" + Digest.of(text) + ".txt");
@@ -172,7 +178,10 @@ record SweptTest(
         return Recording.messagesOf(recordings);
     }
 
-    /** The source lines of a preempted call's last shared access before the switch, and of its first after it. Either may be unknown. */
+    /**
+     * The source lines of a preempted call's last shared access before the switch, and of its first after it. Either
+     * may be unknown.
+     */
     private List<String> accessesAroundSwitch(Program program, int index) {
         UserTests.Built tree = built;
         if (tree == null) {

@@ -57,7 +57,8 @@ final class Triage implements Scheduler.Listener {
     /**
      * Runs the search, and reports its bugs even if QEMU fails.
      *
-     * @return the differences from the base, or null if the search has {@link #endedEarly}: nobody then waits for the rest
+     * @return the differences from the base, or null if the search has {@link #endedEarly}: nobody then waits for the
+     *     rest
      */
     @Nullable
     Comparison run(Corpus corpus, Scheduler scheduler, Engine engine, SearchBudget budget) {
@@ -84,8 +85,8 @@ final class Triage implements Scheduler.Listener {
     }
 
     /**
-     * Runs the first steps of a search, and returns whether a new failure or an interrupt has decided the run. The engine stays open,
-     * and the bugs wait for {@link #run}, unless QEMU fails.
+     * Runs the first steps of a search, and returns whether a new failure or an interrupt has decided the run. The
+     * engine stays open, and the bugs wait for {@link #run}, unless QEMU fails.
      */
     boolean decidesWithin(long steps, Corpus corpus, Scheduler scheduler, Engine engine) {
         begin(engine);

@@ -4,8 +4,8 @@ import dev.pagetwin.checker.common.result.Budget;
 import dev.pagetwin.checker.linux.search.SearchBudget;
 
 /**
- * Steps for the work on failures, on top of a default budget. Shrinking one bug of the base can cost as much as a whole search, and a
- * patch must not pass on what little is left.
+ * Steps for the work on failures, on top of a default budget. Shrinking one bug of the base can cost as much as a whole
+ * search, and a patch must not pass on what little is left.
  */
 final class TriageAllowance {
     private long left;

@@ -102,7 +102,10 @@ public record UserTests(
         return litmus.isEmpty() && compiled.isEmpty();
     }
 
-    /** Runs the litmus tests, and then the programs. {@code built} is null for a kernel image. The tests take {@code share} of the remaining progress. */
+    /**
+     * Runs the litmus tests, and then the programs. {@code built} is null for a kernel image. The tests take
+     * {@code share} of the remaining progress.
+     */
     void run(KernelRun run, @Nullable Built built, double share) {
         Debugger debugger = new Debugger(run, DebugRequest.NONE, built == null ? null : built.kernels());
         for (int i = 0; i < litmus.size() && !run.context().stop().requested(); i++) {

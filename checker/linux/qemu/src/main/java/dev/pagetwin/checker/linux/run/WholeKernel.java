@@ -7,8 +7,8 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * A target that is booted under QEMU. Each command throws {@code BadInput} for a file, series or setting that cannot be used, and
- * {@code Unsupported} if no kernel can be built on this machine. A failure of QEMU is an INCONCLUSIVE result.
+ * A target that is booted under QEMU. Each command throws {@code BadInput} for a file, series or setting that cannot be
+ * used, and {@code Unsupported} if no kernel can be built on this machine. A failure of QEMU is an INCONCLUSIVE result.
  */
 public sealed interface WholeKernel extends Target permits KernelTarget, LinuxTarget {
     /** Replays counterexamples, and shows the kernel log between their calls. */

@@ -242,7 +242,10 @@ public final class Corpus {
         return distances.getOrDefault(move.kind(), Distance.FAR);
     }
 
-    /** An estimate of the chance that a transition keeps its path if its start state gets another value. It may exceed 1. */
+    /**
+     * An estimate of the chance that a transition keeps its path if its start state gets another value. It may exceed
+     * 1.
+     */
     public double keepsPath(Transition transition, Dimension.Value other) {
         int[] taken = takenWith(transition);
         int own = transition.from().start().values().get(other.dimension()).id();

@@ -14,8 +14,8 @@ import java.util.function.Predicate;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Decides which transition of the corpus a source works on next. Every other turn goes to the part of the patch that has had the
- * fewest turns. Otherwise a hunk that most calls run would crowd out a rare one.
+ * Decides which transition of the corpus a source works on next. Every other turn goes to the part of the patch that
+ * has had the fewest turns. Otherwise a hunk that most calls run would crowd out a rare one.
  */
 public final class CorpusQueue {
     /** Programs of fewer steps count as equally cheap. */
@@ -66,7 +66,10 @@ public final class CorpusQueue {
     private int entriesRead;
     private boolean groupHasTurn;
 
-    /** A queue that gives each wanted transition up to {@code maxTurns} turns. {@code wanted} is asked once for each entry. */
+    /**
+     * A queue that gives each wanted transition up to {@code maxTurns} turns. {@code wanted} is asked once for each
+     * entry.
+     */
     public CorpusQueue(Corpus corpus, int maxTurns, Predicate<Transition> wanted) {
         this.corpus = corpus;
         this.maxTurns = maxTurns;
@@ -200,8 +203,8 @@ public final class CorpusQueue {
     }
 
     /**
-     * The item with the least penalty comes first. These weigh the same: one rank, one earlier turn, one more call, twice the cost,
-     * and twice the turns for its type of call.
+     * The item with the least penalty comes first. These weigh the same: one rank, one earlier turn, one more call,
+     * twice the cost, and twice the turns for its type of call.
      */
     private int penalty(Item item) {
         Transition transition = item.entry.transition();

@@ -20,8 +20,9 @@ import java.util.function.Function;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The states in which the two kernels differ, in the order in which the search goes on from them. There are far more than a budget
- * can follow. So a difference that has grown comes first, and then one that has met a new fact about its pages.
+ * The states in which the two kernels differ, in the order in which the search goes on from them. There are far more
+ * than a budget can follow. So a difference that has grown comes first, and then one that has met a new fact about its
+ * pages.
  */
 public final class DifferingStates {
     /** How many calls a chain may add to the state in which the kernels first differed. */
@@ -126,7 +127,9 @@ public final class DifferingStates {
         return unjudged.size();
     }
 
-    /** Adds the first state in which some observable differs. A VMA's flags may reach the pages only with a later call. */
+    /**
+     * Adds the first state in which some observable differs. A VMA's flags may reach the pages only with a later call.
+     */
     void addFirstOfObservable(State state) {
         add(new DifferingState(state, List.of(), 0, /* isFirst= */ true), 0);
     }
@@ -167,7 +170,8 @@ public final class DifferingStates {
     }
 
     /**
-     * Gives the most promising differing state a turn. It then waits for its next one, unless it had no call left or its pages agree.
+     * Gives the most promising differing state a turn. It then waits for its next one, unless it had no call left or
+     * its pages agree.
      *
      * @param calls chooses the calls of a turn
      * @return null if no differing state has a call left

@@ -33,7 +33,8 @@ public final class IndexBuilder implements Scheduler.Listener {
      * A transition that the index may keep.
      *
      * @param after the state whose last move is the call
-     * @param features a bit for each value of the start state, and one for the type of call; empty unless the call is plain and judged
+     * @param features a bit for each value of the start state, and one for the type of call; empty unless the call is
+     *     plain and judged
      */
     private record Candidate(State after, boolean idle, long cost, BitSet features) {
         static Candidate of(Transition transition) {
@@ -61,7 +62,10 @@ public final class IndexBuilder implements Scheduler.Listener {
             this.cheapest = first;
         }
 
-        /** The cheapest state may hide the harm of a patch, or the patch may depend on its caller. So others are kept too. */
+        /**
+         * The cheapest state may hide the harm of a patch, or the patch may depend on its caller. So others are kept
+         * too.
+         */
         void keepIfNewFeature(Candidate candidate) {
             int known = features.cardinality();
             features.or(candidate.features);

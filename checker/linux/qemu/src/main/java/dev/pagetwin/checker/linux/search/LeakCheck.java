@@ -96,7 +96,10 @@ public record LeakCheck(List<Program> programs, List<Transition> transitions) im
         }
     }
 
-    /** Repeats programs, and reports the leaks and crashes that show after their last call. Returns whether there are any. */
+    /**
+     * Repeats programs, and reports the leaks and crashes that show after their last call. Returns whether there are
+     * any.
+     */
     private static boolean failsAfterCalls(Worker worker, List<Program> programs) {
         List<Program> earlier = programs.subList(0, programs.size() - 1);
         Outcome outcome = worker.tested().runner().check(earlier, programs.get(earlier.size()), Runner.LEAK_READINGS);

@@ -35,7 +35,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 public record PreemptionPoints(
         NavigableMap<Integer, List<Integer>> accesses, List<Integer> unlocks, int end, boolean complete) {
     /**
-     * Finds the points of the call at {@code index}, counted from 0. Returns null if the call does not return when run alone.
+     * Finds the points of the call at {@code index}, counted from 0. Returns null if the call does not return when run
+     * alone.
      *
      * @throws GuestException if QEMU fails
      * @throws Runner.Crash if the kernel crashes with no program running
@@ -65,7 +66,10 @@ public record PreemptionPoints(
         return new PreemptionPoints(accesses, unlocks, delay.applyAsInt(real.length() + Math.abs(latency)), complete);
     }
 
-    /** Groups the recorded accesses by delay. One CPU cannot preempt an atomic section, so its accesses share the first delay. */
+    /**
+     * Groups the recorded accesses by delay. One CPU cannot preempt an atomic section, so its accesses share the first
+     * delay.
+     */
     private static NavigableMap<Integer, List<Integer>> accesses(
             Profile recorded, Profile real, IntUnaryOperator toDelay, boolean twoCpus) {
         NavigableMap<Integer, Integer> drift = drift(recorded, real);

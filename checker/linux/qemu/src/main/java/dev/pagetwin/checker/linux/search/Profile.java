@@ -22,13 +22,19 @@ public record Profile(List<Trace.Point> points, int length, Footprint footprint)
         return points.stream().anyMatch(Trace.Point::inPatch);
     }
 
-    /** Draws a moment just before some changed code, or before the lock that it holds, so that it finds what another thread has done. */
+    /**
+     * Draws a moment just before some changed code, or before the lock that it holds, so that it finds what another
+     * thread has done.
+     */
     public int drawBeforePatch(Dice dice) {
         List<Trace.Point> changed = points.stream().filter(Trace.Point::inPatch).toList();
         return changed.isEmpty() ? draw(dice) : dice.of(changed).delay() - dice.below(dice.oneIn(4) ? NEAR : LOCKING);
     }
 
-    /** Draws a moment for an interrupt. Each is possible, but those near changed code and after an unlock are more likely. */
+    /**
+     * Draws a moment for an interrupt. Each is possible, but those near changed code and after an unlock are more
+     * likely.
+     */
     public int draw(Dice dice) {
         List<Trace.Point> changed = points.stream().filter(Trace.Point::inPatch).toList();
         if (!changed.isEmpty() && !dice.oneIn(4)) {

@@ -10,7 +10,8 @@ import java.util.stream.Stream;
 /**
  * How a call or a race has met the patch.
  *
- * @param path a hash of the changed instructions that ran, of their branches, and of the same in the base; 0 if none ran
+ * @param path a hash of the changed instructions that ran, of their branches, and of the same in the base; 0 if none
+ *     ran
  * @param context a hash of the instructions of the changed functions that ran; 0 if none did
  * @param sites a number for each run of changed instructions and each outcome of a changed branch
  * @param differs whether the base has another result or other page states
@@ -24,8 +25,8 @@ public record Reach(int path, int context, List<Integer> sites, boolean differs)
     }
 
     /**
-     * Adds the base's path through its old code, as negative sites. A patch that deletes a condition has no branch to tell
-     * apart the cases that it now treats alike, but the base has.
+     * Adds the base's path through its old code, as negative sites. A patch that deletes a condition has no branch to
+     * tell apart the cases that it now treats alike, but the base has.
      */
     Reach withBase(Code old, List<Trace.Branch> branches, boolean baseDiffers) {
         List<Integer> ofBoth = new ArrayList<>(sites);
@@ -33,7 +34,10 @@ public record Reach(int path, int context, List<Integer> sites, boolean differs)
         return new Reach(hash(ofBoth), context, ofBoth, baseDiffers);
     }
 
-    /** Each instruction has three site numbers: for a bound of the code that ran, a branch not taken, and a branch taken. */
+    /**
+     * Each instruction has three site numbers: for a bound of the code that ran, a branch not taken, and a branch
+     * taken.
+     */
     private static Stream<Integer> sites(Code changed, List<Trace.Branch> branches) {
         return Stream.concat(
                         IntStream.of(changed.bounds()).mapToObj(bound -> 3 * bound),

@@ -10,7 +10,10 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** Runs the jobs of {@link Source}s, and gives each source its share of a budget. Which jobs run does not depend on the {@link Engine}. */
+/**
+ * Runs the jobs of {@link Source}s, and gives each source its share of a budget. Which jobs run does not depend on the
+ * {@link Engine}.
+ */
 public final class Scheduler {
     /** How many jobs {@link #runAll} plans ahead. */
     private static final int JOBS_AHEAD = 16;
@@ -120,7 +123,8 @@ public final class Scheduler {
     }
 
     /**
-     * Searches until {@code limit} steps are spent in all. The engine stays open, so that {@link #run} can go on with it.
+     * Searches until {@code limit} steps are spent in all. The engine stays open, so that {@link #run} can go on with
+     * it.
      *
      * @throws GuestException if QEMU fails
      */

@@ -6,7 +6,8 @@ import dev.pagetwin.checker.linux.guest.calls.Feature;
 /**
  * How much a search does. A step is the work of an average call.
  *
- * @param steps bounds all sources that {@link Source#steersSearch steer the search}, and the work on their failures. The last job may exceed it.
+ * @param steps bounds all sources that {@link Source#steersSearch steer the search}, and the work on their failures.
+ *     The last job may exceed it.
  * @param extended the bound that replaces it if {@link Scheduler.Listener#wantsMore}
  */
 public record SearchBudget(long steps, long extended) {
@@ -55,8 +56,8 @@ public record SearchBudget(long steps, long extended) {
     }
 
     /**
-     * How many jobs are planned ahead after {@code spent} steps. The number must not depend on the engine. Early results change the
-     * plans most, and a long search has to keep a cluster busy.
+     * How many jobs are planned ahead after {@code spent} steps. The number must not depend on the engine. Early
+     * results change the plans most, and a long search has to keep a cluster busy.
      */
     static int window(long spent) {
         return (int) Math.min(MAX_WINDOW, MIN_WINDOW + Math.sqrt(spent) / 6);

@@ -4,20 +4,23 @@ import java.util.Map;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * A source of jobs for the {@link Scheduler}. A source neither judges nor reports. Its jobs may depend only on its seed and on
- * earlier results.
+ * A source of jobs for the {@link Scheduler}. A source neither judges nor reports. Its jobs may depend only on its seed
+ * and on earlier results.
  */
 public interface Source {
     /** Returns the next job, or null if there is none until more is known. Earlier jobs may still be running. */
     @Nullable
     Job next();
 
-    /** Takes the result of a job of this source, after the {@link Corpus} has. Results come in the order of the jobs. */
+    /**
+     * Takes the result of a job of this source, after the {@link Corpus} has. Results come in the order of the jobs.
+     */
     default void learn(Job job, JobResult result) {}
 
     /**
-     * Whether the other sources may learn from this one's jobs. If not, these jobs run on top of the budget, the share's weight is a
-     * percentage of the search's steps, and the search takes the path that it would take without them.
+     * Whether the other sources may learn from this one's jobs. If not, these jobs run on top of the budget, the
+     * share's weight is a percentage of the search's steps, and the search takes the path that it would take without
+     * them.
      */
     default boolean steersSearch() {
         return true;

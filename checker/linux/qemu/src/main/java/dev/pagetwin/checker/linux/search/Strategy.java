@@ -2,7 +2,9 @@ package dev.pagetwin.checker.linux.search;
 
 import java.util.Locale;
 
-/** A kind of test, as {@code --strategy} and the report name it. Each strategy consists of one or more {@link Source}s. */
+/**
+ * A kind of test, as {@code --strategy} and the report name it. Each strategy consists of one or more {@link Source}s.
+ */
 public enum Strategy {
     DIRECTED("transition", Counter.TRANSITIONS),
     REPLAY("counterexample", Counter.REPLAYED),

@@ -18,8 +18,9 @@ import java.util.function.Consumer;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * One kernel as a job uses it: the job enters a state, and tries calls from there. A <em>path</em> is the program that leads to
- * such a state. The work is counted for the job's budget, and the count does not depend on earlier jobs. Not thread-safe.
+ * One kernel as a job uses it: the job enters a state, and tries calls from there. A <em>path</em> is the program that
+ * leads to such a state. The work is counted for the job's budget, and the count does not depend on earlier jobs. Not
+ * thread-safe.
  */
 public final class Subject {
     private static final int LATENCY_SAMPLES = 5;
@@ -83,7 +84,10 @@ public final class Subject {
         return outcome;
     }
 
-    /** Runs the rest of a program that begins with the entered path. The program may be unchecked even if the path is checked. */
+    /**
+     * Runs the rest of a program that begins with the entered path. The program may be unchecked even if the path is
+     * checked.
+     */
     public Outcome resume(Program path, Program program) {
         Program withSetupOfPath = new Program(path.setup(), program.calls());
         Outcome outcome = runner.resume(withSetupOfPath, program.uses(Arg.UNCHECKED));
@@ -136,7 +140,9 @@ public final class Subject {
                 .toList();
     }
 
-    /** Makes a call alone after a path. Null unless it returns. {@code judge} gets the outcome, which may be a crash. */
+    /**
+     * Makes a call alone after a path. Null unless it returns. {@code judge} gets the outcome, which may be a crash.
+     */
     public @Nullable Profile profile(Program path, Call call, Consumer<Outcome> judge) {
         Program program = path.then(List.of(call.with(Arg.RACE, 0).with(Arg.DELAY, 0)));
         Profile known = profiles.get(program);
@@ -169,9 +175,9 @@ public final class Subject {
     }
 
     /**
-     * The instructions between a race's delay and its interrupt, or 0 if no interrupt was seen. The result is a median, since a
-     * tick or a kernel thread can delay an interrupt by more than most calls take. This work is not counted, so later jobs
-     * may reuse the result.
+     * The instructions between a race's delay and its interrupt, or 0 if no interrupt was seen. The result is a median,
+     * since a tick or a kernel thread can delay an interrupt by more than most calls take. This work is not counted, so
+     * later jobs may reuse the result.
      */
     public int latency(Call setup) {
         int pages = LATENCY_RACES.setup().get(Arg.PAGES);

@@ -49,7 +49,9 @@ public final class Visit {
     /** Moves to make in a state. */
     public record Plan(State state, List<Move> moves, Checks checks) {}
 
-    /** A job of several visits. Each makes one move, and further ones until it has had its part of the {@code steps}. */
+    /**
+     * A job of several visits. Each makes one move, and further ones until it has had its part of the {@code steps}.
+     */
     public record Batch(List<Plan> plans, long steps) implements Job {
         @Override
         public void run(Worker worker) {
@@ -121,7 +123,8 @@ public final class Visit {
     /**
      * Makes a move, and adds its transition to the job's result.
      *
-     * @return the last outcome on the kernel under test; null if the call is impossible or a repeat, or has no failure left to inject
+     * @return the last outcome on the kernel under test; null if the call is impossible or a repeat, or has no failure
+     *     left to inject
      */
     public @Nullable Outcome make(Move move, Checks checks) {
         MadeCall call = runCall(move);
@@ -241,7 +244,9 @@ public final class Visit {
                 old.code(index, index).within(worker.kernels().patch().old()), old.branches(index, index), differs);
     }
 
-    /** Reports failures and regressions. A transition goes on after a regression, since the judge has yet to confirm it. */
+    /**
+     * Reports failures and regressions. A transition goes on after a regression, since the judge has yet to confirm it.
+     */
     private Result judge(Outcome ours, @Nullable Outcome theirs) {
         worker.report(List.of(), ours, theirs);
         if (isSensitive(ours) || theirs != null && isSensitive(theirs)) {

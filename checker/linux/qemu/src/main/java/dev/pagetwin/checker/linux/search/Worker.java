@@ -132,7 +132,10 @@ public final class Worker implements Stop {
         result.statistics().add(group, member, count);
     }
 
-    /** Reports the failures of a program on either kernel, if it has any. {@code theirs} is null if the base was not asked. */
+    /**
+     * Reports the failures of a program on either kernel, if it has any. {@code theirs} is null if the base was not
+     * asked.
+     */
     public void report(List<Program> earlier, Outcome ours, @Nullable Outcome theirs) {
         Failure ofBase = theirs == null ? null : theirs.failure();
         if (ours.failure() != null || ofBase != null) {

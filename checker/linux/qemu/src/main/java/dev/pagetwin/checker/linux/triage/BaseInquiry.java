@@ -33,17 +33,22 @@ import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Asks whether the base has a bug, although the failing programs themselves do not show it there. The patch is blamed only if no
- * variation of them shows the bug on the base.
+ * Asks whether the base has a bug, although the failing programs themselves do not show it there. The patch is blamed
+ * only if no variation of them shows the bug on the base.
  */
 final class BaseInquiry {
-    /** The work on nearby programs for a failure that resembles one of the base's, in calls. See {@link Runner#cost()}. */
+    /**
+     * The work on nearby programs for a failure that resembles one of the base's, in calls. See {@link Runner#cost()}.
+     */
     private static final int NEARBY_BUDGET = 120_000;
 
     /** The same limit for any other failure. The search may not have met a bug of the base yet. */
     private static final int SHORT_NEARBY_BUDGET = 12_000;
 
-    /** The limit for each sweep that must finish before a failure is shown. It only bounds programs whose calls are very slow. */
+    /**
+     * The limit for each sweep that must finish before a failure is shown. It only bounds programs whose calls are very
+     * slow.
+     */
     private static final int CLEARING_BUDGET = 500_000;
 
     /** The work on nearby programs grows with the square of the calls. No budget would clear a longer program. */
@@ -135,7 +140,10 @@ final class BaseInquiry {
                 : unconfirmed(Reason.BASE_FAILS_OTHERWISE);
     }
 
-    /** The base may leak the same objects from another slab cache: a patch can rename a cache, add one, or resize an object. */
+    /**
+     * The base may leak the same objects from another slab cache: a patch can rename a cache, add one, or resize an
+     * object.
+     */
     private Optional<Judgement> otherSlabCache() {
         if (!isSlabLeak(finding.failure())) {
             return Optional.empty();
@@ -239,7 +247,10 @@ final class BaseInquiry {
         return failsLater ? unconfirmed(Reason.BASE_FAILS_LATER) : Optional.empty();
     }
 
-    /** A harmless patch can make a bug of the base easier to reach, so that the base needs one call more, or another order. */
+    /**
+     * A harmless patch can make a bug of the base easier to reach, so that the base needs one call more, or another
+     * order.
+     */
     private Judgement nearbyPrograms() {
         if (finding.failure().kind() == Failure.Kind.BROKEN_PROMISE) {
             // The call runs in a thread and on a page of its own, so no other call can change its result.
@@ -317,9 +328,9 @@ final class BaseInquiry {
     }
 
     /**
-     * The title of a wrong value depends on what the specification allowed before. After {@code MADV_FREE}, a lost tag reads as a
-     * discarded page, and the data that is still there as wrong. So any wrong value counts if the base needs no call but the
-     * program's own.
+     * The title of a wrong value depends on what the specification allowed before. After {@code MADV_FREE}, a lost tag
+     * reads as a discarded page, and the data that is still there as wrong. So any wrong value counts if the base needs
+     * no call but the program's own.
      */
     private boolean corruptsSamePageWithOwnCalls(Program nearby) {
         Violation.Mismatch withPatch = finding.failure().mismatch();
@@ -345,8 +356,9 @@ final class BaseInquiry {
     }
 
     /**
-     * The title alone would let any old bug excuse a new one: the added call may trigger the old bug by itself. So the base must
-     * need the calls that the patched kernel needs. The title of a crash says more, and most of the calls are enough.
+     * The title alone would let any old bug excuse a new one: the added call may trigger the old bug by itself. So the
+     * base must need the calls that the patched kernel needs. The title of a crash says more, and most of the calls are
+     * enough.
      */
     private boolean isSameBugOnBase(Program nearby) {
         if (!failsWith(base, nearby)
@@ -387,7 +399,10 @@ final class BaseInquiry {
         return sweep(question, budget, variants.takeWhile(variant -> base.cost() < limit), shows);
     }
 
-    /** Returns the first variant in which the base shows the bug, or null. A sweep that spends its budget is logged as unfinished. */
+    /**
+     * Returns the first variant in which the base shows the bug, or null. A sweep that spends its budget is logged as
+     * unfinished.
+     */
     private @Nullable Finding sweep(Question question, int budget, Stream<Finding> variants, Predicate<Finding> shows) {
         long limit = base.cost() + budget;
         Noise.Decision<Finding> decision =
@@ -421,7 +436,9 @@ final class BaseInquiry {
         return failures.stream().anyMatch(found -> explains(found, expected));
     }
 
-    /** Whether the same oracle fails on the base, and no later. A wrong value does not explain a crash that follows it. */
+    /**
+     * Whether the same oracle fails on the base, and no later. A wrong value does not explain a crash that follows it.
+     */
     private static boolean explains(Failure onBase, Failure withPatch) {
         return onBase.source() == withPatch.source()
                 && onBase.call() <= withPatch.call()

@@ -14,7 +14,9 @@ import java.util.Map;
 import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** What is known of the kernel without the patch: the bugs in the baseline, those that it has shown, and its features. */
+/**
+ * What is known of the kernel without the patch: the bugs in the baseline, those that it has shown, and its features.
+ */
 final class BaseKnowledge {
     private final List<Signature> baseline;
     private final Set<Signature> confirmed = new HashSet<>();
@@ -32,7 +34,10 @@ final class BaseKnowledge {
         return new BaseFailures(List.copyOf(confirmed), List.copyOf(examples.values()));
     }
 
-    /** Whether the base does not have a call of these programs. It then fails on them, which says nothing about the patch. */
+    /**
+     * Whether the base does not have a call of these programs. It then fails on them, which says nothing about the
+     * patch.
+     */
     boolean lacksACall(Runner base, Finding finding) {
         Capabilities ofBase = features(base);
         return finding.programs().stream().anyMatch(program -> ofBase.lacks(program) != null);
@@ -86,7 +91,10 @@ final class BaseKnowledge {
         return isListed(finding) || isConfirmed(finding);
     }
 
-    /** Whether the base has failed with this title, or a listed bug needs at most one prerequisite more than the program has. */
+    /**
+     * Whether the base has failed with this title, or a listed bug needs at most one prerequisite more than the program
+     * has.
+     */
     boolean resembles(Finding finding) {
         Signature signature = finding.signature();
         return covers(finding)

@@ -16,8 +16,8 @@ import java.util.regex.Pattern;
 /** Finds misspelt prerequisites in a baseline. An entry with such a prerequisite would never cover a failure. */
 public final class BaselineCheck {
     /**
-     * A {@link Signature} with prerequisites: a wrong value, a leak, a death or an invariant. The title of a crash or of a
-     * user's test is free text, in which "with" means nothing.
+     * A {@link Signature} with prerequisites: a wrong value, a leak, a death or an invariant. The title of a crash or
+     * of a user's test is free text, in which "with" means nothing.
      */
     private static final Pattern WITH_PREREQUISITES = Pattern.compile(
             "(?:(?:lost|wrong|leaked) [^:]+?|process died|(?:\\w+ )?page not \\w+|(?:[A-Z][a-z0-9]+){2,}) with (.+)");

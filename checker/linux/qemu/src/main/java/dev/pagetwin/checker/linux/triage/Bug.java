@@ -9,7 +9,8 @@ import java.util.List;
  *
  * @param judgement the judgement of the first failure
  * @param count how many failures it covers
- * @param harmsBase whether the program of the first failure may show a security bug of the base, whatever it shows with the patch
+ * @param harmsBase whether the program of the first failure may show a security bug of the base, whatever it shows with
+ *     the patch
  * @param attempts what triage has tried for the first failure
  */
 public record Bug(Signature signature, Judgement judgement, int count, boolean harmsBase, List<Attempt> attempts) {

@@ -93,8 +93,8 @@ public final class Bugs {
     }
 
     /**
-     * A bug that a baseline accepts, or is likely to, must not stand for a failure whose program lacks its prerequisites.
-     * Nor must any bug stand for such a failure in the test of a promise.
+     * A bug that a baseline accepts, or is likely to, must not stand for a failure whose program lacks its
+     * prerequisites. Nor must any bug stand for such a failure in the test of a promise.
      */
     private boolean mayBeAnother(Finding raw, List<Bug> alike) {
         boolean mayBeAccepted = alike.stream()

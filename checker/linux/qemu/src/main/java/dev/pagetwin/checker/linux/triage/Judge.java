@@ -29,8 +29,8 @@ import java.util.function.Predicate;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Decides whether a kernel is to blame for a failure: it repeats the failure, shrinks it, and asks the base. Every run starts from
- * the initial state. Not thread-safe. The methods that run a kernel throw what {@link Runner} throws.
+ * Decides whether a kernel is to blame for a failure: it repeats the failure, shrinks it, and asks the base. Every run
+ * starts from the initial state. Not thread-safe. The methods that run a kernel throw what {@link Runner} throws.
  */
 public final class Judge {
     /** A slab cache that still grows after this many runs of a program has a leak. */
@@ -46,7 +46,10 @@ public final class Judge {
     /** The result of each {@link BaseInquiry}. Many failures shrink to one program. */
     private final Map<Finding, TriageResult> inquiries = new HashMap<>();
 
-    /** The findings whose programs, with another timing, have shown a possible security bug of the base. A replay tries those. */
+    /**
+     * The findings whose programs, with another timing, have shown a possible security bug of the base. A replay tries
+     * those.
+     */
     private final Set<Finding> harmfulWhenRetimed = new HashSet<>();
 
     /** The leaks of the slab caches that hold a bounded pool. Another program can still leak from them. */
@@ -97,8 +100,8 @@ public final class Judge {
     }
 
     /**
-     * Whether the programs of a finding may show a security bug of the base. A patch can turn a crash into a harmless failure, so
-     * the failure on the patched kernel does not tell.
+     * Whether the programs of a finding may show a security bug of the base. A patch can turn a crash into a harmless
+     * failure, so the failure on the patched kernel does not tell.
      */
     public boolean harmsBase(Finding finding) {
         Runner unpatched = base;
@@ -152,7 +155,10 @@ public final class Judge {
         return new TriageResult(judgement, log);
     }
 
-    /** Tries the timings that a replay would, for a judgement that did not need them all. After an interrupt any may be harmful. */
+    /**
+     * Tries the timings that a replay would, for a judgement that did not need them all. After an interrupt any may be
+     * harmful.
+     */
     private void retime(Finding finding) {
         Runner unpatched = base;
         if (unpatched == null || !Timing.matters(finding)) {
@@ -210,8 +216,8 @@ public final class Judge {
     }
 
     /**
-     * Whether the slab cache of a leak stops growing. The caches of mm's own objects are not asked: leaked tags stop growing too,
-     * when the swap slots are used again.
+     * Whether the slab cache of a leak stops growing. The caches of mm's own objects are not asked: leaked tags stop
+     * growing too, when the swap slots are used again.
      */
     private CacheGrowth growth(Finding finding) {
         Failure failure = finding.failure();

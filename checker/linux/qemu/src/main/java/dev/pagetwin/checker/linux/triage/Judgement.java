@@ -11,8 +11,9 @@ public sealed interface Judgement {
     /**
      * The failure repeats from the initial state, and no rule makes it known.
      *
-     * @param baseCleared false for a possible security bug that resembles one of the base, if a sweep of its timings or nearby
-     *     programs has not finished there. Also false if another timing shows such a bug of the base. It then stays private.
+     * @param baseCleared false for a possible security bug that resembles one of the base, if a sweep of its timings or
+     *     nearby programs has not finished there. Also false if another timing shows such a bug of the base. It then
+     *     stays private.
      */
     record New(Finding finding, boolean baseCleared) implements Judgement {
         public New(Finding finding) {

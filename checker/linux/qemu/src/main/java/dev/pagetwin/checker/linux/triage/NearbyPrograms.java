@@ -17,7 +17,10 @@ import java.util.Set;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
-/** The programs that differ from one program by a call that is dropped, narrowed, moved or added. A race counts as one call. */
+/**
+ * The programs that differ from one program by a call that is dropped, narrowed, moved or added. A race counts as one
+ * call.
+ */
 final class NearbyPrograms {
     /** The value that an added call stores. Shrunk programs store 1. */
     private static final int STORED_VALUE = 2;

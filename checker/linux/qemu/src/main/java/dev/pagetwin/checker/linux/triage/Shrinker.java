@@ -85,7 +85,8 @@ public final class Shrinker {
     }
 
     /**
-     * The smallest finding that was reached within a fixed amount of work, or until {@code stop}. The result reproduces.
+     * The smallest finding that was reached within a fixed amount of work, or until {@code stop}. The result
+     * reproduces.
      *
      * @param start a finding that repeats
      * @param wanted a further condition on each smaller finding
@@ -187,7 +188,10 @@ public final class Shrinker {
                         .allMatch(before -> Runner.bootSettings(before.setup()).equals(boot));
     }
 
-    /** An edit moves the window of a race a little. That is worth following if it shortens a program that is short already. */
+    /**
+     * An edit moves the window of a race a little. That is worth following if it shortens a program that is short
+     * already.
+     */
     private boolean failsWithShiftedRace(Finding candidate) {
         List<Call> calls = candidate.program().calls();
         int lastRace = IntStream.range(0, calls.size())
@@ -396,8 +400,8 @@ public final class Shrinker {
     }
 
     /**
-     * Resets the settings of all setups: together, and then one by one. These few runs are made even when the budget is spent, since
-     * one needless setting can rule out a short C reproducer.
+     * Resets the settings of all setups: together, and then one by one. These few runs are made even when the budget is
+     * spent, since one needless setting can rule out a short C reproducer.
      */
     private void resetSettings() {
         List<Arg> settings =

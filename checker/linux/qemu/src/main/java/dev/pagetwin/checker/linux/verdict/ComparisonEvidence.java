@@ -60,7 +60,9 @@ public sealed interface ComparisonEvidence extends Evidence {
         }
     }
 
-    /** A confirmed difference that the specification allows. {@code strict} stands for {@code --no-functional-change}. */
+    /**
+     * A confirmed difference that the specification allows. {@code strict} stands for {@code --no-functional-change}.
+     */
     record BehaviourChange(String test, String difference, String signature, boolean strict)
             implements ComparisonEvidence {
 
@@ -75,7 +77,10 @@ public sealed interface ComparisonEvidence extends Evidence {
         }
     }
 
-    /** A comparison under {@code --no-functional-change} that has no base, no compared transition, or only private differences. */
+    /**
+     * A comparison under {@code --no-functional-change} that has no base, no compared transition, or only private
+     * differences.
+     */
     record IncompleteComparison(boolean hasBase, long comparedTransitions) implements ComparisonEvidence {
 
         @Override
@@ -94,7 +99,10 @@ public sealed interface ComparisonEvidence extends Evidence {
         }
     }
 
-    /** The result of {@code conform}: the differences that no limit of the model explains, and the limits that Linux did not show. */
+    /**
+     * The result of {@code conform}: the differences that no limit of the model explains, and the limits that Linux did
+     * not show.
+     */
     record ModelComparison(
             String release, List<String> unlisted, List<String> stale, int calls, int differingCalls, int limits)
             implements ComparisonEvidence {

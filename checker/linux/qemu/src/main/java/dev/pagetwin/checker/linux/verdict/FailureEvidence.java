@@ -39,7 +39,10 @@ public sealed interface FailureEvidence extends Evidence {
         }
     }
 
-    /** A run of a litmus test has met a new bug. The bug has its own result with the same signature, so the two count as one. */
+    /**
+     * A run of a litmus test has met a new bug. The bug has its own result with the same signature, so the two count as
+     * one.
+     */
     record BugInLitmusTest(String test, Bug bug, String signature) implements FailureEvidence {
 
         @Override

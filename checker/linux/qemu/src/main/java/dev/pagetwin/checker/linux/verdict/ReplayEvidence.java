@@ -13,7 +13,10 @@ public sealed interface ReplayEvidence extends Evidence {
     /** The replay of a counterexample. The message says what was tested, or what stood in the way. */
     record ReplayedFile(String test, ReplayEnd end, String message) implements ReplayEvidence {}
 
-    /** The replay of a recorded behaviour change. A value is null if the program has ended early; without a base the two are equal. */
+    /**
+     * The replay of a recorded behaviour change. A value is null if the program has ended early; without a base the two
+     * are equal.
+     */
     record ReplayedChange(
             String test,
             Failure recorded,

@@ -42,8 +42,8 @@ import dev.pagetwin.checker.linux.verdict.SeriesEvidence.LockdepCompileError;
 import java.util.List;
 
 /**
- * Turns {@link Evidence} into verdicts. The first row that matches decides, and the last row of each kind has no condition.
- * A run has the worst verdict of its results. {@code checker/linux/docs/verdicts.md} shows the same rows.
+ * Turns {@link Evidence} into verdicts. The first row that matches decides, and the last row of each kind has no
+ * condition. A run has the worst verdict of its results. {@code checker/linux/docs/verdicts.md} shows the same rows.
  */
 public final class VerdictTable {
     static final List<VerdictRow> ROWS = List.of(

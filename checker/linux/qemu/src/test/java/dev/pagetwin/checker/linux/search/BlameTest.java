@@ -28,8 +28,8 @@ import net.jqwik.api.statistics.Statistics;
 import net.jqwik.api.statistics.StatisticsReport;
 
 /**
- * Random programs on a fake kernel and its base: the generator, the oracles, the judge and the shrinker. jqwik chooses the
- * bugs of the two kernels, and the seed of the search.
+ * Random programs on a fake kernel and its base: the generator, the oracles, the judge and the shrinker. jqwik chooses
+ * the bugs of the two kernels, and the seed of the search.
  */
 @PropertyDefaults(tries = 5, afterFailure = AfterFailureMode.RANDOM_SEED, edgeCases = EdgeCasesMode.NONE)
 class BlameTest {

@@ -589,7 +589,10 @@ class JudgeTest {
                 .containsPattern("retimed .*unfinished");
     }
 
-    /** The program of a crash is not cut after the failing call, so only the order of the calls tells the two bugs apart. */
+    /**
+     * The program of a crash is not cut after the failing call, so only the order of the calls tells the two bugs
+     * apart.
+     */
     @ParameterizedTest
     @CsvSource({"mlock, Known", "munmap, New"})
     void aCrashOfTheBaseWithAnotherTimingExcusesNoEarlierOne(String crashingCall, String expected) {

@@ -5,9 +5,9 @@ import dev.pagetwin.spec.op.Op;
 import java.util.List;
 
 /**
- * Shrinks a failing list of operations to fewer steps, fewer ids, simpler values, fewer races and a canonical order, preserving the
- * failure. Of two runs with equally many calls, it prefers munmap or exit to a rarer call, even if that costs a step.
- * Deterministic, and idempotent unless the budget runs out.
+ * Shrinks a failing list of operations to fewer steps, fewer ids, simpler values, fewer races and a canonical order,
+ * preserving the failure. Of two runs with equally many calls, it prefers munmap or exit to a rarer call, even if that
+ * costs a step. Deterministic, and idempotent unless the budget runs out.
  */
 public final class Minimiser {
     private Minimiser() {}
@@ -22,7 +22,9 @@ public final class Minimiser {
         return minimise(bounds, ops, keep, trial, budget, Integer.MAX_VALUE);
     }
 
-    /** Shrinks likewise, but takes munmap or exit for a rarer call only if the run then has at most {@code maxSteps}. */
+    /**
+     * Shrinks likewise, but takes munmap or exit for a rarer call only if the run then has at most {@code maxSteps}.
+     */
     public static MinimisedRun minimise(
             Bounds bounds, List<Op> ops, FailureIdentity keep, Trial trial, ShrinkBudget budget, int maxSteps) {
         Simplicity simplicity = new Simplicity(bounds);

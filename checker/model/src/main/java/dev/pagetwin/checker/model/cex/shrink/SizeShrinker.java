@@ -47,8 +47,9 @@ import org.eclipse.collections.api.bag.Bag;
 import org.eclipse.collections.api.factory.Bags;
 
 /**
- * The first stage of shrinking, for a run at a real size: drops whole rounds, pages, calls and kinds of step, and lowers each bound as
- * far as the failure stays. What remains shows the size that the bug needs. The {@link Minimiser} is too slow for this.
+ * The first stage of shrinking, for a run at a real size: drops whole rounds, pages, calls and kinds of step, and
+ * lowers each bound as far as the failure stays. What remains shows the size that the bug needs. The {@link Minimiser}
+ * is too slow for this.
  */
 public final class SizeShrinker {
     /** Beyond so many steps, changing single steps and arguments takes minutes, and makes the run no easier to read. */
@@ -57,7 +58,10 @@ public final class SizeShrinker {
     /** The work that shrinking may do without getting clearly smaller, in entries compared: some seconds. */
     private static final long WORK = 80_000_000;
 
-    /** A run is clearly smaller once its steps times its entries have fallen by one in so many. So the whole work grows only with their logarithm. */
+    /**
+     * A run is clearly smaller once its steps times its entries have fallen by one in so many. So the whole work grows
+     * only with their logarithm.
+     */
     private static final int PROGRESS_ONE_IN = 5;
 
     /** The cost of a step itself, in entries compared. */
@@ -216,7 +220,10 @@ public final class SizeShrinker {
         return groupOfStep;
     }
 
-    /** Numbers the pages by first use. An address holds a new page after each fault that allocates one, so a long run has many. */
+    /**
+     * Numbers the pages by first use. An address holds a new page after each fault that allocates one, so a long run
+     * has many.
+     */
     private int[] groupByPage() {
         int[] addressOfStep = groupByAddress();
         int[] pageAtAddress = new int[count(addressOfStep)];

@@ -30,7 +30,10 @@ public record SizedRun(Bounds bounds, List<Op> ops) {
                 bounds, Edit.with(ops.stream().map(Raced::without).toList(), ops.size() - 1, ops.get(ops.size() - 1)));
     }
 
-    /** The steps in other bounds. A number that no longer fits becomes the highest that does, and a large folio its first page. */
+    /**
+     * The steps in other bounds. A number that no longer fits becomes the highest that does, and a large folio its
+     * first page.
+     */
     SizedRun within(Bounds other) {
         Map<OpKind.Arg, List<@Nullable Object>> domains = new HashMap<>();
         List<Op> fitted = new ArrayList<>();
@@ -108,7 +111,10 @@ public record SizedRun(Bounds bounds, List<Op> ops) {
         return renumbered(Va.class, index -> index & firstOfFolio).within(bounds.withOrder(0));
     }
 
-    /** The run with contpte blocks and folios of half the size. Addresses, frames and slots keep their distance to the nearer end of their block. */
+    /**
+     * The run with contpte blocks and folios of half the size. Addresses, frames and slots keep their distance to the
+     * nearer end of their block.
+     */
     SizedRun withHalvedBlocks() {
         int order = Math.max(1, bounds.order() - 1);
         Bounds smaller = bounds.withCont(bounds.cont() / 2).withOrder(order);

@@ -77,7 +77,8 @@ public final class CallGuards {
     }
 
     /**
-     * Called at the start of a catch block. A design may handle its own exceptions, but not what would be a kernel's oops.
+     * Called at the start of a catch block. A design may handle its own exceptions, but not what would be a kernel's
+     * oops.
      *
      * @throws RuntimeException or an error, if the design may not catch it
      */

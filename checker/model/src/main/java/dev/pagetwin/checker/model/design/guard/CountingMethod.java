@@ -8,7 +8,9 @@ import org.objectweb.asm.MethodVisitor;
 import org.objectweb.asm.Opcodes;
 import org.objectweb.asm.Type;
 
-/** Reports a method's returns, backward jumps and new arrays to the {@link HangDetector}, and guards its catch blocks. */
+/**
+ * Reports a method's returns, backward jumps and new arrays to the {@link HangDetector}, and guards its catch blocks.
+ */
 final class CountingMethod extends MethodVisitor {
     private final Set<Label> behind = new HashSet<>();
     private final Set<Label> catchBlocks = new HashSet<>();

@@ -18,7 +18,10 @@ import org.objectweb.asm.MethodVisitor;
 import org.objectweb.asm.Opcodes;
 import org.objectweb.asm.Type;
 
-/** Rewrites one class of a design: counts its work, reports its monitors, and sends its calls of some JDK methods to {@link CallGuards}. */
+/**
+ * Rewrites one class of a design: counts its work, reports its monitors, and sends its calls of some JDK methods to
+ * {@link CallGuards}.
+ */
 public final class GuardWriter extends ClassVisitor {
     private static final String GUARDS = Type.getInternalName(CallGuards.class);
     private static final Handle LINK = new Handle(
@@ -164,7 +167,9 @@ public final class GuardWriter extends ClassVisitor {
             super.visitMethodInsn(opcode, owner, name, descriptor, isInterface);
         }
 
-        /** A library may note when it was loaded, as Guava does to salt a hash function. That is constant in a process. */
+        /**
+         * A library may note when it was loaded, as Guava does to salt a hash function. That is constant in a process.
+         */
         private boolean readsLoadTime(Handle method) {
             return inLibrary
                     && methodName.equals("<clinit>")

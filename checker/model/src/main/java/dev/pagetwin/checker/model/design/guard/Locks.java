@@ -6,7 +6,10 @@ import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.StampedLock;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** The methods of the JDK's locks. {@link Waits} keeps them from blocking, and {@link JavaLocks} gets what they take and release. */
+/**
+ * The methods of the JDK's locks. {@link Waits} keeps them from blocking, and {@link JavaLocks} gets what they take and
+ * release.
+ */
 final class Locks {
     static final List<CallGuard> GUARDS = List.of(
             new CallGuard(Lock.class, "lock|lockInterruptibly|tryLock", Locks::lock),

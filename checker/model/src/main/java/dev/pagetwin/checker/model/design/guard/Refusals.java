@@ -37,7 +37,9 @@ final class Refusals {
     private static final String ONE_THREAD = "to do all work in the hook's own thread";
     private static final String NO_INPUT = "to do without input from another thread or process";
 
-    /** The classes whose constructor without arguments takes a seed or the time from outside, and what to use instead. */
+    /**
+     * The classes whose constructor without arguments takes a seed or the time from outside, and what to use instead.
+     */
     static final Map<String, String> CONSTRUCTORS = Map.of(
             "java/util/Random", SEED,
             "java/util/SplittableRandom", SEED,

@@ -17,7 +17,10 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.stream.Stream;
 
-/** Tag hooks as a user writes them, with the services that the reference does not need: kernel buffers, and a tag lock of its own. */
+/**
+ * Tag hooks as a user writes them, with the services that the reference does not need: kernel buffers, and a tag lock
+ * of its own.
+ */
 @Symmetric
 public final class BufferHooks extends Mte {
     private final Map<Integer, byte[]> buffers = new HashMap<>();

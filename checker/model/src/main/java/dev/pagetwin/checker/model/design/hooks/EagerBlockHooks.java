@@ -7,8 +7,8 @@ import dev.pagetwin.impl.arch.mte.MteSwapTags;
 import java.util.BitSet;
 
 /**
- * Tag storage hooks that choose the opposite of {@link LazyBlockHooks}: reserve at allocation, release a block with its last page, and
- * clean a block only at boot and after it has held data.
+ * Tag storage hooks that choose the opposite of {@link LazyBlockHooks}: reserve at allocation, release a block with its
+ * last page, and clean a block only at boot and after it has held data.
  */
 @SuppressWarnings("nullness:initialization.field.uninitialized") // attach comes first
 public final class EagerBlockHooks extends MteSwapTags implements TagStorageHooks {

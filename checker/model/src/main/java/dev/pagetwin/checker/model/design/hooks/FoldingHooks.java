@@ -9,7 +9,10 @@ import dev.pagetwin.spec.id.Cpu;
 import java.util.function.LongUnaryOperator;
 import java.util.stream.IntStream;
 
-/** Page table hooks as a user writes them: folds a block once its PTEs allow that, and flushes only as much as the CPU needs. */
+/**
+ * Page table hooks as a user writes them: folds a block once its PTEs allow that, and flushes only as much as the CPU
+ * needs.
+ */
 @SuppressWarnings("nullness:initialization.field.uninitialized") // attach comes first
 public final class FoldingHooks implements PageTableHooks {
     private PageTableEnv env;

@@ -4,7 +4,10 @@ import dev.pagetwin.impl.arch.TagStorageEnv;
 import dev.pagetwin.impl.arch.TagStorageHooks;
 import java.util.BitSet;
 
-/** Tag storage hooks as a user writes them: reserves for large folios only at their first access, and keeps an idle block until data needs it. */
+/**
+ * Tag storage hooks as a user writes them: reserves for large folios only at their first access, and keeps an idle
+ * block until data needs it.
+ */
 @SuppressWarnings("nullness:initialization.field.uninitialized") // attach comes first
 public final class LazyBlockHooks implements TagStorageHooks {
     private final BitSet taken = new BitSet();

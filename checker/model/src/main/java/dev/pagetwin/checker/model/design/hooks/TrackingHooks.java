@@ -18,8 +18,9 @@ import java.util.BitSet;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The reference's tag hooks, with a picture of page tables, frames and swap that only the hooks' arguments have drawn. The picture
- * must be the specification's. So core mm fails if it leaves out a hook or gives it a wrong argument, also one that arm64 does not need.
+ * The reference's tag hooks, with a picture of page tables, frames and swap that only the hooks' arguments have drawn.
+ * The picture must be the specification's. So core mm fails if it leaves out a hook or gives it a wrong argument, also
+ * one that arm64 does not need.
  */
 public final class TrackingHooks extends MteSwapTags {
     /** In {@link #targets}: no PTE, or the zero page, which no hook announces. */

@@ -11,7 +11,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.locks.AbstractOwnableSynchronizer;
 
-/** Names the locks of one design by the fields that lead to them. A load replaces the lock objects, and only these names stay. */
+/**
+ * Names the locks of one design by the fields that lead to them. A load replaces the lock objects, and only these names
+ * stay.
+ */
 final class DesignLocks {
     private final Object design;
     private final List<Class<?>> classes;
@@ -69,7 +72,9 @@ final class DesignLocks {
         return true;
     }
 
-    /** Appends the lock orders to the design's saved words. Those of a lock that nothing refers to any more are dropped. */
+    /**
+     * Appends the lock orders to the design's saved words. Those of a lock that nothing refers to any more are dropped.
+     */
     long[] save(long[] words) {
         Map<Key, String> paths = locks.rules().orders().isEmpty() ? Map.of() : paths();
         return LockOrderWords.append(words, locks.rules(), lock -> {

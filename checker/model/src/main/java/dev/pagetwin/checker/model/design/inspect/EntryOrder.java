@@ -10,8 +10,8 @@ import java.util.function.ObjLongConsumer;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Orders the entries of a design's hash tables without their hash codes, so that equal states are saved alike. Keys with
- * equal contents, such as two buffers with the same tags, are told apart by the places that refer to them.
+ * Orders the entries of a design's hash tables without their hash codes, so that equal states are saved alike. Keys
+ * with equal contents, such as two buffers with the same tags, are told apart by the places that refer to them.
  */
 final class EntryOrder {
     private final Object design;

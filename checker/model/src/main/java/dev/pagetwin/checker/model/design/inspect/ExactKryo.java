@@ -51,9 +51,9 @@ import java.util.function.BiConsumer;
 import java.util.function.Function;
 
 /**
- * Kryo, limited to the classes that it copies exactly. By default it drops transient fields, the fields of a collection's
- * subclass and the access order of a map, and a search on such copies could pass a wrong design. Other classes throw {@link
- * KryoException}. Hash tables are written in a fixed order, so equal ones give equal bytes.
+ * Kryo, limited to the classes that it copies exactly. By default it drops transient fields, the fields of a
+ * collection's subclass and the access order of a map, and a search on such copies could pass a wrong design. Other
+ * classes throw {@link KryoException}. Hash tables are written in a fixed order, so equal ones give equal bytes.
  */
 @SuppressWarnings({"rawtypes", "unchecked"}) // Kryo's signatures have raw types
 final class ExactKryo extends Kryo {
@@ -83,7 +83,10 @@ final class ExactKryo extends Kryo {
     private static final Set<Class<?>> UNORDERED =
             Set.of(HashSet.class, HashMap.class, ConcurrentHashMap.class, IdentityHashMap.class);
 
-    /** Libraries build their collections and cached views on these. {@code AbstractMap} has only views, which it makes again. */
+    /**
+     * Libraries build their collections and cached views on these. {@code AbstractMap} has only views, which it makes
+     * again.
+     */
     private static final Set<Class<?>> STATELESS_BASES =
             Set.of(Object.class, AbstractCollection.class, AbstractSet.class, AbstractQueue.class, AbstractMap.class);
 

@@ -24,7 +24,10 @@ final class FieldCopier {
     private final ExactKryo kryo;
     private final Output out = new Output(256, -1);
 
-    /** The objects that keep their identity and are not copied. Every instance of a design lists its own in the same order. */
+    /**
+     * The objects that keep their identity and are not copied. Every instance of a design lists its own in the same
+     * order.
+     */
     private final List<Object> shared = new ArrayList<>();
 
     /**

@@ -14,7 +14,9 @@ import java.util.function.BiConsumer;
 import java.util.function.BiPredicate;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** Names the objects below a design's fields as its author would: {@code saved[3].tags}, or {@code taken{3}} in a set. */
+/**
+ * Names the objects below a design's fields as its author would: {@code saved[3].tags}, or {@code taken{3}} in a set.
+ */
 final class FieldPaths {
     /** Puts {@code saved[9]} before {@code saved[10]}. */
     static final Comparator<String> ORDER =

@@ -16,13 +16,16 @@ import java.util.function.Supplier;
 
 /**
  * Finds memory that a design hands out itself, such as a slab with a bitmap. A leak there changes no count of objects.
- * An array by slot or by address cannot leak, since each key has a cell of its own. So the same pages are swapped out in
- * several ways, to see whether the key alone decides which cells change.
+ * An array by slot or by address cannot leak, since each key has a cell of its own. So the same pages are swapped out
+ * in several ways, to see whether the key alone decides which cells change.
  */
 final class FixedPools {
     private static final int PAGES = 64;
 
-    /** A pool needs more marks than this for its pages. A place with fewer has counters, or an entry for each process or frame. */
+    /**
+     * A pool needs more marks than this for its pages. A place with fewer has counters, or an entry for each process or
+     * frame.
+     */
     private static final int FEW_MARKS = 7;
 
     private static final List<Variant> VARIANTS = List.of(
@@ -41,7 +44,8 @@ final class FixedPools {
     /**
      * The places that are handed out, and those that record what is handed out.
      *
-     * @param canBeFull whether the design has refused a page. It then has no cell for each key, and even a counter can leak
+     * @param canBeFull whether the design has refused a page. It then has no cell for each key, and even a counter can
+     *     leak
      */
     static Set<Place> of(Supplier<ArchHooks> designs, boolean canBeFull) {
         Set<Place> pools = new HashSet<>();
@@ -77,7 +81,10 @@ final class FixedPools {
         return pools;
     }
 
-    /** What a new instance holds with pages in swap. A page's number gives its slot and address, and the seed of its tags. */
+    /**
+     * What a new instance holds with pages in swap. A page's number gives its slot and address, and the seed of its
+     * tags.
+     */
     private Map<Place, Contents> swapOut(int pages, IntUnaryOperator order, int firstKey, int firstSeed) {
         SwapWorkload workload = new SwapWorkload(designs.get(), variant, SwapWorkload.PAGES, 0);
         for (int i = 0; i < pages; i++) {

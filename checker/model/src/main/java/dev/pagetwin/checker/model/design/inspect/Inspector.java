@@ -138,7 +138,9 @@ public final class Inspector {
         return ownLeakCheck.uncovered(type, suspects());
     }
 
-    /** A live set of the fields in which runs have left objects behind. A cluster's driver adds those of its workers. */
+    /**
+     * A live set of the fields in which runs have left objects behind. A cluster's driver adds those of its workers.
+     */
     public Set<String> fieldsWithLeftovers() {
         return leftOver;
     }
@@ -181,8 +183,10 @@ public final class Inspector {
         return unjudged.isEmpty() ? List.of() : OwnLeakCheck.template(type, LeakRule.names(unjudged));
     }
 
-    /** The name of a copied field that never repeats while one page is swapped again and again, such as a counter; else null.
-     * A field that leaks does not count, since the search ends at that failure. */
+    /**
+     * The name of a copied field that never repeats while one page is swapped again and again, such as a counter; else
+     * null. A field that leaks does not count, since the search ends at that failure.
+     */
     public @Nullable String endlessField() {
         if (!(designs.get() instanceof ArchHooks design)) {
             return null;
@@ -253,7 +257,9 @@ public final class Inspector {
             return locks.locks();
         }
 
-        /** As in kmemleak, a buffer is lost if nothing refers to it. While tags have an owner, an opaque object might. */
+        /**
+         * As in kmemleak, a buffer is lost if nothing refers to it. While tags have an owner, an opaque object might.
+         */
         boolean hasLostAny(Set<byte[]> buffers) {
             Set<Object> objects = ObjectGraph.identitySet();
             ObjectGraph.fields(design.getClass())
@@ -290,14 +296,19 @@ public final class Inspector {
             }
         }
 
-        /** No step replays such a failure, so it has no counterexample. It also counts if the caller skips the search. */
+        /**
+         * No step replays such a failure, so it has no counterexample. It also counts if the caller skips the search.
+         */
         private Unsupported failedOutsideStep(String method, Throwable e) {
             String failure = method + " fails, " + Thrown.describe(Thrown.caught(e));
             failures.add(failure);
             return new Unsupported(design.getClass().getName() + ": " + failure);
         }
 
-        /** False until the first {@link #save}, which an exhaustive search calls at boot. Random tests thus never need a copy. */
+        /**
+         * False until the first {@link #save}, which an exhaustive search calls at boot. Random tests thus never need a
+         * copy.
+         */
         @Override
         public boolean canSave() {
             return copier != null;

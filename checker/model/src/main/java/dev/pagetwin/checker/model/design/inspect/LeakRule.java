@@ -34,10 +34,10 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * Decides which objects of a design have leaked. In a model with two slots, a leak and a pool look the same. So the design first runs each
- * {@link SwapWorkload}, which shows the places that hold an object for every page in swap, and how many stay there for reuse.
- * Whenever swap is empty, such a place may hold no more than that. A field that keeps anything for reuse is
- * {@link #unjudged}, since what it keeps may be a leak.
+ * Decides which objects of a design have leaked. In a model with two slots, a leak and a pool look the same. So the
+ * design first runs each {@link SwapWorkload}, which shows the places that hold an object for every page in swap, and
+ * how many stay there for reuse. Whenever swap is empty, such a place may hold no more than that. A field that keeps
+ * anything for reuse is {@link #unjudged}, since what it keeps may be a leak.
  */
 final class LeakRule {
     private static final int PAGES = SwapWorkload.PAGES;
@@ -64,7 +64,8 @@ final class LeakRule {
      * The number of objects that a place may hold while swap is empty.
      *
      * @param whileResident whether a page may also keep its object while it is in memory
-     * @param afterBusyLock whether the limit also holds once a trylock has failed. A design may then have put frees off, unless the workloads show that it gives them up
+     * @param afterBusyLock whether the limit also holds once a trylock has failed. A design may then have put frees
+     *     off, unless the workloads show that it gives them up
      */
     private record Limit(int objects, boolean whileResident, boolean afterBusyLock) {}
 
@@ -89,7 +90,10 @@ final class LeakRule {
             Set<Place> endless,
             Map<Place, Contents> contents,
             boolean allocated) {
-        /** @param knownEndless the places that grow for ever in other trials, and need only one repeat. Gets this trial's too */
+        /**
+         * @param knownEndless the places that grow for ever in other trials, and need only one repeat. Gets this
+         *     trial's too
+         */
         static Trial run(ArchHooks design, Variant variant, long seed, Set<Place> knownEndless) {
             SwapWorkload workload = new SwapWorkload(design, variant, PAGES, seed);
             Census boot = workload.census();
@@ -172,7 +176,10 @@ final class LeakRule {
 
     private LeakRule() {}
 
-    /** Runs the workloads on new instances of a design. If it throws or saves no page, {@code failures} gets a line on that. */
+    /**
+     * Runs the workloads on new instances of a design. If it throws or saves no page, {@code failures} gets a line on
+     * that.
+     */
     static LeakRule learn(Supplier<ArchHooks> designs, boolean triesLocks, Consumer<String> failures) {
         LeakRule rule = new LeakRule();
         try {
@@ -369,8 +376,8 @@ final class LeakRule {
     }
 
     /**
-     * The fields that keep objects though all pages are gone, at a place that no workload has used. The workloads skip some
-     * paths, such as those for large folios, and so cannot tell whether such objects are ever reused.
+     * The fields that keep objects though all pages are gone, at a place that no workload has used. The workloads skip
+     * some paths, such as those for large folios, and so cannot tell whether such objects are ever reused.
      */
     List<Field> leftOver(Object design, Kernel kernel) {
         if (kernel.tagAccess().anyNonPresent() || kernel.tagAccess().anyResident()) {

@@ -81,8 +81,8 @@ final class LibraryCollections extends Serializer<Object> {
     }
 
     /**
-     * Checks the collections that were just written or read, and returns their number. A table is copied bucket by bucket, so it
-     * loses a key whose copy has another hash code.
+     * Checks the collections that were just written or read, and returns their number. A table is copied bucket by
+     * bucket, so it loses a key whose copy has another hash code.
      */
     int check() {
         int count = unchecked.size();

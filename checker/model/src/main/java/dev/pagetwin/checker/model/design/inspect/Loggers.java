@@ -3,7 +3,9 @@ package dev.pagetwin.checker.model.design.inspect;
 import java.lang.reflect.Method;
 import java.util.List;
 
-/** Recognises logging. A logger reads the clock and leads to its back end's caches, but is no part of a design's state. */
+/**
+ * Recognises logging. A logger reads the clock and leads to its back end's caches, but is no part of a design's state.
+ */
 public final class Loggers {
     private static final List<String> PACKAGES = List.of(
             "org.slf4j.",
@@ -33,7 +35,10 @@ public final class Loggers {
         return PACKAGES.stream().anyMatch(className::startsWith);
     }
 
-    /** Whether the class is a logger, or a marker for log messages. A subclass that the user wrote is not: it may have state. */
+    /**
+     * Whether the class is a logger, or a marker for log messages. A subclass that the user wrote is not: it may have
+     * state.
+     */
     static boolean isLogger(Class<?> type) {
         return IS_LOGGER.get(type);
     }

@@ -47,8 +47,8 @@ import org.eclipse.collections.api.PrimitiveIterable;
 import org.eclipse.collections.api.RichIterable;
 
 /**
- * Walks the objects that a design refers to. The JDK's collections count by their elements, so spare capacity and internal
- * nodes are not seen.
+ * Walks the objects that a design refers to. The JDK's collections count by their elements, so spare capacity and
+ * internal nodes are not seen.
  */
 final class ObjectGraph {
     private static final ClassValue<List<Field>> FIELDS = new ClassValue<>() {
@@ -287,7 +287,8 @@ final class ObjectGraph {
     /**
      * Looks into an object of the JDK, whose fields cannot be read, by serialising it.
      *
-     * @param visitor gets each object that it refers to. Those that are not serialisable or not of the JDK are left out of the result
+     * @param visitor gets each object that it refers to. Those that are not serialisable or not of the JDK are left out
+     *     of the result
      */
     static byte[] serialize(Object object, Consumer<Object> visitor) {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();

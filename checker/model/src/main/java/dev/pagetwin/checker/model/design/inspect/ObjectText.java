@@ -101,7 +101,10 @@ public final class ObjectText {
         return object instanceof Enum || printsValue && ObjectGraph.isJdk(object.getClass());
     }
 
-    /** Whether the object is described by its fields. A collection that the user wrote is, since its iterator may be wrong. */
+    /**
+     * Whether the object is described by its fields. A collection that the user wrote is, since its iterator may be
+     * wrong.
+     */
     static boolean hasFields(Object object) {
         Class<?> base = object.getClass();
         while (base != null && Thrown.isForeign(base)) {

@@ -12,11 +12,17 @@ import java.util.concurrent.atomic.AtomicReferenceArray;
 import java.util.function.ObjLongConsumer;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** A hash by which two loads of a class can compare their objects. It covers values and the names of classes, but no addresses. */
+/**
+ * A hash by which two loads of a class can compare their objects. It covers values and the names of classes, but no
+ * addresses.
+ */
 final class PortableHash {
     private PortableHash() {}
 
-    /** Sums a hash of each object and the path to it. It goes level by level, so the order within a hash table has no effect. */
+    /**
+     * Sums a hash of each object and the path to it. It goes level by level, so the order within a hash table has no
+     * effect.
+     */
     static long of(@Nullable Object start) {
         Set<Object> seen = ObjectGraph.identitySet();
         Map<Object, Long> level = new IdentityHashMap<>();

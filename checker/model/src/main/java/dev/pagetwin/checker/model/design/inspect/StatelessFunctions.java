@@ -19,8 +19,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Saves a logger, or a lambda or JDK comparator that captures only constants, by a name. This covers those that a design makes after
- * boot or keeps deep inside a collection. The names are valid only in this process.
+ * Saves a logger, or a lambda or JDK comparator that captures only constants, by a name. This covers those that a
+ * design makes after boot or keeps deep inside a collection. The names are valid only in this process.
  */
 final class StatelessFunctions extends Serializer<Object> {
     private static final ClassValue<Map<String, Object>> BY_DESIGN = new ClassValue<>() {

@@ -27,7 +27,9 @@ final class StaticState {
         this.loadedClasses = loadedClasses;
     }
 
-    /** The static fields that the author of a class wrote. Those of the compiler and of coverage tools are synthetic. */
+    /**
+     * The static fields that the author of a class wrote. Those of the compiler and of coverage tools are synthetic.
+     */
     static List<Field> fields(Class<?> type) {
         return ObjectGraph.isJdk(type)
                 ? List.of()

@@ -48,7 +48,10 @@ final class SwapWorkload {
         ZERO
     }
 
-    /** What happens to a page between its swap-out and its munmap. A design may keep an object for the page on any of these ways. */
+    /**
+     * What happens to a page between its swap-out and its munmap. A design may keep an object for the page on any of
+     * these ways.
+     */
     enum Way {
         /** Nothing: the swap entry is zapped. */
         ZAP,
@@ -79,7 +82,10 @@ final class SwapWorkload {
             this(shmem, way, tags, granules, busyLock, 1);
         }
 
-        /** The two usual ways meet every kind of page, and busy locks. The others get private pages with tags that no store can compress. */
+        /**
+         * The two usual ways meet every kind of page, and busy locks. The others get private pages with tags that no
+         * store can compress.
+         */
         static List<Variant> all(boolean triesLocks) {
             Set<Variant> variants = new LinkedHashSet<>();
             for (TagKind tags : TagKind.values()) {
@@ -122,7 +128,8 @@ final class SwapWorkload {
      * What the objects at one place hold.
      *
      * @param hash depends on their values and their order
-     * @param marks the number of objects, in which a bit set or an array of numbers counts once for each bit that is set
+     * @param marks the number of objects, in which a bit set or an array of numbers counts once for each bit that is
+     *     set
      */
     record Contents(long hash, long marks) {
         static Contents of(Object object) {

@@ -25,9 +25,9 @@ import java.util.function.Predicate;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Refuses a design whose test has set one of its static fields. The design runs in reloaded classes, which would have the
- * field's default. So the test's copy of each field must be as its class initialises it, or as the design itself leaves it,
- * as with a table that is built on first use. Thread-safe.
+ * Refuses a design whose test has set one of its static fields. The design runs in reloaded classes, which would have
+ * the field's default. So the test's copy of each field must be as its class initialises it, or as the design itself
+ * leaves it, as with a table that is built on first use. Thread-safe.
  */
 public final class TestStatics {
     /** For a design that no test has loaded before. */
@@ -107,7 +107,10 @@ public final class TestStatics {
         return entries;
     }
 
-    /** Libraries, and classes that the design loads by name. The test that a design is nested in is loaded too, but does not run. */
+    /**
+     * Libraries, and classes that the design loads by name. The test that a design is nested in is loaded too, but does
+     * not run.
+     */
     private static Set<String> unsearchedClasses(StaticReads code, Collection<Class<?>> inspected) {
         Set<String> names = new TreeSet<>(code.calledClasses());
 
@@ -117,7 +120,9 @@ public final class TestStatics {
         return names;
     }
 
-    /** Leaves out constants, weak maps, which are caches, and the fields that tools add, which have a $ in their name. */
+    /**
+     * Leaves out constants, weak maps, which are caches, and the fields that tools add, which have a $ in their name.
+     */
     private static boolean mayBeSetting(Field field) {
         boolean isCache = read(field) instanceof WeakHashMap;
         return !field.getName().contains("$") && !(isFinal(field) && (isCache || holdsOnlyConstants(field)));

@@ -18,8 +18,8 @@ import org.objectweb.asm.ClassReader;
 import org.objectweb.asm.tree.ClassNode;
 
 /**
- * The classes that a design's code refers to, directly or not, and whether they are ever loaded or not. Libraries are left
- * out.
+ * The classes that a design's code refers to, directly or not, and whether they are ever loaded or not. Libraries are
+ * left out.
  */
 final class DesignCode {
     /** A class file, as it is on disk and parsed. */

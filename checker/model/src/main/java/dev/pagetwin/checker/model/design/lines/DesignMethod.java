@@ -91,7 +91,9 @@ record DesignMethod(ClassNode owner, MethodNode code) {
         return lines;
     }
 
-    /** The methods that some of this method's instructions refer to. Reading a static field refers to its initialiser. */
+    /**
+     * The methods that some of this method's instructions refer to. Reading a static field refers to its initialiser.
+     */
     List<Callee> callees(List<AbstractInsnNode> instructions) {
         List<Callee> callees = new ArrayList<>();
         for (AbstractInsnNode instruction : instructions) {

@@ -109,7 +109,10 @@ public final class LineCoverage {
         return instrumented.getOrDefault(className, classFile);
     }
 
-    /** Whether the design's code calls a method whose name and descriptor match a regular expression, or could not be read. */
+    /**
+     * Whether the design's code calls a method whose name and descriptor match a regular expression, or could not be
+     * read.
+     */
     public synchronized boolean mayCall(String signature) {
         return called.stream().anyMatch(Pattern.compile(signature).asMatchPredicate()) || !problems.isEmpty();
     }

@@ -17,7 +17,10 @@ import org.objectweb.asm.tree.MethodInsnNode;
 import org.objectweb.asm.tree.MethodNode;
 import org.objectweb.asm.tree.VarInsnNode;
 
-/** Finds the line at which a hook writes one of the design's fields. The recorder sees only the values before and after a hook. */
+/**
+ * Finds the line at which a hook writes one of the design's fields. The recorder sees only the values before and after
+ * a hook.
+ */
 public final class FieldWrites {
     private static final Pattern ADDS =
             Pattern.compile("(put|add|push|offer|compute|merge|set|fill|arraycopy|increment|decrement).*");
@@ -76,8 +79,8 @@ public final class FieldWrites {
     }
 
     /**
-     * A line counts if it stores to the field, or if it loads the field and then stores to an array or changes a collection. A constructor
-     * does not count, since its object is not yet a part of the design.
+     * A line counts if it stores to the field, or if it loads the field and then stores to an array or changes a
+     * collection. A constructor does not count, since its object is not yet a part of the design.
      */
     private void scan(Class<?> type, ClassNode code, MethodNode method) {
         String place = "";

@@ -173,7 +173,10 @@ public final class HookRecorder implements StepListener {
         return completion;
     }
 
-    /** A default that calls other hooks, as that of {@code getAndClearAll} does, is not missing. Only those are recorded. */
+    /**
+     * A default that calls other hooks, as that of {@code getAndClearAll} does, is not missing. Only those are
+     * recorded.
+     */
     private Invocation.Completion callDefault(Invocation call) {
         int hooksBefore = hooks.size();
         Invocation.Completion completion = call.onDefault();

@@ -48,7 +48,10 @@ public record TracedCall(
         return place.equals(CodePlace.NOT_IMPLEMENTED.text());
     }
 
-    /** The field of one of the {@link #changes}: {@code saved[3]} for {@code saved[3]: none -> bytes 07}. A key may hold any text. */
+    /**
+     * The field of one of the {@link #changes}: {@code saved[3]} for {@code saved[3]: none -> bytes 07}. A key may hold
+     * any text.
+     */
     public static String fieldOf(String change) {
         int depth = 0;
         for (int i = 0; i < change.length(); i++) {

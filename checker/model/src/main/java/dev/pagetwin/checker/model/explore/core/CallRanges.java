@@ -10,7 +10,10 @@ import dev.pagetwin.spec.state.Va;
 import dev.pagetwin.spec.state.Vma;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** The core has steps on single PTEs, and no calls. These rules tie the steps of a call to the range that it was asked for. */
+/**
+ * The core has steps on single PTEs, and no calls. These rules tie the steps of a call to the range that it was asked
+ * for.
+ */
 final class CallRanges {
     private CallRanges() {}
 

@@ -45,7 +45,10 @@ public final class CoreSizes {
                         int.class, IntStream.range(0, bounds.tags()).boxed().toList()));
     }
 
-    /** One folio fills a physical block and reaches into the next, where another folio begins. There are two protections. */
+    /**
+     * One folio fills a physical block and reaches into the next, where another folio begins. There are two
+     * protections.
+     */
     private static SizedCore contpte() {
         List<ContpteBlocks.Address> addresses =
                 List.of(new ContpteBlocks.Address(0, 0), new ContpteBlocks.Address(0, 1));

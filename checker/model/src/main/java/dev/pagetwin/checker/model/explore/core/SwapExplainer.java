@@ -17,7 +17,10 @@ import java.util.Map;
 import java.util.stream.Collectors;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** Looks for the core steps that explain a transition, among those that the {@link SwapTable} allows its operation. Thread-safe. */
+/**
+ * Looks for the core steps that explain a transition, among those that the {@link SwapTable} allows its operation.
+ * Thread-safe.
+ */
 public final class SwapExplainer {
     private final List<List<String>> sequences;
 

@@ -37,8 +37,8 @@ public final class SwapStates {
     }
 
     /**
-     * The abstraction function: the core's view of a machine whose pages have one granule. The core does not see VMAs, data, locks, or
-     * a page or slot that only a fault in progress holds.
+     * The abstraction function: the core's view of a machine whose pages have one granule. The core does not see VMAs,
+     * data, locks, or a page or slot that only a fault in progress holds.
      */
     public static TaggedSwap of(Machine m) {
         TaggedSwap core = empty();
@@ -84,7 +84,10 @@ public final class SwapStates {
         return m.claimed(slot) && m.users(slot) == 0;
     }
 
-    /** Whether the machine has allocated exactly the slots that are in use in the core, and all on devices that are not off. */
+    /**
+     * Whether the machine has allocated exactly the slots that are in use in the core, and all on devices that are not
+     * off.
+     */
     public static boolean agreeOnSlots(Machine m, TaggedSwap core) {
         for (SlotId slot : m.bounds().slotIds()) {
             boolean isAllocated =
@@ -105,7 +108,10 @@ public final class SwapStates {
         return page.tagged() ? page.tags().get(0) : TaggedSwap.UNTAGGED;
     }
 
-    /** A zap discards the dirty bit of its PTE. So that this does not clean a page, one that nobody can reach counts as dirty. */
+    /**
+     * A zap discards the dirty bit of its PTE. So that this does not clean a page, one that nobody can reach counts as
+     * dirty.
+     */
     private static boolean isDirty(Machine m, Pfn page, SlotId slot) {
         return m.folio(page).dirty()
                 || m.entries(Pte.Present.class, pte -> pte.dirty() && pte.page().equals(page)) > 0

@@ -6,9 +6,9 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The core steps that each operation may take. The full specification refines the core if each of its transitions, seen through
- * {@link SwapStates#of}, is one row of its operation. An operation that fails takes no core step. {@link CallRanges} adds which PTEs the
- * steps of a call must reach.
+ * The core steps that each operation may take. The full specification refines the core if each of its transitions, seen
+ * through {@link SwapStates#of}, is one row of its operation. An operation that fails takes no core step.
+ * {@link CallRanges} adds which PTEs the steps of a call must reach.
  */
 public final class SwapTable {
     /** A row has operations and a sequence of core steps. A step with a question mark may be left out. */
@@ -51,7 +51,10 @@ public final class SwapTable {
         return new Row(List.of(operations.split(" ")), steps.isEmpty() ? List.of() : List.of(steps.split(" ")));
     }
 
-    /** The sequences of core steps that an operation may take, with and without each optional step; empty if it has no row. */
+    /**
+     * The sequences of core steps that an operation may take, with and without each optional step; empty if it has no
+     * row.
+     */
     public static List<List<String>> sequencesOf(String operation) {
         List<List<String>> sequences = new ArrayList<>();
         for (Row row : ROWS) {
@@ -76,7 +79,10 @@ public final class SwapTable {
         addSequences(longer, rest.subList(1, rest.size()), sequences);
     }
 
-    /** Whether the core describes a preset: it swaps as arm64 does, a page has one granule, and each operation has a row. */
+    /**
+     * Whether the core describes a preset: it swaps as arm64 does, a page has one granule, and each operation has a
+     * row.
+     */
     public static boolean covers(Preset preset) {
         Profile profile = preset.bounds().profile();
         return preset.swapsOut()

@@ -51,7 +51,10 @@ public final class Search {
         }
     }
 
-    /** Runs until all states are visited, a property is violated, memory is full or the search is cancelled. Call it once. */
+    /**
+     * Runs until all states are visited, a property is violated, memory is full or the search is cancelled. Call it
+     * once.
+     */
     public SearchResult run() {
         try (WorkerPool pool = new WorkerPool(threads.size())) {
             threads.get(0).work.initial().forEach(this::send);

@@ -20,8 +20,8 @@ public interface Sink {
     void broken(int action, String property);
 
     /**
-     * Reports that the loaded state violates a progress property. The search goes on, and gives the first such state as its
-     * result only if it finds no other violation, since that would name the cause more exactly.
+     * Reports that the loaded state violates a progress property. The search goes on, and gives the first such state as
+     * its result only if it finds no other violation, since that would name the cause more exactly.
      */
     void stalls(String property);
 

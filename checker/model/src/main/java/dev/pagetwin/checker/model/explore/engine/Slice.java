@@ -63,7 +63,8 @@ public final class Slice implements Serializable {
     }
 
     /**
-     * The same states as the slices of a search that has {@code factor} times as many. They have no statistics, which are counted already.
+     * The same states as the slices of a search that has {@code factor} times as many. They have no statistics, which
+     * are counted already.
      *
      * @param factor a divisor of the number of this slice's partitions
      */

@@ -66,9 +66,9 @@ public final class WorkerPool implements AutoCloseable {
     }
 
     /**
-     * Runs the tasks 0 to {@code count - 1} on so many threads, and returns their results in that order. A task that threw throws when its
-     * result is asked for. No task starts once one has thrown, or has given a last result. All tasks before such a one are finished,
-     * so up to there the results do not depend on the threads.
+     * Runs the tasks 0 to {@code count - 1} on so many threads, and returns their results in that order. A task that
+     * threw throws when its result is asked for. No task starts once one has thrown, or has given a last result. All
+     * tasks before such a one are finished, so up to there the results do not depend on the threads.
      */
     public static <T extends Object> List<Supplier<T>> inOrder(
             int threads, int count, IntFunction<T> task, Predicate<T> isLast) {

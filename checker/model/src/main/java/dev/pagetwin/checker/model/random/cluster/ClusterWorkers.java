@@ -25,8 +25,8 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /**
- * Executes the batches of {@code check} on a cluster. A worker sends back only what a passing batch has tested. Any other
- * batch runs again in this process, so a failure is handled as without a cluster.
+ * Executes the batches of {@code check} on a cluster. A worker sends back only what a passing batch has tested. Any
+ * other batch runs again in this process, so a failure is handled as without a cluster.
  *
  * @param name how the workers load the design
  * @param design the design in this process

@@ -50,8 +50,8 @@ import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * What a process or the kernel can do to one folio, each as a goal that takes only its own steps. So an activity that needs another's
- * lock stops there, and does not finish the other.
+ * What a process or the kernel can do to one folio, each as a goal that takes only its own steps. So an activity that
+ * needs another's lock stops there, and does not finish the other.
  */
 final class Activities extends KernelGoals {
     /** The kinds of activity. A process has those up to {@link #PROTECT}. */
@@ -89,7 +89,8 @@ final class Activities extends KernelGoals {
 
     /**
      * @param mm the process that acts, or whose page the kernel works on
-     * @param page counts back from the last page of the process's range. That page of a folio shows more than the first, which most code takes for the folio
+     * @param page counts back from the last page of the process's range. That page of a folio shows more than the
+     *     first, which most code takes for the folio
      */
     record Activity(Kind kind, MmId mm, int page) {
         Activity(Kind kind, MmId mm) {
@@ -193,7 +194,10 @@ final class Activities extends KernelGoals {
         return read != null ? read : first(m, new LargeSwapIn.Map(mm));
     }
 
-    /** Write-protects a writable VMA with tags, and gives any other both. A page that gets tags also stores one, so that it has one to lose. */
+    /**
+     * Write-protects a writable VMA with tags, and gives any other both. A page that gets tags also stores one, so that
+     * it has one to lose.
+     */
     private Goal protect(Vma vma, MmId mm, Va start, Va va) {
         Prot prot = vma.mte() && vma.prot().writable() ? Prot.RO : Prot.RW;
         Goal protect = call(mm, new Mprotect(mm, start, rangePages, prot, /* mte= */ true));
@@ -239,7 +243,10 @@ final class Activities extends KernelGoals {
         return offset == null ? m.mm(mm).page(va) : m.file().resident(offset);
     }
 
-    /** Takes a goal's steps on the specification, up to a limit or one that fails. Adds them to a list, and returns the last state. */
+    /**
+     * Takes a goal's steps on the specification, up to a limit or one that fails. Adds them to a list, and returns the
+     * last state.
+     */
     static Machine follow(Goal goal, Machine from, int limit, List<Op> steps) {
         Machine m = from;
         for (int taken = 0; taken < limit; taken++) {

@@ -21,8 +21,9 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * A random history of whole calls on a few pages. Single random steps seldom take one page through swap-in, migration, a failed save and
- * the reuse of its slot, in just that order. Some calls are suspended for a while, and some reclaims give up.
+ * A random history of whole calls on a few pages. Single random steps seldom take one page through swap-in, migration,
+ * a failed save and the reuse of its slot, in just that order. Some calls are suspended for a while, and some reclaims
+ * give up.
  */
 public final class ActivityRun {
     private static final int ACTIVITIES = 48;

@@ -30,15 +30,18 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * A run that makes some calls on a clean, old folio of two contpte blocks, with a {@link RaceSweep} of each step. A window may be one
- * access of one PTE in 16, which random races would hit only by luck.
+ * A run that makes some calls on a clean, old folio of two contpte blocks, with a {@link RaceSweep} of each step. A
+ * window may be one access of one PTE in 16, which random races would hit only by luck.
  */
 public record CleanFolioRun(Preset preset, List<Op> calls) {
     private static final MmId MM = MmId.of(0);
     private static final Va START = Va.of(0);
     private static final int REAL_BLOCK = 16;
 
-    /** The runs for some CPUs, with blocks of 2 PTEs first. Blocks of 16 cost more, so they get only the lowest and the highest level. */
+    /**
+     * The runs for some CPUs, with blocks of 2 PTEs first. Blocks of 16 cost more, so they get only the lowest and the
+     * highest level.
+     */
     public static List<CleanFolioRun> all(List<Cpu> cpus) {
         List<CleanFolioRun> runs = new ArrayList<>();
         for (int block : List.of(2, REAL_BLOCK)) {

@@ -18,8 +18,9 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * A run that fails each allocation of one folio's save in turn, once and from then on, as SQLite's out-of-memory tests do. It does so for
- * each subset of the folio's pages that have tags, and for a first and a repeated save. Each case starts from an empty machine.
+ * A run that fails each allocation of one folio's save in turn, once and from then on, as SQLite's out-of-memory tests
+ * do. It does so for each subset of the folio's pages that have tags, and for a first and a repeated save. Each case
+ * starts from an empty machine.
  */
 record FailingSaves(Preset preset) implements ExhaustiveRun {
     private static final MmId MM = MmId.of(0);

@@ -36,7 +36,9 @@ public final class Generator {
     /** Steps that change nothing, such as loads, are always enabled and would fill half of a run. */
     private static final int UNCHANGED_ONE_IN = 6;
 
-    /** A race needs up to six steps of another task, so its window must stay open longer than the weights would let it. */
+    /**
+     * A race needs up to six steps of another task, so its window must stay open longer than the weights would let it.
+     */
     private static final int CLOSES_ONE_IN = 8;
 
     private static final int NEAR_MISS_ONE_IN = 25;
@@ -147,7 +149,9 @@ public final class Generator {
             return length;
         }
 
-        /** @param testsRejections whether the implementation must also show that it rejects what the specification does */
+        /**
+         * @param testsRejections whether the implementation must also show that it rejects what the specification does
+         */
         public void take(LiveRun run, int steps, boolean testsRejections) {
             goals.forComparison(run.twin().comparison());
             for (int step = 0; step < steps && !run.isOver(); step++) {

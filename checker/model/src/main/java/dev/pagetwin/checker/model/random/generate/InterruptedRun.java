@@ -27,9 +27,9 @@ import java.util.Set;
 import java.util.function.Predicate;
 
 /**
- * A run that tries every short interruption of one activity on one folio, as CHESS does with a bound of one preemption. A race window
- * is the state between two steps of the activity. An interruption is one other whole activity, or two. Random steps hit such a
- * sequence only by luck.
+ * A run that tries every short interruption of one activity on one folio, as CHESS does with a bound of one preemption.
+ * A race window is the state between two steps of the activity. An interruption is one other whole activity, or two.
+ * Random steps hit such a sequence only by luck.
  *
  * <p>Each case starts from an empty machine and frees everything again, so one run holds them all.
  *
@@ -52,9 +52,9 @@ record InterruptedRun(Preset preset, Situation situation, Start start, Activity 
     private record Case(List<Op> steps, int window) {}
 
     /**
-     * The runs for a design. They have each pair of values of the {@link Situation}, and of two further dimensions: the history of the folio, and
-     * the victim, an activity that has a race window. A swap fault also meets each combination of tagging, neighbour and
-     * device.
+     * The runs for a design. They have each pair of values of the {@link Situation}, and of two further dimensions: the
+     * history of the folio, and the victim, an activity that has a race window. A swap fault also meets each
+     * combination of tagging, neighbour and device.
      */
     static List<InterruptedRun> all(Design design) {
         Predicate<Bounds> applies = bounds -> design.skipReason(bounds) == null;
@@ -108,7 +108,10 @@ record InterruptedRun(Preset preset, Situation situation, Start start, Activity 
         return runs;
     }
 
-    /** Two make three times as many cases. A step of C costs too much for that, and an asynchronous device adds windows only to a swap-out. */
+    /**
+     * Two make three times as many cases. A step of C costs too much for that, and an asynchronous device adds windows
+     * only to a swap-out.
+     */
     private static boolean getsTwoInterruptions(Situation row, Activity victim, Design design) {
         return row.isPlain()
                 && design.stepCost() == 1
@@ -124,7 +127,10 @@ record InterruptedRun(Preset preset, Situation situation, Start start, Activity 
         return pairs;
     }
 
-    /** For a change to core mm, the history and the victim together also count as one value, with those that change its steps. */
+    /**
+     * For a change to core mm, the history and the victim together also count as one value, with those that change its
+     * steps.
+     */
     private List<List<Object>> pairsFor(Design design) {
         List<List<Object>> pairs = pairs();
         if (!design.hasOnlyHooks()) {

@@ -35,7 +35,8 @@ final class Pairs {
     }
 
     /**
-     * Chooses among given cases, where not all combinations are possible. Each pair of values that some case has, a chosen one has too.
+     * Chooses among given cases, where not all combinations are possible. Each pair of values that some case has, a
+     * chosen one has too.
      *
      * @param pairsOf the pairs that a case tests, each as a value with {@code equals}
      */

@@ -158,8 +158,8 @@ final class RandomGoals extends KernelGoals {
     }
 
     /**
-     * Most pages get a heap of any density, and a quarter get the same one, as the pages of one slab cache would. The others
-     * get long runs, a single tag, stripes, or tags that differ from other pages' in one small window.
+     * Most pages get a heap of any density, and a quarter get the same one, as the pages of one slab cache would. The
+     * others get long runs, a single tag, stripes, or tags that differ from other pages' in one small window.
      */
     private Goal storeTags(MmId mm, Va va) {
         int granules = preset.bounds().granules();
@@ -272,7 +272,8 @@ final class RandomGoals extends KernelGoals {
     }
 
     /**
-     * Writes a folio to swap while allocations fail. A failed save leaves the folio in memory, and the goal tries again.
+     * Writes a folio to swap while allocations fail. A failed save leaves the folio in memory, and the goal tries
+     * again.
      *
      * @param failing gives the failing allocations of each save
      */

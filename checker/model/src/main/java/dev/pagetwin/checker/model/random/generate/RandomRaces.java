@@ -96,7 +96,9 @@ record RandomRaces(RandomNumbers random) {
                 : new Raced(op, new LockRace(random.nextBoolean() ? 1 : random.ofAnyScale(BusyLock.MOST_TRYLOCKS)));
     }
 
-    /** From now on, another CPU may race with the steps of a run, if its machine has contpte or its design tries locks. */
+    /**
+     * From now on, another CPU may race with the steps of a run, if its machine has contpte or its design tries locks.
+     */
     static void enableIn(LiveRun run, RandomNumbers random) {
         // After a busy lock, a design may have put frees off. So half of the runs have none, and judge every leak.
         boolean hasBusyLocks = run.triesLocks() && random.nextBoolean();

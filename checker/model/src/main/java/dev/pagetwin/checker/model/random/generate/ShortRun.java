@@ -38,8 +38,9 @@ public final class ShortRun {
     }
 
     /**
-     * Leaves another run in its second half, since a bug tends to lie near a state that was hard to reach. Or asks the reviewer's
-     * question, "and if this happens just here?": inserts a few steps anywhere, and goes on with the other run.
+     * Leaves another run in its second half, since a bug tends to lie near a state that was hard to reach. Or asks the
+     * reviewer's question, "and if this happens just here?": inserts a few steps anywhere, and goes on with the other
+     * run.
      */
     public void around(List<Op> original) {
         int size = original.size();

@@ -46,7 +46,10 @@ record Situation(
         }
     }
 
-    /** Whether the folio has tags, and whether it has a neighbour with tags. An untagged one gets them if a call enables them. */
+    /**
+     * Whether the folio has tags, and whether it has a neighbour with tags. An untagged one gets them if a call enables
+     * them.
+     */
     enum Tagging {
         TAGGED,
         UNTAGGED,
@@ -115,7 +118,9 @@ record Situation(
         return Pairs.choose(rows, row -> row.pairs(List.of()));
     }
 
-    /** Each combination of tagging, neighbour and device for a private page, with the simplest tag storage that applies. */
+    /**
+     * Each combination of tagging, neighbour and device for a private page, with the simplest tag storage that applies.
+     */
     static List<Situation> ofPrivatePages(Predicate<Bounds> applies) {
         for (TagStorage storage : TagStorage.values()) {
             List<Situation> rows = Stream.of(Device.values())
@@ -146,8 +151,8 @@ record Situation(
     }
 
     /**
-     * The pairs of values that a run in this row tests. An obstacle would hide what the other pairs test, so with one only its own count.
-     * Two combinations take paths of their own, and so count as values too.
+     * The pairs of values that a run in this row tests. An obstacle would hide what the other pairs test, so with one
+     * only its own count. Two combinations take paths of their own, and so count as values too.
      *
      * @param further the run's values in dimensions of its own
      */
@@ -201,7 +206,10 @@ record Situation(
                 : List.of(memory, device, tagStorage, tagging);
     }
 
-    /** The machine. It has a second process only without a neighbour, since the two together would make four times as many cases. */
+    /**
+     * The machine. It has a second process only without a neighbour, since the two together would make four times as
+     * many cases.
+     */
     Bounds bounds() {
         int order = memory == Memory.LARGE_FOLIO ? 1 : 0;
         int range = (tagging.hasNeighbour() ? 2 : 1) << order;

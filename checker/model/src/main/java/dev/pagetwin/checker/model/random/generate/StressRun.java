@@ -304,8 +304,8 @@ public final class StressRun {
     }
 
     /**
-     * A drain seldom leaves a block idle, since one page of any process keeps it, and random steps may have mapped every
-     * address. So some rounds free everything first.
+     * A drain seldom leaves a block idle, since one page of any process keeps it, and random steps may have mapped
+     * every address. So some rounds free everything first.
      */
     private void giveTagStorageToData(int round) {
         if (run.machine().managed() && round % ROUNDS_PER_CHANGE_OF_USE == 0) {

@@ -55,8 +55,9 @@ public record StressSize(Preset preset, int pages, int steps) {
     private static final Set<String> FROZEN = Set.of("fork", "exit");
 
     /**
-     * The machines of one lap. Those of medium size cover each pair of values of their dimensions. A machine at a limit is large in one
-     * way only, since it would else be too slow. Counts lie above a power of two, where tables and fields overflow.
+     * The machines of one lap. Those of medium size cover each pair of values of their dimensions. A machine at a limit
+     * is large in one way only, since it would else be too slow. Counts lie above a power of two, where tables and
+     * fields overflow.
      *
      * @param lap from 0; each has other combinations, and every second one has twice the pages and steps at some limits
      */
@@ -123,7 +124,9 @@ public record StressSize(Preset preset, int pages, int steps) {
         return random.pick(REGION_STARTS);
     }
 
-    /** Pages, processes, page size, kind of memory, devices, spare slots, spare frames, slot cache and asynchronous I/O. */
+    /**
+     * Pages, processes, page size, kind of memory, devices, spare slots, spare frames, slot cache and asynchronous I/O.
+     */
     private static void addSwapMachines(List<StressSize> sizes, RandomNumbers random) {
         int number = 0;
         for (int[] row : Pairs.covering(random, 3, 3, 3, 4, 2, 2, 2, 2, 2)) {
@@ -159,7 +162,9 @@ public record StressSize(Preset preset, int pages, int steps) {
         }
     }
 
-    /** Blocks, pages in a block, folio order, processes, and whether the region begins off the alignment of its blocks. */
+    /**
+     * Blocks, pages in a block, folio order, processes, and whether the region begins off the alignment of its blocks.
+     */
     private static void addTagStorageMachines(List<StressSize> sizes, RandomNumbers random) {
         int number = 0;
         for (int[] row : Pairs.covering(random, 2, 2, 2, 2, 2)) {

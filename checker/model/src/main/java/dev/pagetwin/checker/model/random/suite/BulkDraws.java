@@ -22,7 +22,10 @@ import java.util.stream.Stream;
 record BulkDraws(Bounds bounds, Places places, RandomNumbers random) {
     private static final int REDRAWS = 12;
 
-    /** The processes that call, and the numbers at which ranges begin and end. A value may be listed twice to make it likelier. */
+    /**
+     * The processes that call, and the numbers at which ranges begin and end. A value may be listed twice to make it
+     * likelier.
+     */
     record Places(List<MmId> mms, List<Integer> addresses, List<Integer> frames, List<Integer> slots) {
         /** Every place, with a preference for the first. */
         static Places anywhere(Bounds bounds) {
@@ -75,7 +78,10 @@ record BulkDraws(Bounds bounds, Places places, RandomNumbers random) {
                 /* scrub= */ random.oneIn(8));
     }
 
-    /** A call of a random kind. Most arguments would leave it without effect in this state, so it mostly gets several draws of them. */
+    /**
+     * A call of a random kind. Most arguments would leave it without effect in this state, so it mostly gets several
+     * draws of them.
+     */
     Op call(Machine m) {
         Kind kind = random.pick(Kind.WEIGHTED);
         Op call = call(kind);

@@ -23,7 +23,10 @@ import dev.pagetwin.spec.state.Va;
 import dev.pagetwin.spec.tagstorage.Region;
 import java.util.List;
 
-/** Bulk calls between random steps of every kind, so that they meet shmem, pins, large folios, locked pages and calls in progress. */
+/**
+ * Bulk calls between random steps of every kind, so that they meet shmem, pins, large folios, locked pages and calls in
+ * progress.
+ */
 final class BulkMix {
     private static final int ROUNDS = 12;
     private static final int MMS = 2;

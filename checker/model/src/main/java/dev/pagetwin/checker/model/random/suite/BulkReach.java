@@ -18,8 +18,8 @@ import dev.pagetwin.spec.state.SwapDeviceId;
 import dev.pagetwin.spec.state.Va;
 
 /**
- * Bulk calls on plain memory, where the fast loops must do the work. A call falls back to single steps with the same result, so
- * without this count the other runs could pass without entering a loop.
+ * Bulk calls on plain memory, where the fast loops must do the work. A call falls back to single steps with the same
+ * result, so without this count the other runs could pass without entering a loop.
  */
 final class BulkReach {
     private static final MmId MM = MmId.of(0);

@@ -13,7 +13,10 @@ import dev.pagetwin.spec.state.SwapDeviceId;
 import dev.pagetwin.spec.state.Va;
 import java.util.function.Function;
 
-/** Fills swap with the tags of real pages in a few bulk calls, and replaces ranges of them, so that a store grows and reuses its memory. */
+/**
+ * Fills swap with the tags of real pages in a few bulk calls, and replaces ranges of them, so that a store grows and
+ * reuses its memory.
+ */
 final class BulkStress {
     private static final int ROUNDS = 3;
     private static final MmId MM = MmId.of(0);

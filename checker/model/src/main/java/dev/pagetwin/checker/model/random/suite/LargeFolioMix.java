@@ -32,8 +32,9 @@ import dev.pagetwin.spec.state.Va;
 import java.util.List;
 
 /**
- * Calls whose ranges begin and end anywhere in a row of large folios. The presets have room for one or two folios, and their random
- * steps soon split those. Here each round builds three new ones, in a random place and state, and then makes its calls.
+ * Calls whose ranges begin and end anywhere in a row of large folios. The presets have room for one or two folios, and
+ * their random steps soon split those. Here each round builds three new ones, in a random place and state, and then
+ * makes its calls.
  */
 final class LargeFolioMix {
     private static final int ROUNDS = 4;
@@ -133,7 +134,9 @@ final class LargeFolioMix {
         }
     }
 
-    /** Reads a large folio for a fault on any of its pages. Other steps may change its swap entries before it is mapped. */
+    /**
+     * Reads a large folio for a fault on any of its pages. Other steps may change its swap entries before it is mapped.
+     */
     private void swapIn(MmId mm, Va va, Pfn page) {
         if (run.takeIfEnabled(new SwapIn.Lookup(mm, va))) {
             run.take(new LargeSwapIn.Read(mm, page, order, /* bypass= */ random.nextBoolean()));

@@ -27,7 +27,10 @@ import dev.pagetwin.spec.state.SwapDeviceId;
 import dev.pagetwin.spec.state.Va;
 import java.util.List;
 
-/** Machines just above the sizes at which a data structure of the implementation takes another form. All others lie below them. */
+/**
+ * Machines just above the sizes at which a data structure of the implementation takes another form. All others lie
+ * below them.
+ */
 final class LargeForms {
     static final int GRANULES_64K = 4096;
 
@@ -42,7 +45,10 @@ final class LargeForms {
         return BulkMix.machine(random).withGranules(GRANULES_64K).withPages(FRAMES_FOR_SLAB);
     }
 
-    /** Pins and shmem offsets are in hash tables, and the last process has its PTEs in a second group of page table blocks. */
+    /**
+     * Pins and shmem offsets are in hash tables, and the last process has its PTEs in a second group of page table
+     * blocks.
+     */
     static Bounds manyPtes(RandomNumbers random) {
         return new Bounds(SparseIntArray.DENSE / Va.MAX + 1, Va.MAX, 8, 8, 1, 16, 16, BulkDraws.profile(random))
                 .withOffsets(4);
@@ -82,7 +88,10 @@ final class LargeForms {
         return new Bounds(3, 2 << WIDE_ORDER, 2 << WIDE_ORDER, 1, 1, 16, 16, Profile.DEFAULT).withOrder(WIDE_ORDER);
     }
 
-    /** Shares a folio until its reference count outgrows a byte, and unmaps it again, with snapshots on both sides of that limit. */
+    /**
+     * Shares a folio until its reference count outgrows a byte, and unmaps it again, with snapshots on both sides of
+     * that limit.
+     */
     static void shareWidely(LiveRun run, RandomNumbers random) {
         MmId mm = MmId.of(0);
         int pages = 1 << WIDE_ORDER;

@@ -34,8 +34,8 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
- * The runs that verify the reference implementation, in parts. Each part is one property of {@code ReferenceSearchTest}. A default {@code
- * check} runs them too, and mutation analysis measures them.
+ * The runs that verify the reference implementation, in parts. Each part is one property of
+ * {@code ReferenceSearchTest}. A default {@code check} runs them too, and mutation analysis measures them.
  */
 public enum SuitePart {
     /** The search of {@code check}, as far as one stress run of each size. */
@@ -98,7 +98,9 @@ public enum SuitePart {
         runs.search(schedule.onlyFromBootIn(soleSources), 50 * soleSources.size());
     }
 
-    /** The small presets with an operation that no other has. Among all presets, only luck would reach that operation. */
+    /**
+     * The small presets with an operation that no other has. Among all presets, only luck would reach that operation.
+     */
     private static List<Preset> soleSources() {
         List<Preset> small =
                 Presets.forRandomTests().stream().filter(Preset::isTiny).toList();

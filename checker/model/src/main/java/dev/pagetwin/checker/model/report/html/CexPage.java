@@ -29,8 +29,8 @@ import java.util.stream.Collectors;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Renders a run as one screen in one HTML file: the verdict, the steps, and the hook calls, state and source of the selected step.
- * The template has everything but the state, which {@code cex.js} draws from {@link StateData}.
+ * Renders a run as one screen in one HTML file: the verdict, the steps, and the hook calls, state and source of the
+ * selected step. The template has everything but the state, which {@code cex.js} draws from {@link StateData}.
  */
 public final class CexPage {
     /** More would push the hook calls out of view. The table of the state marks the others too. */

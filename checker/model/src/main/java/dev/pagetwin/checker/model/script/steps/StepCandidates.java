@@ -88,7 +88,8 @@ public final class StepCandidates {
     }
 
     /**
-     * Reads one step as a {@link StepFile} has it, and chooses the arguments that it omits. The step need not be possible.
+     * Reads one step as a {@link StepFile} has it, and chooses the arguments that it omits. The step need not be
+     * possible.
      *
      * @throws CexException if the text is no step within the machine's bounds
      */
@@ -111,7 +112,9 @@ public final class StepCandidates {
         return new StepCandidates(kind, domains, null);
     }
 
-    /** The candidates that are possible. If none is, the one that comes nearest; and nothing if there is no candidate. */
+    /**
+     * The candidates that are possible. If none is, the one that comes nearest; and nothing if there is no candidate.
+     */
     public List<Op> possibleOrNearest(Machine machine) {
         List<Op> possible = candidates().filter(op -> op.guard(machine) == null).toList();
         if (!possible.isEmpty() || domains.stream().anyMatch(List::isEmpty)) {
@@ -201,7 +204,10 @@ public final class StepCandidates {
         return IntStream.range(0, (int) count).mapToObj(this::candidate);
     }
 
-    /** The candidate of this number. The last argument varies fastest, but a smaller folio is tried only after all frames. */
+    /**
+     * The candidate of this number. The last argument varies fastest, but a smaller folio is tried only after all
+     * frames.
+     */
     private Op candidate(int index) {
         List<@Nullable Object> values = new ArrayList<>(Collections.<@Nullable Object>nCopies(domains.size(), null));
         int remaining = index;

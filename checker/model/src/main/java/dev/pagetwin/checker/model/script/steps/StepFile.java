@@ -19,7 +19,10 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.regex.Pattern;
 
-/** A file of model steps: a counterexample without its header, in which arguments and results are optional. {@code checker/docs/step-files.md} describes the format. */
+/**
+ * A file of model steps: a counterexample without its header, in which arguments and results are optional.
+ * {@code checker/docs/step-files.md} describes the format.
+ */
 public final class StepFile {
     public static final String EXTENSION = ".steps";
 
@@ -94,7 +97,10 @@ public final class StepFile {
         return new StepFile(name, settings, steps);
     }
 
-    /** The lines that are not blank, without their comments. Wrapped lines are joined, and a counterexample's footer is left out. */
+    /**
+     * The lines that are not blank, without their comments. Wrapped lines are joined, and a counterexample's footer is
+     * left out.
+     */
     private static List<Line> lines(String name, byte[] bytes) {
         List<Line> lines = new ArrayList<>();
         int number = 0;

@@ -16,7 +16,10 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 
-/** Each step with all its arguments and its result, and as comments the pages that it changes. The text is itself a file of steps. */
+/**
+ * Each step with all its arguments and its result, and as comments the pages that it changes. The text is itself a file
+ * of steps.
+ */
 public final class Transcript {
     /** With more addresses than this in all processes, the pages are shown only at the end. */
     private static final int MAX_FOLLOWED_PAGES = 256;

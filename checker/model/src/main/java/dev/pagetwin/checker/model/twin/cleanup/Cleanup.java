@@ -43,8 +43,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * Ends a run: finishes the calls, reads every page back, and frees everything. A design may hold tags anywhere while a
  * page is in transit, so many losses show only when it is mapped again, and leaks only when swap is empty.
  *
- * <p>Like the progress checks of the exhaustive search, the cleanup also uses operations that the preset disables. A stress run
- * uses its parts between rounds.
+ * <p>Like the progress checks of the exhaustive search, the cleanup also uses operations that the preset disables. A
+ * stress run uses its parts between rounds.
  */
 public final class Cleanup {
     private static final int GRANULES_LOADED = 4;
@@ -58,7 +58,8 @@ public final class Cleanup {
     }
 
     /**
-     * Ends a run of given steps. The cleanup depends on nothing but their last state, so they get one verdict from every front end.
+     * Ends a run of given steps. The cleanup depends on nothing but their last state, so they get one verdict from
+     * every front end.
      *
      * @throws IllegalStateException as {@link #append} does
      */
@@ -81,7 +82,8 @@ public final class Cleanup {
     /**
      * Takes the steps of the cleanup, as far as the run's limit and restriction let it.
      *
-     * @throws IllegalStateException if the cleanup finds no way on. Its steps follow the specification, so that is no bug of a design
+     * @throws IllegalStateException if the cleanup finds no way on. Its steps follow the specification, so that is no
+     *     bug of a design
      */
     public void append() {
         run.checkState();
@@ -145,7 +147,10 @@ public final class Cleanup {
         }
     }
 
-    /** Returns whether a page is mapped at the address in the end. One for which no frame can be freed stays in swap, where its saved tags are judged. */
+    /**
+     * Returns whether a page is mapped at the address in the end. One for which no frame can be freed stays in swap,
+     * where its saved tags are judged.
+     */
     private boolean read(MmId mm, Va va) {
         if (run.isOver()) {
             return false;
@@ -179,7 +184,10 @@ public final class Cleanup {
         }
     }
 
-    /** Whether a page cannot get a frame, or the tag storage that it waits for. Offline pages and data in tag storage can cause that. */
+    /**
+     * Whether a page cannot get a frame, or the tag storage that it waits for. Offline pages and data in tag storage
+     * can cause that.
+     */
     private boolean lacksMemory(MmId mm, Va va) {
         return Finishing.isOutOfMemory(run.machine())
                 || run.machine().mm(mm).ptes().get(va) instanceof Pte.Present entry && entry.waits();
@@ -341,7 +349,10 @@ public final class Cleanup {
         mapped.forEach(va -> call(new Munmap(mm, va, 1)));
     }
 
-    /** Each store dirties the block again, if the design has cleaned it at an allocation or at the free of another frame. */
+    /**
+     * Each store dirties the block again, if the design has cleaned it at an allocation or at the free of another
+     * frame.
+     */
     private void storeData(MmId mm, List<Va> addresses, List<Pfn> frames) {
         List<Va> populated = new ArrayList<>();
         for (int i = 0; i < frames.size(); i++) {

@@ -51,9 +51,9 @@ import java.util.function.Predicate;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The kernel's work as goals. Each lists the steps that may help, and the specification's guards say which of them does. So a goal
- * works from any state, at any size, and whatever the design has chosen. Where the kernel has a choice, this class always makes the same
- * one. A random search overrides that.
+ * The kernel's work as goals. Each lists the steps that may help, and the specification's guards say which of them
+ * does. So a goal works from any state, at any size, and whatever the design has chosen. Where the kernel has a choice,
+ * this class always makes the same one. A random search overrides that.
  */
 public class KernelGoals {
     /** For each process, the steps that go on with its call and have nothing to choose. */

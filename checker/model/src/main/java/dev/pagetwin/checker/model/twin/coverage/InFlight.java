@@ -25,7 +25,10 @@ public record InFlight(String name, Predicate<Machine> test) {
     private static final int FIRST_LOCK = Call.class.getPermittedSubclasses().length;
     private static final int FIRST_OTHER = FIRST_LOCK + FolioLock.values().length - 1;
 
-    /** One bit for each of {@link #ALL} that is in progress. Most states have no call or no lock, which saves most tests. */
+    /**
+     * One bit for each of {@link #ALL} that is in progress. Most states have no call or no lock, which saves most
+     * tests.
+     */
     static long activeIn(Machine m) {
         boolean anyCall = m.mms().any(mm -> mm.call() != null);
         boolean anyLock = m.folios().any(Folio::locked);

@@ -24,7 +24,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Seeds bugs in the fast loops and the slab that no mutation operator makes. The bulk calls of the suite must find each. */
+/**
+ * Seeds bugs in the fast loops and the slab that no mutation operator makes. The bulk calls of the suite must find
+ * each.
+ */
 @Tag("slow")
 class BulkSeededBugsTest {
     @TempDir

@@ -18,7 +18,9 @@ import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
 
-/** The changes in a growing set of directories, from inotify. Each method throws {@link BadInput} at one of its limits. */
+/**
+ * The changes in a growing set of directories, from inotify. Each method throws {@link BadInput} at one of its limits.
+ */
 final class DirectoryEvents implements AutoCloseable {
     private final WatchService service;
 

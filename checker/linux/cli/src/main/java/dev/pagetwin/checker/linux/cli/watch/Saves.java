@@ -23,8 +23,8 @@ import java.util.stream.Collectors;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Tells which tests were saved, and whether the kernel has changed. An event only prompts a look at the files, so it does not
- * matter how an editor saves them.
+ * Tells which tests were saved, and whether the kernel has changed. An event only prompts a look at the files, so it
+ * does not matter how an editor saves them.
  */
 final class Saves implements AutoCloseable {
     /** How long the files must stay as they are. A save may be several writes, and a checkout is many. */

@@ -14,7 +14,10 @@ import java.util.regex.Pattern;
 
 /** Notices changes of the sources in a kernel tree. They are too many to compare after each event. */
 final class TreeWatch implements AutoCloseable {
-    /** The paths that a build may read. A list of what to ignore would miss some report, whose every writing would start a run. */
+    /**
+     * The paths that a build may read. A list of what to ignore would miss some report, whose every writing would start
+     * a run.
+     */
     private static final Pattern SOURCE = Pattern.compile(".*\\.([chS]|rs|lds|tbl|sh|awk|pl|bc|asn1|mk|uc)|.*_shipped"
             + "|(.*/)?(Makefile|Kbuild|Kconfig|localversion)[^/]*|(scripts|arch/arm64/tools)/(.*/)?[a-z][^/.]*");
 

@@ -10,7 +10,8 @@ public record IfSection(List<Arm> arms) {
     /**
      * The code after one directive.
      *
-     * @param last the line of the directive that ends the arm; {@link Integer#MAX_VALUE} if the {@code #endif} is missing
+     * @param last the line of the directive that ends the arm; {@link Integer#MAX_VALUE} if the {@code #endif} is
+     *     missing
      */
     public record Arm(Unit directive, int last) {
         /** The line of the arm's own directive. */

@@ -4,8 +4,9 @@ import java.util.List;
 import java.util.stream.IntStream;
 
 /**
- * A cursor over the tokens of C or assembly, before or after preprocessing. It accepts any text: a quote or a comment that
- * does not end is punctuation. It allocates nothing for a token, since it reads megabytes for each object of a kernel.
+ * A cursor over the tokens of C or assembly, before or after preprocessing. It accepts any text: a quote or a comment
+ * that does not end is punctuation. It allocates nothing for a token, since it reads megabytes for each object of a
+ * kernel.
  */
 public final class Lexer {
     public enum Kind {

@@ -122,7 +122,10 @@ final class UnitParser {
                         && words.get(words.size() - 1).equals(")");
     }
 
-    /** Inside a function, ends the pending unit if its last token completes a statement, a label or the head of a loop or branch. */
+    /**
+     * Inside a function, ends the pending unit if its last token completes a statement, a label or the head of a loop
+     * or branch.
+     */
     private void statement(String text, String next) {
         String first = pending.get(0).text();
         // A call without a semicolon is a loop macro, such as for_each_vma().
@@ -145,7 +148,9 @@ final class UnitParser {
         }
     }
 
-    /** Outside a function, ends the pending unit as an enum, a DEFINE_ macro, a mere declaration, or a variable or type. */
+    /**
+     * Outside a function, ends the pending unit as an enum, a DEFINE_ macro, a mere declaration, or a variable or type.
+     */
     private void declaration() {
         List<String> words = words();
         int brace = words.indexOf("{");

@@ -19,7 +19,8 @@ import java.util.stream.Stream;
  * @param manPage such as {@code madvise(2)}; empty if there is none
  * @param weight how often the call is drawn; slow calls are rare
  * @param family calls that work on the same state, of which a program stresses one; may be empty
- * @param nameInSignature the call's name in the signature of a failure, which calls with the same effect share; the option {@code as=}
+ * @param nameInSignature the call's name in the signature of a failure, which calls with the same effect share; the
+ *     option {@code as=}
  * @param simpler the call that the shrinker tries in its place, or the call itself
  */
 public record CallRow(
@@ -53,11 +54,17 @@ public record CallRow(
         /** The call's pages may be shared afterwards. */
         SHARES,
 
-        /** The call reads a counter, changes a setting for the executor, or allocates in a driver. So no failure is injected. */
+        /**
+         * The call reads a counter, changes a setting for the executor, or allocates in a driver. So no failure is
+         * injected.
+         */
         NO_INJECTION,
         /** No page state shows the call's effect, so the search remembers that it was made. */
         UNOBSERVABLE,
-        /** The call works on all of the machine's memory. So what it counts and costs depends on where the boot has put things. */
+        /**
+         * The call works on all of the machine's memory. So what it counts and costs depends on where the boot has put
+         * things.
+         */
         MACHINE_WIDE,
         /** Which pages the call takes depends on the boot, so only its result is compared with the base. */
         NOT_COMPARED

@@ -47,7 +47,8 @@ public final class CallTable {
     /**
      * Parses the text of {@code calls.txt}.
      *
-     * @throws IllegalArgumentException if a line is malformed, or the rows are not those of {@link CallType} in its order
+     * @throws IllegalArgumentException if a line is malformed, or the rows are not those of {@link CallType} in its
+     *     order
      */
     static CallTable parse(String text) {
         CallTable table = new CallTable();

@@ -42,7 +42,10 @@ public record Feature(String text, String probe, String counter, Predicate<Use> 
 
     public static final Feature GIGANTIC = of("hugetlb of contiguous PMDs", "", whenOneOf(Arg.RAM, "gigantic"));
 
-    /** The features that arguments need, in the order of probing. The swap devices come first, since each probe needs one. */
+    /**
+     * The features that arguments need, in the order of probing. The swap devices come first, since each probe needs
+     * one.
+     */
     static final List<Feature> OF_ARGUMENTS = List.of(
             ZRAM,
             BRD,

@@ -7,8 +7,8 @@ import dev.pagetwin.checker.litmus.syscall.ThreadAbi;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Tells which promise of {@code promises.txt} a self-contained call tests. A call that relies on several promises gets the
- * most specific one: a synchronous check after a fork tests {@code inheritance}, and not {@code sync}.
+ * Tells which promise of {@code promises.txt} a self-contained call tests. A call that relies on several promises gets
+ * the most specific one: a synchronous check after a fork tests {@code inheritance}, and not {@code sync}.
  */
 final class PromiseNames {
     private PromiseNames() {}

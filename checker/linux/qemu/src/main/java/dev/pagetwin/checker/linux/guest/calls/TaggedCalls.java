@@ -9,7 +9,9 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 
-/** Makes a program for each address of each call in the {@link CallTable}, whose last call puts a tag on that address. */
+/**
+ * Makes a program for each address of each call in the {@link CallTable}, whose last call puts a tag on that address.
+ */
 public final class TaggedCalls {
     /** Any tag but 0 would do. */
     private static final int TAG = 9;

@@ -57,8 +57,8 @@ public final class Behaviour {
     /**
      * An observable with its value on the kernel under test, and on the base.
      *
-     * @param direction 1 for a counter that is higher than on the base, -1 for one that is lower; 0 for other observables, and
-     *     after a race
+     * @param direction 1 for a counter that is higher than on the base, -1 for one that is lower; 0 for other
+     *     observables, and after a race
      */
     public record Difference(Observable observable, String now, String was, int direction) {
         @Override

@@ -12,11 +12,12 @@ import java.util.TreeSet;
 import java.util.stream.Stream;
 
 /**
- * The states of the observed pages as sets of facts, such as {@code PTE write yes} or {@code swap entry exclusive}. They have no frame
- * or slot numbers, so two kernels can be compared by them.
+ * The states of the observed pages as sets of facts, such as {@code PTE write yes} or {@code swap entry exclusive}.
+ * They have no frame or slot numbers, so two kernels can be compared by them.
  *
  * @param visible what a process can read, by process and page
- * @param internal what only the plugin can read, by call, process and address. A kernel that was not at rest has no entry.
+ * @param internal what only the plugin can read, by call, process and address. A kernel that was not at rest has no
+ *     entry.
  */
 public record ComparablePages(Map<String, Set<String>> visible, Map<String, Set<String>> internal) {
     /** Reads the {@code observe} calls of a program after call number {@code after}. */

@@ -15,7 +15,9 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** Finds the leak counters of a kernel: the {@link CounterSums}, each slab cache, and each line of its statistics files. */
+/**
+ * Finds the leak counters of a kernel: the {@link CounterSums}, each slab cache, and each line of its statistics files.
+ */
 final class CounterCatalog {
     static final int SMALLEST_PAGE_SIZE = 4096;
     static final String THP = "/sys/kernel/mm/transparent_hugepage/";
@@ -125,7 +127,9 @@ final class CounterCatalog {
         return values;
     }
 
-    /** Whether a kernel has the terms of a sum. A difference would drift for ever if a patch renamed one of its sides. */
+    /**
+     * Whether a kernel has the terms of a sum. A difference would drift for ever if a patch renamed one of its sides.
+     */
     private static boolean canAddUp(LeakCounter counter, CounterFiles files, boolean countsSlabs) {
         // Where slabs cannot be counted, KASAN may be allocating pages of its own.
         if (counter.quantity().equals(CounterSums.UNACCOUNTED)
@@ -207,7 +211,10 @@ final class CounterCatalog {
         return counters;
     }
 
-    /** What the swap devices count themselves. The columns are in Documentation/admin-guide/blockdev/zram.rst and proc_swaps(5). */
+    /**
+     * What the swap devices count themselves. The columns are in Documentation/admin-guide/blockdev/zram.rst and
+     * proc_swaps(5).
+     */
     private static List<LeakCounter> swapDeviceCounters() {
         List<LeakCounter> counters = new ArrayList<>();
         counters.add(typed("Used in swaps", Term.inColumn("/proc/swaps", 9)));

@@ -19,7 +19,10 @@ final class CounterFiles {
     /** {@code /proc/vmstat} shows a negative counter as 0, but {@code vm.stat_refresh} logs its true value. */
     private static final Pattern NEGATIVE_VMSTAT = Pattern.compile("vmstat_refresh: (\\w+ )(-\\d+)");
 
-    /** The top bits of a counter, which no amount in a guest reaches. A conversion to kB may have shifted zeros into them. */
+    /**
+     * The top bits of a counter, which no amount in a guest reaches. A conversion to kB may have shifted zeros into
+     * them.
+     */
     private static final int UNUSED_BITS = 16;
 
     private final UnaryOperator<String> reader;
@@ -82,7 +85,10 @@ final class CounterFiles {
         }
     }
 
-    /** Returns the number at the start of a text, or 0. A negative counter that was printed as unsigned is negative again. */
+    /**
+     * Returns the number at the start of a text, or 0. A negative counter that was printed as unsigned is negative
+     * again.
+     */
     static long number(String text) {
         boolean negative = text.startsWith("-");
         long value = 0;

@@ -13,11 +13,13 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * The leak counters that name a resource, such as swap slots. Most add up several of the kernel's counters. Baselines and
- * counterexamples hold their names, so those must not change.
+ * The leak counters that name a resource, such as swap slots. Most add up several of the kernel's counters. Baselines
+ * and counterexamples hold their names, so those must not change.
  */
 final class CounterSums {
-    /** Allocated pages that no counter of the kernel explains, such as a new folio whose last reference was not dropped. */
+    /**
+     * Allocated pages that no counter of the kernel explains, such as a new folio whose last reference was not dropped.
+     */
     static final String UNACCOUNTED = "unaccounted memory";
 
     static final String REMOVED_CHARGES = "bytes charged to removed cgroups";
@@ -106,7 +108,9 @@ final class CounterSums {
                 balanced("surplus hugetlb pages", pool(contpte, "surplus"), pool(pmd, "surplus")));
     }
 
-    /** A node's counter is printed as 0 if it is negative. So this sum grows if a page is uncounted on the wrong node. */
+    /**
+     * A node's counter is printed as 0 if it is negative. So this sum grows if a page is uncounted on the wrong node.
+     */
     private static LeakCounter pagesOfNodes() {
         List<Term> terms = new ArrayList<>();
         for (String key :
@@ -136,8 +140,8 @@ final class CounterSums {
     }
 
     /**
-     * The stack of each new thread takes fresh vmalloc space until the kernel's next purge, and the page tables for that are
-     * never freed. Newer kernels count them as page tables, and older ones not at all.
+     * The stack of each new thread takes fresh vmalloc space until the kernel's next purge, and the page tables for
+     * that are never freed. Newer kernels count them as page tables, and older ones not at all.
      */
     private static Term withoutKernelTables(int factor) {
         return new Term(-factor, Protocol.KERNEL_PAGE_TABLES, "");

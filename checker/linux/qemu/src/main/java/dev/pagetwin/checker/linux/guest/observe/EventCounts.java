@@ -4,7 +4,9 @@ import dev.pagetwin.checker.linux.guest.vm.GuestException;
 import dev.pagetwin.checker.linux.guest.vm.Vm;
 import java.util.stream.Stream;
 
-/** The events that a guest has counted so far. Each file is read once, so the guest must not run while this is in use. */
+/**
+ * The events that a guest has counted so far. Each file is read once, so the guest must not run while this is in use.
+ */
 public final class EventCounts {
     private final CounterFiles files;
     private final int pageSize;

@@ -26,7 +26,10 @@ public final class KernelAnswer {
                         .toList());
     }
 
-    /** As {@link #of(Program, Trace, List)}. {@code pages} gives the facts of each page that the call with a number has observed. */
+    /**
+     * As {@link #of(Program, Trace, List)}. {@code pages} gives the facts of each page that the call with a number has
+     * observed.
+     */
     public static Answer of(
             Program program, Trace trace, List<Integer> numbers, IntFunction<List<Map<String, String>>> pages) {
         return new Answer(numbers.stream()

@@ -52,7 +52,8 @@ public record LeakCounter(String quantity, Type type, Direction direction, List<
     /**
      * A number in a file of the guest, times a factor.
      *
-     * @param key the text before the number, with its delimiter; empty for the first number of the file; {@code $N} for its N-th word, up to the ninth
+     * @param key the text before the number, with its delimiter; empty for the first number of the file; {@code $N} for
+     *     its N-th word, up to the ninth
      */
     public record Term(int factor, String path, String key) {
         /** The term for a file whose numbers have no names. {@code column} counts its words from 1. */
@@ -74,7 +75,9 @@ public record LeakCounter(String quantity, Type type, Direction direction, List<
         return new LeakCounter(quantity, type, Direction.UP, List.of(terms));
     }
 
-    /** Returns the leak counter with this {@link #name}, as a counterexample records it. {@code pageSize} is in bytes. */
+    /**
+     * Returns the leak counter with this {@link #name}, as a counterexample records it. {@code pageSize} is in bytes.
+     */
     public static Optional<LeakCounter> named(String name, int pageSize) {
         return Optional.ofNullable(CounterCatalog.of(pageSize).named(name));
     }
@@ -100,14 +103,16 @@ public record LeakCounter(String quantity, Type type, Direction direction, List<
     }
 
     /**
-     * Whether a drift of this counter is a failure of its own. One leak moves many of the kernel's counters, so the others
-     * are reported only if no primary one has drifted.
+     * Whether a drift of this counter is a failure of its own. One leak moves many of the kernel's counters, so the
+     * others are reported only if no primary one has drifted.
      */
     public boolean primary() {
         return CounterCatalog.of(CounterCatalog.SMALLEST_PAGE_SIZE).isPrimary(this);
     }
 
-    /** Whether one reading says little, since the counter also moves when the kernel starts a thread or fills a cache. */
+    /**
+     * Whether one reading says little, since the counter also moves when the kernel starts a thread or fills a cache.
+     */
     public boolean needsRepetition() {
         return type != Type.BALANCED || !primary();
     }

@@ -8,7 +8,9 @@ import java.util.Map;
 public final class ObservedCounters {
     private ObservedCounters() {}
 
-    /** Returns each counter in a trace's text by its file and key, such as {@code vmstat.pswpin} or {@code smaps.Swap}. */
+    /**
+     * Returns each counter in a trace's text by its file and key, such as {@code vmstat.pswpin} or {@code smaps.Swap}.
+     */
     public static Map<String, Long> parse(String text) {
         Map<String, Long> counters = new HashMap<>();
         String range = "";

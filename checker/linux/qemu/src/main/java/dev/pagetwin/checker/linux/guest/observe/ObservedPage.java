@@ -85,8 +85,8 @@ public record ObservedPage(Program program, PageState state, long descriptor, lo
     }
 
     /**
-     * Whether the swap cache or the page cache may have a frame that pagemap does not name. mincore(2) misses a frame that
-     * is not up to date: after fallocate(2), or during a read from swap.
+     * Whether the swap cache or the page cache may have a frame that pagemap does not name. mincore(2) misses a frame
+     * that is not up to date: after fallocate(2), or during a read from swap.
      */
     public boolean mayHaveUnmappedFrame() {
         boolean mayBeUnderRead = hasSwapEntry() && mayBeReadingSwap();

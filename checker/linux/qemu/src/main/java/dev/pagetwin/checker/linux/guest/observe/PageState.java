@@ -48,7 +48,9 @@ public record PageState(int mm, int page, long pte, long pagemap, long flags, lo
     /** Marks a block mapping in {@link #pte}. */
     private static final long BLOCK = 1L << 63;
 
-    /** A PTE that is not valid, and not empty: a swap entry, a marker or {@code PROT_NONE}. Its bits are Linux's own. */
+    /**
+     * A PTE that is not valid, and not empty: a swap entry, a marker or {@code PROT_NONE}. Its bits are Linux's own.
+     */
     private static final long INVALID = 1 << 1;
 
     private static final Bits PTE = Bits.parse(
@@ -156,20 +158,25 @@ public record PageState(int mm, int page, long pte, long pagemap, long flags, lo
     }
 
     /**
-     * Whether {@code pagemap} and {@code smaps} tell private pages from shared ones. For hugetlb they go by a count that
-     * only PMD tables have, so in a PTE table the answer depends on what its frame was used for before. Source: {@code
-     * hugetlb_pmd_shared}.
+     * Whether {@code pagemap} and {@code smaps} tell private pages from shared ones. For hugetlb they go by a count
+     * that only PMD tables have, so in a PTE table the answer depends on what its frame was used for before. Source:
+     * {@code hugetlb_pmd_shared}.
      */
     static boolean reportsSharing(Program program) {
         return !program.setup().has(Arg.HUGETLB) || program.setup().get(Arg.HUGETLB) >= MIN_PMD_ORDER;
     }
 
-    /** The folio order of the n-th page, from 0, that a call with {@code view=each} has reported. Negative without kpageflags. */
+    /**
+     * The folio order of the n-th page, from 0, that a call with {@code view=each} has reported. Negative without
+     * kpageflags.
+     */
     static long folioOrder(Trace trace, int index, int nth) {
         return word(trace, index, nth * WORDS + ORDER_WORD);
     }
 
-    /** The frame number or the swap entry, as pagemap encodes it, of the first page that a call has reported; else 0. */
+    /**
+     * The frame number or the swap entry, as pagemap encodes it, of the first page that a call has reported; else 0.
+     */
     public static long frameOrSwapEntry(Trace trace, int index) {
         return frameOrSwapEntry(trace, index, 0);
     }
@@ -193,7 +200,8 @@ public record PageState(int mm, int page, long pte, long pagemap, long flags, lo
     }
 
     /**
-     * Whether the page has a bit of its PTE, pagemap entry or flags; or is {@code shared}, {@code resident} or {@code remote}.
+     * Whether the page has a bit of its PTE, pagemap entry or flags; or is {@code shared}, {@code resident} or
+     * {@code remote}.
      *
      * @throws IllegalArgumentException if there is no such property
      */
@@ -218,7 +226,10 @@ public record PageState(int mm, int page, long pte, long pagemap, long flags, lo
         return new PageState(mm, page, pte, pagemap, flags & LASTING.mask, mapcount, resident, node);
     }
 
-    /** What holds for this page, such as {@code PTE write yes}, without its place in the LRU lists and the state of its I/O. */
+    /**
+     * What holds for this page, such as {@code PTE write yes}, without its place in the LRU lists and the state of its
+     * I/O.
+     */
     Set<String> lastingFacts() {
         Set<String> facts = new TreeSet<>(List.of("mapcount " + mapcount, "resident " + resident, "node " + node));
         PTE.facts(pte).forEach((name, value) -> facts.add("PTE " + name + " " + value));
@@ -231,7 +242,9 @@ public record PageState(int mm, int page, long pte, long pagemap, long flags, lo
         return facts;
     }
 
-    /** The bits of the page's descriptor as facts. Under {@code PROT_NONE}, Linux keeps them where a valid PTE has them. */
+    /**
+     * The bits of the page's descriptor as facts. Under {@code PROT_NONE}, Linux keeps them where a valid PTE has them.
+     */
     Map<String, String> pteFacts(long descriptor) {
         boolean protNone = pte == INVALID && has("present");
         return PTE.facts(protNone ? pte(descriptor | VALID) & ~VALID | INVALID : pte);

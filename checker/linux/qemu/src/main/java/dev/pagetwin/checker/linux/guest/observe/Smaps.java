@@ -68,7 +68,10 @@ final class Smaps {
         return joined;
     }
 
-    /** Returns the sum of each field with a size over the test range, in kB. The other VMAs tell which fields the kernel has. */
+    /**
+     * Returns the sum of each field with a size over the test range, in kB. The other VMAs tell which fields the kernel
+     * has.
+     */
     static Map<String, Long> totals(String range, List<String> lines) {
         TestRange testRange = TestRange.parse(range);
         Map<String, Long> totals = new LinkedHashMap<>();

@@ -39,8 +39,8 @@ public record Usage(Map<LeakCounter, Long> counters, Map<String, Long> vmstat) {
     }
 
     /**
-     * Whether a counter is that of a slab cache which the kernel declares reclaimable. Such a cache may grow until memory is
-     * short.
+     * Whether a counter is that of a slab cache which the kernel declares reclaimable. Such a cache may grow until
+     * memory is short.
      *
      * @throws GuestException if QEMU fails
      */
@@ -57,7 +57,9 @@ public record Usage(Map<LeakCounter, Long> counters, Map<String, Long> vmstat) {
         return new Usage(driftSince(before), events);
     }
 
-    /** Returns the counters that have moved in a direction in which they must not keep moving. Each amount is positive. */
+    /**
+     * Returns the counters that have moved in a direction in which they must not keep moving. Each amount is positive.
+     */
     public Map<LeakCounter, Long> driftSince(Usage before) {
         Map<LeakCounter, Long> drift = new LinkedHashMap<>();
         counters.forEach((counter, value) -> {

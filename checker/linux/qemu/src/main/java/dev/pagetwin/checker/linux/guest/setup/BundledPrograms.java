@@ -14,7 +14,10 @@ import java.util.List;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/** Bundles executables of the packages unpacked in {@code root} with their loader and libraries, so that they run on any distribution. */
+/**
+ * Bundles executables of the packages unpacked in {@code root} with their loader and libraries, so that they run on any
+ * distribution.
+ */
 record BundledPrograms(Path root) {
     /** A resolved library in the dynamic loader's listing. */
     private static final Pattern FOUND = Pattern.compile("\\S+ => (.+) \\(0x[0-9a-f]+\\)");

@@ -69,7 +69,8 @@ public final class Cpio {
     }
 
     /**
-     * Returns the files and directories of an archive in their order, by absolute path. That of a directory ends in "/".
+     * Returns the files and directories of an archive in their order, by absolute path. That of a directory ends in
+     * "/".
      *
      * @throws UncheckedIOException if the bytes are no archive
      */

@@ -7,8 +7,8 @@ import java.nio.file.Path;
 import java.util.Optional;
 
 /**
- * Recognises a full disk, on which every tool seems to be broken. The tools' messages do not help: they may be lost for lack
- * of space, and bubblewrap also reports ENOSPC when user namespaces are disabled.
+ * Recognises a full disk, on which every tool seems to be broken. The tools' messages do not help: they may be lost for
+ * lack of space, and bubblewrap also reports ENOSPC when user namespaces are disabled.
  */
 public final class DiskSpace {
     /** More than the trial of any tool writes. */

@@ -12,7 +12,9 @@ import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
-/** The executor or the QEMU plugin in the cache. Each build is kept under a hash of its sources, options and compiler. */
+/**
+ * The executor or the QEMU plugin in the cache. Each build is kept under a hash of its sources, options and compiler.
+ */
 record GuestProgram(KernelCache cache, CSources sources, List<String> options) {
     private static final String COMPILER_FILE = "compiler";
 

@@ -12,8 +12,8 @@ import java.util.Comparator;
 import java.util.List;
 
 /**
- * The cache directory for kernels, QEMU, a cross compiler and derived files. {@code pagetwin linux setup} can recreate it.
- * Nothing outside it is written.
+ * The cache directory for kernels, QEMU, a cross compiler and derived files. {@code pagetwin linux setup} can recreate
+ * it. Nothing outside it is written.
  */
 public record KernelCache(Path root) {
     /**

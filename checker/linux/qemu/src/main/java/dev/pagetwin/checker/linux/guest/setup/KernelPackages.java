@@ -57,7 +57,10 @@ final class KernelPackages {
         return root;
     }
 
-    /** Keeps the image, the config and the needed modules of a stock kernel, whose packages are all unpacked in one directory. */
+    /**
+     * Keeps the image, the config and the needed modules of a stock kernel, whose packages are all unpacked in one
+     * directory.
+     */
     static void keep(KernelCache cache, Path root, String release, Path to) throws IOException {
         Path image = files(root, IMAGE)
                 .findFirst()

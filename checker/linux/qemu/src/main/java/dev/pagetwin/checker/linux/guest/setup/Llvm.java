@@ -27,7 +27,8 @@ public record Llvm(String variable, Path clang, Path lld) {
             """;
 
     /**
-     * Finds the tools as kbuild does: {@code 1} for those on PATH, a suffix such as {@code -19}, or a directory that ends with a slash.
+     * Finds the tools as kbuild does: {@code 1} for those on PATH, a suffix such as {@code -19}, or a directory that
+     * ends with a slash.
      *
      * @throws BadInput if the value has another form, or a tool is missing
      */
@@ -66,7 +67,10 @@ public record Llvm(String variable, Path clang, Path lld) {
         return llvm;
     }
 
-    /** Returns a toolchain that builds kernels with these tools, or throws {@link SetupException} if they do not work in its sandbox. */
+    /**
+     * Returns a toolchain that builds kernels with these tools, or throws {@link SetupException} if they do not work in
+     * its sandbox.
+     */
     Toolchain addTo(Toolchain gnu, Path scratch) {
         Sandbox sandbox = gnu.sandbox().running(clang).running(lld);
         Directories.withTemporary(scratch, directory -> {

@@ -15,7 +15,9 @@ import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Collects the modules below {@code root} that a guest needs for swap and files: block devices, compressors and ext4. */
+/**
+ * Collects the modules below {@code root} that a guest needs for swap and files: block devices, compressors and ext4.
+ */
 record Modules(Path root, String release, Path xz, Path scratch) {
     private static final Pattern NEEDED = Pattern.compile("zram|loop|brd|lz4|lzo|lzo_rle|zsmalloc|ext4|crc32c_generic");
     /** Lists the files that may be modules. In a build tree modules.order names them, which saves a walk. */

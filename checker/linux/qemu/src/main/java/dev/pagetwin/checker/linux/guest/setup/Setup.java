@@ -368,8 +368,8 @@ public final class Setup {
     }
 
     /**
-     * A program that passes its trial: the cached one, or else one from PATH. If those fail, one is fetched. The cache has
-     * one only if the user chose it, or those on PATH would not do.
+     * A program that passes its trial: the cached one, or else one from PATH. If those fail, one is fetched. The cache
+     * has one only if the user chose it, or those on PATH would not do.
      */
     private <T> T choose(
             String name, Path cached, List<Path> onPath, Function<Path, T> trial, Supplier<Apt.Fetched> fetch) {

@@ -14,7 +14,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 /**
  * gcc and binutils for arm64, with a sandbox in which they run. What a series has built is untrusted input to them.
  *
- * @param prefix what precedes {@code gcc}, {@code ld} and the other tools in their paths: kbuild's {@code CROSS_COMPILE}
+ * @param prefix what precedes {@code gcc}, {@code ld} and the other tools in their paths: kbuild's
+ *     {@code CROSS_COMPILE}
  * @param llvm compiles and links kernels in place of gcc and ld; null for those
  */
 public record Toolchain(

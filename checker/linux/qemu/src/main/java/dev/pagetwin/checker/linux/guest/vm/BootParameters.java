@@ -7,9 +7,9 @@ import java.util.stream.Stream;
 /** The command line of a guest's kernel. */
 public final class BootParameters {
     /**
-     * The slab caches that a leak check leaves out, since a correct kernel keeps their objects: until memory is short, until
-     * a lazy purge, or in pools of its own. A final star matches any text. All other caches get red zones, which turn their
-     * per-CPU caches off, so that their objects are counted exactly.
+     * The slab caches that a leak check leaves out, since a correct kernel keeps their objects: until memory is short,
+     * until a lazy purge, or in pools of its own. A final star matches any text. All other caches get red zones, which
+     * turn their per-CPU caches off, so that their objects are counted exactly.
      */
     public static final List<String> UNCOUNTED_SLABS = List.of(
             "dentry",

@@ -5,8 +5,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The kernel memory that all threads have read and written during a call, in order. Stacks, their own tasks, per-CPU data
- * and interrupt handlers are left out. The plugin's {@code footprint.c} records the first 65,536 touches.
+ * The kernel memory that all threads have read and written during a call, in order. Stacks, their own tasks, per-CPU
+ * data and interrupt handlers are left out. The plugin's {@code footprint.c} records the first 65,536 touches.
  */
 public record Footprint(List<Touch> touches) {
     /** The time of every touch after the CPU was first idle, from when on instructions no longer measure time. */

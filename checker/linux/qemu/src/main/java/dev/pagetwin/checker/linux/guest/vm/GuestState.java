@@ -6,8 +6,8 @@ import java.util.List;
 import java.util.function.Function;
 
 /**
- * A part of a kernel's state after a call: the frames and swap slots at the ends of the call's range, before it and after it,
- * with every entry of a page table that refers to one of them. The plugin's {@code state.c} reads it.
+ * A part of a kernel's state after a call: the frames and swap slots at the ends of the call's range, before it and
+ * after it, with every entry of a page table that refers to one of them. The plugin's {@code state.c} reads it.
  */
 public record GuestState(List<Frame> frames, List<Slot> slots, List<Mapping> mappings) {
     /** The value of a {@code slot} field that names no swap entry. */

@@ -21,8 +21,8 @@ public record Hooks(Map<Integer, Hooks.Kind> points, int call, Runnable stopped)
         /** Stops the guest, once. It must be one of {@link VmConfig#withGdb}. */
         STOP,
         /**
-         * The function handles an interrupt, and its argument has the saved registers. With such a hook, the only entry of
-         * the trace is the stack of {@link Hooks#call} at the moment when a racing call begins.
+         * The function handles an interrupt, and its argument has the saved registers. With such a hook, the only entry
+         * of the trace is the stack of {@link Hooks#call} at the moment when a racing call begins.
          */
         INTERRUPT
     }

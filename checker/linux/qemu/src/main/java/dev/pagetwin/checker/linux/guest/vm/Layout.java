@@ -11,8 +11,8 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * The addresses, offsets and constants by which the plugin reads a kernel's pages and swap slots. A build finds them with
- * {@code layout.c}.
+ * The addresses, offsets and constants by which the plugin reads a kernel's pages and swap slots. A build finds them
+ * with {@code layout.c}.
  */
 public record Layout(Map<String, Long> values) {
     /** The empty layout of a kernel that pagetwin has not built. */

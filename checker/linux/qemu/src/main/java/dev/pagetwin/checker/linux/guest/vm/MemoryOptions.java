@@ -5,7 +5,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The memory options that a kernel's config turns on by default. Guests boot without them, unless pagetwin has built the kernel with them.
+ * The memory options that a kernel's config turns on by default. Guests boot without them, unless pagetwin has built
+ * the kernel with them.
  *
  * @param cmaMegabytes the size of the CMA area; 0 if there is none
  */
@@ -13,7 +14,9 @@ public record MemoryOptions(boolean initOnAlloc, int cmaMegabytes, boolean mglru
     private static final MemoryOptions NONE =
             new MemoryOptions(/* initOnAlloc= */ false, 0, /* mglru= */ false, /* hardwareKasan= */ false);
 
-    /** The kernel says what it has turned on at the level KERN_INFO. The sysctl takes effect just before init starts. */
+    /**
+     * The kernel says what it has turned on at the level KERN_INFO. The sysctl takes effect just before init starts.
+     */
     private static final String VERBOSE_BOOT = "loglevel=7 sysctl.kernel.printk=5 ";
 
     private static final Pattern CMA_OPTION = Pattern.compile("CONFIG_CMA_SIZE_MBYTES=(\\d{1,5})\\b");
@@ -31,7 +34,8 @@ public record MemoryOptions(boolean initOnAlloc, int cmaMegabytes, boolean mglru
     }
 
     /**
-     * Enlarges the CMA area to the size of its node's other memory. The page allocator takes from CMA first only while that has most of the free pages.
+     * Enlarges the CMA area to the size of its node's other memory. The page allocator takes from CMA first only while
+     * that has most of the free pages.
      */
     public MemoryOptions beside(int otherMegabytes) {
         int enlarged = cmaMegabytes == 0 ? 0 : Math.max(cmaMegabytes, otherMegabytes);

@@ -22,7 +22,9 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/** The format that Java, the QEMU plugin and the executor share. The C side gets it as the generated {@code protocol.h}. */
+/**
+ * The format that Java, the QEMU plugin and the executor share. The C side gets it as the generated {@code protocol.h}.
+ */
 public final class Protocol {
     /** The most calls in a program, with its setup. */
     public static final int MAX_CALLS = 4096;
@@ -55,7 +57,10 @@ public final class Protocol {
     static final int BRANCH_NOT_TAKEN = 1 << 16;
 
     static final int BRANCH_TAKEN = 2 << 16;
-    /** The initramfs file with the environment variables, absolute path and arguments of a user's program, each followed by a NUL. */
+    /**
+     * The initramfs file with the environment variables, absolute path and arguments of a user's program, each followed
+     * by a NUL.
+     */
     public static final String COMMAND_FILE = "command";
 
     /** The most bytes in {@link #COMMAND_FILE}. */
@@ -139,7 +144,10 @@ public final class Protocol {
         READ,
         /** Fills recently freed pages with data, and with tags if the argument is 1. */
         SCRIBBLE,
-        /** Appends as many bytes as the argument says to a file, or makes a directory. The bytes take the place of calls. */
+        /**
+         * Appends as many bytes as the argument says to a file, or makes a directory. The bytes take the place of
+         * calls.
+         */
         WRITE,
         /** See {@link Vm#execute}. */
         EXECUTE,
@@ -148,7 +156,9 @@ public final class Protocol {
         SAVE,
         /** Restores a {@link Snapshot}, without an answer. No other request may follow a panic or a stall. */
         RESTORE,
-        /** {@link Hooks} for the next request. Their number follows, and the instruction and kind of each. No answer. */
+        /**
+         * {@link Hooks} for the next request. Their number follows, and the instruction and kind of each. No answer.
+         */
         HOOKS
     }
 
@@ -196,7 +206,10 @@ public final class Protocol {
         ERROR
     }
 
-    /** The types of {@code struct event}. The event of a TLBI or a DSB has the instruction in {@code was}, and its operand in {@code now}. */
+    /**
+     * The types of {@code struct event}. The event of a TLBI or a DSB has the instruction in {@code was}, and its
+     * operand in {@code now}.
+     */
     enum Event {
         STORE,
         /** An invalid PTE was set to another invalid value, {@code now}. */

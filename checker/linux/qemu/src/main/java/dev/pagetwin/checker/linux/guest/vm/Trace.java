@@ -435,7 +435,10 @@ public final class Trace {
         return LongStream.concat(LongStream.of(first), LongStream.of(second)).toArray();
     }
 
-    /** Returns the first instruction of a {@code struct block}, which has that in its lower half and a count in its upper. */
+    /**
+     * Returns the first instruction of a {@code struct block}, which has that in its lower half and a count in its
+     * upper.
+     */
     private static int start(long block) {
         return (int) block & Protocol.TEXT_INSTRUCTIONS - 1;
     }

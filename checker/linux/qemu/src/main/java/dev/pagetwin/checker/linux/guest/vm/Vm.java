@@ -33,12 +33,17 @@ public interface Vm extends AutoCloseable {
             vm.close();
         }
 
-        /** The instructions that a patch has changed; in its base, those that it changes or deletes. Empty if unknown. */
+        /**
+         * The instructions that a patch has changed; in its base, those that it changes or deletes. Empty if unknown.
+         */
         default BitSet changedCode() {
             return new BitSet();
         }
 
-        /** The same kernel in slower VMs, whose profiles have a {@link Footprint}. Null if its layout does not allow that. */
+        /**
+         * The same kernel in slower VMs, whose profiles have a {@link Footprint}. Null if its layout does not allow
+         * that.
+         */
         default @Nullable Image recording() {
             return null;
         }

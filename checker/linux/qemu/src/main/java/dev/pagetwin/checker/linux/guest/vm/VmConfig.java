@@ -42,7 +42,9 @@ public record VmConfig(
 
     static final int RAM_BASE_MEGABYTES = Protocol.RAM_BASE >> 20;
 
-    /** The memory that is added to each node, and the kernel parameters that put it to use, each followed by a space. */
+    /**
+     * The memory that is added to each node, and the kernel parameters that put it to use, each followed by a space.
+     */
     private record RamSize(int extraMegabytes, String parameters) {}
 
     /** Indexed by the value of {@link Arg#RAM}. */
@@ -88,7 +90,10 @@ public record VmConfig(
                 host, image, initramfs, megabytes, cpus, parameters, changedCode, settings, layout, footprints);
     }
 
-    /** This guest with QEMU's gdb stub on a socket, in a directory of its own. The fast paths would jump past breakpoints. */
+    /**
+     * This guest with QEMU's gdb stub on a socket, in a directory of its own. The fast paths would jump past
+     * breakpoints.
+     */
     public VmConfig withGdb(Path socket) {
         String device = "socket,id=gdb,server=on,wait=off,path=" + QemuCommand.escape(socket);
         VmHost listening = new VmHost(

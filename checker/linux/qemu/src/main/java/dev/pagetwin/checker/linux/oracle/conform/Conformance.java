@@ -105,7 +105,9 @@ public final class Conformance {
     /** The search visits one node of each identity. Pins and the file's holes matter, but no page's state has them. */
     private record Identity(List<AbstractPage> pages, List<Vma> vmas, List<Boolean> holes, int pins) {}
 
-    /** The state after the start of a workload. The cases of a litmus test can differ in their setup and their pages. */
+    /**
+     * The state after the start of a workload. The cases of a litmus test can differ in their setup and their pages.
+     */
     private record EndState(String workload, Call setup, List<String> addresses, Identity identity) {}
 
     /** How many end states of one litmus test are followed by {@code any}. Each costs up to some hundred calls. */
@@ -144,8 +146,9 @@ public final class Conformance {
     }
 
     /**
-     * Makes every call of a workload in every state, down to the workload's depth. A sequence ends at its first mismatch, unless that is a minor one.
-     * Of the workloads with one name, only the first {@value #MAX_FOLLOWED} with distinct end states go beyond their start.
+     * Makes every call of a workload in every state, down to the workload's depth. A sequence ends at its first
+     * mismatch, unless that is a minor one. Of the workloads with one name, only the first {@value #MAX_FOLLOWED} with
+     * distinct end states go beyond their start.
      *
      * @throws Unsupported if the kernel's state cannot be read
      */
@@ -209,7 +212,10 @@ public final class Conformance {
         return next;
     }
 
-    /** Makes a call on both sides. Returns null if it is not defined in this state, if the model lacks it, or if they differ. */
+    /**
+     * Makes a call on both sides. Returns null if it is not defined in this state, if the model lacks it, or if they
+     * differ.
+     */
     private @Nullable Node compare(WorkloadModel model, Node node, Call call) {
         Memory memory = new Step(call).predict(node.memory());
         if (memory == null) {
@@ -280,7 +286,9 @@ public final class Conformance {
         return results;
     }
 
-    /** Also leaves out {@code PG_dirty} of an anonymous folio outside the swap cache, which reclaim writes in any case. */
+    /**
+     * Also leaves out {@code PG_dirty} of an anonymous folio outside the swap cache, which reclaim writes in any case.
+     */
     private static List<AbstractPage> without(Set<Flag> flags, List<AbstractPage> pages) {
         List<AbstractPage> compared = new ArrayList<>();
         for (AbstractPage page : pages) {

@@ -24,7 +24,10 @@ public final class GuestPages {
 
     private GuestPages() {}
 
-    /** Adds the dirty bits of a mapped page. As {@code ptep_get} does, this gathers the PTE's from its whole contpte block. */
+    /**
+     * Adds the dirty bits of a mapped page. As {@code ptep_get} does, this gathers the PTE's from its whole contpte
+     * block.
+     */
     static AbstractPage withDirtyBits(AbstractPage page, PageState procfs, long[] descriptors) {
         if (page.mapcount() == 0) {
             return page;

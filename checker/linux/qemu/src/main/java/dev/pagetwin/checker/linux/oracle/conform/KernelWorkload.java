@@ -18,7 +18,8 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * A start, and the calls that are made in every order after it. {@code workloads.txt} and {@link LitmusWorkloads} have them.
+ * A start, and the calls that are made in every order after it. {@code workloads.txt} and {@link LitmusWorkloads} have
+ * them.
  *
  * @param start the setup and the first calls. Addresses and lengths count pages of the model
  * @param depth the most calls after the start
@@ -64,7 +65,9 @@ public record KernelWorkload(
         return start.setup().get(Arg.PAGES);
     }
 
-    /** The pages whose states are compared: if there are many, the first and the last of each range that a call names. */
+    /**
+     * The pages whose states are compared: if there are many, the first and the last of each range that a call names.
+     */
     List<Integer> comparedPages() {
         if (pages() <= FEW_PAGES) {
             return IntStream.range(0, pages()).boxed().toList();

@@ -38,8 +38,8 @@ public final class LitmusWorkloads {
     }
 
     /**
-     * A workload for each case of a test, the last case first. If the test has {@code any} itself, the choice of no call
-     * comes first, and then each single call.
+     * A workload for each case of a test, the last case first. If the test has {@code any} itself, the choice of no
+     * call comes first, and then each single call.
      */
     static List<KernelWorkload> of(String name, String text) {
         List<Program> starts = Litmus.parse(name, text).cases().stream()

@@ -29,7 +29,9 @@ record Mismatch(
         @Nullable AbstractPage model,
         String failure,
         Set<PlanLimit> limitsMet) {
-    /** The flags that count only if nothing else differs. After a difference in these, the search goes on without them. */
+    /**
+     * The flags that count only if nothing else differs. After a difference in these, the search goes on without them.
+     */
     static final Set<Flag> MINOR = Set.of(Flag.CONT, Flag.DIRTY_PTE, Flag.DIRTY_FOLIO);
 
     /** A call after which Linux has no state to compare, since it has failed a check. */
@@ -92,8 +94,8 @@ record Mismatch(
     }
 
     /**
-     * What all mismatches of one kind share: the call, the PTE and folio before it, and the words that Linux has (+) and
-     * lacks (-) beside the model. An example is {@code load on swap-entry no-folio: +writable -read-only}.
+     * What all mismatches of one kind share: the call, the PTE and folio before it, and the words that Linux has (+)
+     * and lacks (-) beside the model. An example is {@code load on swap-entry no-folio: +writable -read-only}.
      */
     String title() {
         if (!failure.isEmpty()) {

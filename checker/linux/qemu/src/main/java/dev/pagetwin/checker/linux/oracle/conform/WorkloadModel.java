@@ -37,7 +37,10 @@ import java.util.Set;
 import java.util.TreeSet;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** The model's side of a workload: the specification, and with contpte also the reference implementation, which decides what is folded. */
+/**
+ * The model's side of a workload: the specification, and with contpte also the reference implementation, which decides
+ * what is folded.
+ */
 final class WorkloadModel {
     /** @param implementation null without contpte */
     record State(Machine machine, @Nullable Snapshot implementation) {}

@@ -28,7 +28,9 @@ public record Finding(List<Program> earlier, Program program, Failure failure) {
         this(List.of(), program, failure);
     }
 
-    /** The first regression in a program, or null. The later calls are left out, since they may show a bug of the base. */
+    /**
+     * The first regression in a program, or null. The later calls are left out, since they may show a bug of the base.
+     */
     public static @Nullable Finding regression(Runner tested, Runner base, List<Program> earlier, Program program) {
         Outcome ours = tested.run(earlier, program, /* profile= */ false);
         Failure failure = Regression.possible(ours, 1)
@@ -85,7 +87,10 @@ public record Finding(List<Program> earlier, Program program, Failure failure) {
         return new Finding(program, failure);
     }
 
-    /** The leak readings that a run of a variant needs. A crash that a kernel reports during the calls needs none, which is far cheaper. */
+    /**
+     * The leak readings that a run of a variant needs. A crash that a kernel reports during the calls needs none, which
+     * is far cheaper.
+     */
     public int readingsOn(Runner runner) {
         return failure.source().inKernel() && failure.call() == 0 && in(runOn(runner, 0)) != null
                 ? 0
@@ -103,7 +108,10 @@ public record Finding(List<Program> earlier, Program program, Failure failure) {
                 : runner.run(earlier, program, /* profile= */ false);
     }
 
-    /** The instructions that the last program runs. A crash that comes after it adds the deferred work, and the read that crashes. */
+    /**
+     * The instructions that the last program runs. A crash that comes after it adds the deferred work, and the read
+     * that crashes.
+     */
     public BitSet coverageOn(Runner runner) {
         BitSet executed = new BitSet();
         Outcome outcome = runOn(runner, 0);
@@ -143,8 +151,8 @@ public record Finding(List<Program> earlier, Program program, Failure failure) {
     }
 
     /**
-     * Whether a kernel runs the program to its end, with the results that the failing kernel has before the failure. A kernel
-     * that refuses the calls does not get to the bug, and so has not fixed it.
+     * Whether a kernel runs the program to its end, with the results that the failing kernel has before the failure. A
+     * kernel that refuses the calls does not get to the bug, and so has not fixed it.
      */
     public boolean completesAlikeOn(Runner fixed, Runner failing) {
         Outcome after = fixed.run(earlier, program, /* profile= */ false);
@@ -176,7 +184,10 @@ public record Finding(List<Program> earlier, Program program, Failure failure) {
         return in(runOn(runner, Runner.LEAK_READINGS));
     }
 
-    /** Whether a kernel has the same failure at the same call. It must leak at least as much: a smaller leak hides nothing. */
+    /**
+     * Whether a kernel has the same failure at the same call. It must leak at least as much: a smaller leak hides
+     * nothing.
+     */
     public boolean failsAlikeOn(Runner runner) {
         return failsAlikeOn(runner, Runner.FEW_LEAK_READINGS);
     }

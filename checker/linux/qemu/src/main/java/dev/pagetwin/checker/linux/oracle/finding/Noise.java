@@ -9,11 +9,11 @@ import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Decides whether a difference between two kernels is noise. Failures, regressions, behaviour changes, costs, outcomes of races and
- * results of the user's tests are all decided here.
+ * Decides whether a difference between two kernels is noise. Failures, regressions, behaviour changes, costs, outcomes
+ * of races and results of the user's tests are all decided here.
  *
- * <p>Any patch moves timer ticks, race windows and page frames. So the test is run again in variants that move them too. A
- * difference is the patch's only if the base shows it in no variant, and the patched kernel in enough of them.
+ * <p>Any patch moves timer ticks, race windows and page frames. So the test is run again in variants that move them
+ * too. A difference is the patch's only if the base shows it in no variant, and the patched kernel in enough of them.
  */
 public final class Noise {
     private Noise() {}
@@ -45,7 +45,8 @@ public final class Noise {
     /**
      * The result of {@link #decide}.
      *
-     * @param witness the variant in which the base has shown the difference; null unless the cause is {@link Cause#BASE}
+     * @param witness the variant in which the base has shown the difference; null unless the cause is
+     *     {@link Cause#BASE}
      * @param answered the number of variants for which the base has given an answer
      */
     public record Decision<V extends Object>(

@@ -24,7 +24,9 @@ public final class ProgramSlice {
         return new Program(program.setup(), kept);
     }
 
-    /** The program without the steps that touch neither these pages, in any process, nor pages that were moved there. */
+    /**
+     * The program without the steps that touch neither these pages, in any process, nor pages that were moved there.
+     */
     public static Program of(Program program, Range pages) {
         BitSet relevant = new BitSet();
         relevant.set(pages.va(), pages.end());

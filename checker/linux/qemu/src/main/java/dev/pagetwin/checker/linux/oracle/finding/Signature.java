@@ -13,11 +13,11 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 
 /**
- * Identifies a bug across runs: the title of the failure, and the prerequisites that its shrunk program could not do without.
- * It is written as {@code lost data with fork, madvise.free}.
+ * Identifies a bug across runs: the title of the failure, and the prerequisites that its shrunk program could not do
+ * without. It is written as {@code lost data with fork, madvise.free}.
  *
- * <p>One bug shrinks to different programs, so a signature also covers failures with further prerequisites. A crash is known by
- * its title alone, which names a function and does not tell how to cause it.
+ * <p>One bug shrinks to different programs, so a signature also covers failures with further prerequisites. A crash is
+ * known by its title alone, which names a function and does not tell how to cause it.
  */
 public record Signature(String title, SortedSet<String> prerequisites) {
     private static final String WITH = " with ";

@@ -25,7 +25,10 @@ public final class Timing {
     /** The number of delays on each side of the recorded one. Their distances grow with the square. */
     private static final int NEAR = 16;
 
-    /** The work on one kind of variant, in calls. It covers the races of a shrunk program, and only the last few of a long one. */
+    /**
+     * The work on one kind of variant, in calls. It covers the races of a shrunk program, and only the last few of a
+     * long one.
+     */
     public static final int BUDGET = 30_000;
 
     /** How far all calls are moved together: in allocations, and in steps of instructions. */
@@ -117,8 +120,8 @@ public final class Timing {
     }
 
     /**
-     * The variants with another fail-nth or delay: in one call at a time from the last, and then in all together. The stream is lazy,
-     * and ends when its consumer has spent the budget, in calls, for each of the two on this runner.
+     * The variants with another fail-nth or delay: in one call at a time from the last, and then in all together. The
+     * stream is lazy, and ends when its consumer has spent the budget, in calls, for each of the two on this runner.
      */
     public static Stream<Finding> variants(Runner runner, Finding finding, int budget) {
         long limit = runner.cost() + budget;
@@ -135,8 +138,8 @@ public final class Timing {
     }
 
     /**
-     * The few variants that follow a small shift in the last program: the next fail-nth on either side, and the next moment on either
-     * side of a delay at which the call drops a lock on this kernel.
+     * The few variants that follow a small shift in the last program: the next fail-nth on either side, and the next
+     * moment on either side of a delay at which the call drops a lock on this kernel.
      */
     public static List<Finding> nearest(Runner runner, Finding finding) {
         List<Finding> variants = new ArrayList<>();
@@ -173,7 +176,10 @@ public final class Timing {
                 .takeWhile(variant -> runner.cost() < costLimit);
     }
 
-    /** A patch on a common path moves every call. So all delays move by the same time, and all fail-nth by the same number. */
+    /**
+     * A patch on a common path moves every call. So all delays move by the same time, and all fail-nth by the same
+     * number.
+     */
     private static Stream<Finding> together(Finding finding) {
         List<Call> calls = finding.program().calls();
         if (calls.stream().filter(Timing::isTimed).count() < 2) {
@@ -230,7 +236,10 @@ public final class Timing {
         return done == null || done.injected();
     }
 
-    /** The variants of one delay: around its recorded value, at each moment at which the undisturbed call drops a lock, and evenly over the call. */
+    /**
+     * The variants of one delay: around its recorded value, at each moment at which the undisturbed call drops a lock,
+     * and evenly over the call.
+     */
     private static Stream<Finding> delays(Runner runner, Finding finding, int index) {
         Call call = finding.program().calls().get(index);
         if (!call.has(Arg.RACE) && !call.has(Arg.KILL)) {

@@ -18,7 +18,10 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.UUID;
 
-/** Runs jobs on a cluster, all that are waiting at a time. Each is a function of its input, so a lost one just runs again. */
+/**
+ * Runs jobs on a cluster, all that are waiting at a time. Each is a function of its input, so a lost one just runs
+ * again.
+ */
 public final class ClusterEngine implements Engine {
     private final Cluster cluster;
     private final int width;

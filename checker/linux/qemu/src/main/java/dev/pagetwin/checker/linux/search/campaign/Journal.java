@@ -36,7 +36,9 @@ public final class Journal implements Engine {
     private final Deque<Pending> pending = new ArrayDeque<>();
     private final BitSet coverage = new BitSet();
     private final Map<Kind, BitSet> codeByKind = new HashMap<>();
-    /** The digest of all jobs so far. It names a saved result, which lacks the kernel code that earlier results have. */
+    /**
+     * The digest of all jobs so far. It names a saved result, which lacks the kernel code that earlier results have.
+     */
     private String digest = "";
 
     private long reused;
@@ -73,7 +75,10 @@ public final class Journal implements Engine {
         return result;
     }
 
-    /** Removes the kernel code that earlier results have. Code is most of a result, and the corpus needs only what is new. */
+    /**
+     * Removes the kernel code that earlier results have. Code is most of a result, and the corpus needs only what is
+     * new.
+     */
     private void dropKnownCode(JobResult result) {
         result.coverage().andNot(coverage);
         coverage.or(result.coverage());

@@ -40,8 +40,8 @@ record Shipment(UUID id, String encoded, HashMap<String, Cluster.Job<byte[]>> fi
     private static final long serialVersionUID = 1L;
 
     /**
-     * The guests of at most one shipment. The map's lock also keeps a thread that waits for the cache's file lock from releasing
-     * another thread's.
+     * The guests of at most one shipment. The map's lock also keeps a thread that waits for the cache's file lock from
+     * releasing another thread's.
      */
     private static final Map<UUID, Installed> INSTALLED = new HashMap<>();
 

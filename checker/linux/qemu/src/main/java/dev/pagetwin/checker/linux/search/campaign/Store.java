@@ -8,7 +8,9 @@ import java.nio.file.Path;
 import java.util.function.Consumer;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** Keeps records about one {@link Campaign} in a directory. Only the owner can read it, since it may hold security bugs. */
+/**
+ * Keeps records about one {@link Campaign} in a directory. Only the owner can read it, since it may hold security bugs.
+ */
 public final class Store {
     private static final int MAX_BYTES = 1 << 28;
 

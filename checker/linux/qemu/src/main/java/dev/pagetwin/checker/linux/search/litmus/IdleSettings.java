@@ -23,7 +23,10 @@ import java.util.function.BooleanSupplier;
 import java.util.function.IntPredicate;
 import java.util.stream.IntStream;
 
-/** Finds the settings of a {@code setup} that had no effect on one run. A test that misses what it is about still passes. */
+/**
+ * Finds the settings of a {@code setup} that had no effect on one run. A test that misses what it is about still
+ * passes.
+ */
 public final class IdleSettings {
     private static final Set<CallType> PAGING_OUT = EnumSet.of(CallType.PAGEOUT, CallType.PROCESS_MADVISE);
     private static final Set<CallType> FILLING_THE_FILE = EnumSet.of(CallType.FALLOCATE, CallType.FILE_WRITE);

@@ -98,7 +98,9 @@ public final class LitmusResults {
         return List.copyOf(statistics.group(CounterGroup.NOTED_ANSWER).keySet());
     }
 
-    /** Says which {@link #detours} only the base or only the patched kernel has, since their tables may look the same. */
+    /**
+     * Says which {@link #detours} only the base or only the patched kernel has, since their tables may look the same.
+     */
     public List<String> detoursAsBaseOf(LitmusResults patched) {
         List<String> lines = new ArrayList<>();
         for (String note : detours()) {
@@ -114,7 +116,10 @@ public final class LitmusResults {
         return lines;
     }
 
-    /** Counts the runs that have no outcome, by reason. Their cases are not named, since a failure may be a security bug. */
+    /**
+     * Counts the runs that have no outcome, by reason. Their cases are not named, since a failure may be a security
+     * bug.
+     */
     public List<String> withoutOutcome() {
         List<String> lines = new ArrayList<>();
         statistics

@@ -25,8 +25,8 @@ import java.util.stream.IntStream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The source of a litmus test's jobs. Single runs come first, so that a plain bug shows before any race is profiled. Then
- * come the jobs that count injections and find preemption points, and last the schedules.
+ * The source of a litmus test's jobs. Single runs come first, so that a plain bug shows before any race is profiled.
+ * Then come the jobs that count injections and find preemption points, and last the schedules.
  */
 final class LitmusSource implements Source {
     private static final int SCHEDULES_PER_JOB = 100;

@@ -21,8 +21,8 @@ import java.util.function.ToLongFunction;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Takes the {@link CallMeasure}s of one run. To read counters takes time and drains the LRU batches, which would change the
- * later calls. Runs repeat exactly, so each reading gets a run of its own, which ends there.
+ * Takes the {@link CallMeasure}s of one run. To read counters takes time and drains the LRU batches, which would change
+ * the later calls. Runs repeat exactly, so each reading gets a run of its own, which ends there.
  */
 final class Measurement {
     private final Worker worker;
@@ -57,7 +57,9 @@ final class Measurement {
         return cost == null ? Answer.UNKNOWN : Long.toString(count.applyAsLong(cost));
     }
 
-    /** Counts the pages of the call's range that have got another frame. A page in swap has had none to compare with. */
+    /**
+     * Counts the pages of the call's range that have got another frame. A page in swap has had none to compare with.
+     */
     private String copies(int call) {
         Call measured = program.calls().get(call - 1);
         Call observe = AddressSpace.on(Call.of(CallType.OBSERVE).with(Arg.VIEW, "each"), measured.range());

@@ -25,8 +25,9 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Reads the facts of an {@code observe} that procfs does not show: those of a frame that the page does not map, and those of
- * its swap slot. Runs repeat exactly, so each reading gets a run of its own. Only a test that names such a fact pays for it.
+ * Reads the facts of an {@code observe} that procfs does not show: those of a frame that the page does not map, and
+ * those of its swap slot. Runs repeat exactly, so each reading gets a run of its own. Only a test that names such a
+ * fact pays for it.
  */
 final class PageProbes {
 
@@ -53,7 +54,9 @@ final class PageProbes {
         this.number = number;
     }
 
-    /** The facts of each page that the call has observed in a trace. Those that are {@code named} are read if possible. */
+    /**
+     * The facts of each page that the call has observed in a trace. Those that are {@code named} are read if possible.
+     */
     List<Map<String, String>> read(Trace trace, Set<String> named) {
         List<ObservedPage> pages = ObservedPage.of(program, trace, number);
         boolean namesSlot = named.contains(Answer.SAVED_TAGS) || named.contains(Answer.SWAP_COUNT);
@@ -79,7 +82,10 @@ final class PageProbes {
                 .anyMatch(name -> Answer.UNKNOWN.equals(factsOf(page).get(name)));
     }
 
-    /** One run loads from each page, which maps its frame. A second run reads the flags that the frame has without the load. */
+    /**
+     * One run loads from each page, which maps its frame. A second run reads the flags that the frame has without the
+     * load.
+     */
     private void readFrames(List<ObservedPage> pages) {
         // The flags of a hugetlb page do not tell whether it is in the file or in the pool.
         if (pages.isEmpty() || program.setup().has(Arg.HUGETLB)) {
@@ -186,7 +192,10 @@ final class PageProbes {
         return fileIsShmem && page.mayBeOnlyInFile() && !inPageCache && mayHaveReclaimedFile();
     }
 
-    /** Apart from a limit and hibernation, each call that reclaims is one that the process cannot see, and must follow a call that uses the file. */
+    /**
+     * Apart from a limit and hibernation, each call that reclaims is one that the process cannot see, and must follow a
+     * call that uses the file.
+     */
     private boolean mayHaveReclaimedFile() {
         return program.uses(Arg.LIMIT)
                 || program.uses(Arg.RAM)

@@ -48,7 +48,10 @@ final class RaceVariants {
         return program == null ? null : new Variant(program, numbers, numbers.get(first + role) - 1);
     }
 
-    /** A call that drains the LRU batches, whose pages reclaim and migration do not see. move_pages() drains them even for a hole. */
+    /**
+     * A call that drains the LRU batches, whose pages reclaim and migration do not see. move_pages() drains them even
+     * for a hole.
+     */
     private static Call drain(Program program, int mm, Capabilities kernel) {
         int last = program.setup().get(Arg.PAGES) - 1;
         Call migrate = Call.of(CallType.MIGRATE).with(Arg.VA, last);

@@ -57,8 +57,9 @@ record Schedules(Variant variant, List<Integer> delays, NamedFacts facts) implem
     }
 
     /**
-     * Whether the outcome comes from a second, {@link Arg#SETTLED} run. The first has pending I/O and LRU batches, as a bug may
-     * need them. Races and slow I/O ask about timing, so they have only the first. What a test shows or measures must not decide this.
+     * Whether the outcome comes from a second, {@link Arg#SETTLED} run. The first has pending I/O and LRU batches, as a
+     * bug may need them. Races and slow I/O ask about timing, so they have only the first. What a test shows or
+     * measures must not decide this.
      */
     private boolean settles(Program program) {
         return variant.hasOutcome()
@@ -74,7 +75,10 @@ record Schedules(Variant variant, List<Integer> delays, NamedFacts facts) implem
         return outcome;
     }
 
-    /** Adds a run to the job's result. Runs with the same outcome are merged, unless they reach code that is not in {@code executed}. */
+    /**
+     * Adds a run to the job's result. Runs with the same outcome are merged, unless they reach code that is not in
+     * {@code executed}.
+     */
     private void addAnswer(Worker worker, Program program, Outcome outcome, BitSet executed) {
         List<JobResult.Answered> answers = worker.result().answers();
         Trace trace = outcome.trace();

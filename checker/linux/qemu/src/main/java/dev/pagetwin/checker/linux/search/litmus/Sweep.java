@@ -31,7 +31,10 @@ import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
-/** A litmus test on one kernel. The {@link Scheduler} runs its jobs, so its outcomes do not depend on the {@link Engine}. */
+/**
+ * A litmus test on one kernel. The {@link Scheduler} runs its jobs, so its outcomes do not depend on the
+ * {@link Engine}.
+ */
 public final class Sweep implements Column {
     /** How many instructions around another kernel's schedule the outcome of that schedule is looked for. */
     private static final int NEAR = 300;

@@ -22,7 +22,10 @@ import java.util.Set;
 import java.util.function.Function;
 import java.util.stream.IntStream;
 
-/** Finds the facts of a case that change with its start time or its page frames. A difference in only those is {@link Noise}. */
+/**
+ * Finds the facts of a case that change with its start time or its page frames. A difference in only those is
+ * {@link Noise}.
+ */
 final class UnsteadyFacts {
     /** A kernel, and the outcomes that the case has had on it here. */
     private record Seen(Runner runner, List<Answer> outcomes) {}

@@ -23,7 +23,10 @@ public sealed interface KernelInput {
         return null;
     }
 
-    /** Whether the last step, at which the file's bug shows, models one of these kernel functions. False for system calls. */
+    /**
+     * Whether the last step, at which the file's bug shows, models one of these kernel functions. False for system
+     * calls.
+     */
     default boolean endsIn(Set<String> functions) {
         return false;
     }

@@ -39,7 +39,8 @@ public record Replayer(Runner runner, @Nullable Runner base, Capabilities kernel
     }
 
     /**
-     * Replays an input. Other timings are tried only if its program runs some of the {@code wanted} code, or that is empty.
+     * Replays an input. Other timings are tried only if its program runs some of the {@code wanted} code, or that is
+     * empty.
      *
      * @throws GuestException if QEMU fails
      * @throws Runner.Crash if a kernel does not boot

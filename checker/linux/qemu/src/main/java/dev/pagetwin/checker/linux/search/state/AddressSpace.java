@@ -254,7 +254,10 @@ public final class AddressSpace {
                 .toString());
     }
 
-    /** The calls that report the page states, those of the folio first. With {@code withCounters}, also VMAs and counters. */
+    /**
+     * The calls that report the page states, those of the folio first. With {@code withCounters}, also VMAs and
+     * counters.
+     */
     public List<Call> observation(boolean withCounters) {
         CallType last = calls.get(calls.size() - 1).type();
         // While direct I/O waits for the disk, the scheduler decides how far the swap device gets.

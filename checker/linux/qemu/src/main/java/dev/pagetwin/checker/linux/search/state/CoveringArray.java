@@ -141,7 +141,9 @@ final class CoveringArray {
         return Dimension.ALL.get(value.dimension()).ofPage();
     }
 
-    /** Numbers a combination: the ids of its values, in ascending order, are three digits to the base {@link #COUNT}. */
+    /**
+     * Numbers a combination: the ids of its values, in ascending order, are three digits to the base {@link #COUNT}.
+     */
     private static int number(int a, int b, int c) {
         int min = Math.min(a, Math.min(b, c));
         int greatest = Math.max(a, Math.max(b, c));

@@ -14,14 +14,17 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param path what runs before the race; the VM is saved there
  * @param calls the interrupted call, with its {@link Arg#DELAY}, and those of the second thread
  * @param observation the calls that report the outcome
- * @param unchecked whether the specification leaves the race open, so that only crashes, TLB rules and invariants judge it
+ * @param unchecked whether the specification leaves the race open, so that only crashes, TLB rules and invariants judge
+ *     it
  */
 public record Race(Program path, List<Call> calls, List<Call> observation, List<Call> readBack, boolean unchecked) {
     /** A paused program can go on with a race only if it has had one. */
     public static final List<Call> FIRST_RACE =
             List.of(Call.of(CallType.SLEEP).with(Arg.RACE, 1), Call.of(CallType.SLEEP));
 
-    /** Builds a race in a state. Returns null if the executor cannot run the calls at once, or they leave no process. */
+    /**
+     * Builds a race in a state. Returns null if the executor cannot run the calls at once, or they leave no process.
+     */
     public static @Nullable Race of(AddressSpace from, int cpus, List<Call> calls) {
         List<Call> racing = new ArrayList<>(calls);
         racing.set(0, calls.get(0).with(Arg.RACE, calls.size() - 1));
@@ -40,8 +43,8 @@ public record Race(Program path, List<Call> calls, List<Call> observation, List<
     }
 
     /**
-     * Adapts a setup to a number of CPUs. The guest with two also has {@link Arg#KMEM}, and gets no memory limit, which its page
-     * tables and stacks would use up.
+     * Adapts a setup to a number of CPUs. The guest with two also has {@link Arg#KMEM}, and gets no memory limit, which
+     * its page tables and stacks would use up.
      */
     public static Call onCpus(Call setup, int cpus) {
         return cpus == 1

@@ -85,7 +85,9 @@ public record StartState(List<Value> values) {
         return value.shows().isEmpty() || !claims(value).isEmpty();
     }
 
-    /** If the halves differ, only the claims of the dimension {@code half} apply. The others are about a uniform folio. */
+    /**
+     * If the halves differ, only the claims of the dimension {@code half} apply. The others are about a uniform folio.
+     */
     private List<PageClaim> claims(Value value) {
         return halvedValue() == null || value.equals(get("half")) ? applying(value.shows()) : List.of();
     }

@@ -80,8 +80,8 @@ public final class StartStates {
     }
 
     /**
-     * The calls that the kernel must have for a value. A step for a halved state does not count, or a kernel without zswap could not
-     * have {@code place=swap}.
+     * The calls that the kernel must have for a value. A step for a halved state does not count, or a kernel without
+     * zswap could not have {@code place=swap}.
      */
     private static List<Call> callsOf(Value value) {
         List<Call> calls = new ArrayList<>();
@@ -177,7 +177,10 @@ public final class StartStates {
         return true;
     }
 
-    /** States that have every valid pair of values, and every valid triple of those about the page. The plainest is first. */
+    /**
+     * States that have every valid pair of values, and every valid triple of those about the page. The plainest is
+     * first.
+     */
     public List<StartState> covering(Dice dice) {
         return new CoveringArray(values -> vary(StartState.DEFAULT, values), dice).build();
     }

@@ -16,7 +16,9 @@ import dev.pagetwin.checker.litmus.syscall.Vma;
 import java.util.List;
 import java.util.Set;
 
-/** Draws the range and the other arguments of a call, in one state of memory. The call may be undefined in that state. */
+/**
+ * Draws the range and the other arguments of a call, in one state of memory. The call may be undefined in that state.
+ */
 record CallGenerator(Memory memory, ProgramShape shape, Capabilities kernel, Dice dice) {
     /** In a larger test range, calls on uniformly drawn pages would hardly meet. */
     private static final int MAX_UNIFORM_PAGES = 128;
@@ -138,7 +140,9 @@ record CallGenerator(Memory memory, ProgramShape shape, Capabilities kernel, Dic
         return Math.floorMod(startOrMiddle + distance, pages);
     }
 
-    /** Moves a range into the test range, and mostly aligns it if its length is a power of two. Returns its first page. */
+    /**
+     * Moves a range into the test range, and mostly aligns it if its length is a power of two. Returns its first page.
+     */
     private int fit(int va, int len) {
         boolean align = Integer.bitCount(len) == 1 && !dice.oneIn(6);
         return Math.min(align ? va - va % len : va, memory.pages() - len);

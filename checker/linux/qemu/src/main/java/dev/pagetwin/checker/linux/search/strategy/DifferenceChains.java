@@ -25,8 +25,9 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * Follows a difference from the base to its harm. Each job adds a call to a state in which the kernels differ, in many ways, and
- * then reclaims the pages and reads them back. A chain goes on while its pages still differ; {@link DifferingStates} says which goes on first.
+ * Follows a difference from the base to its harm. Each job adds a call to a state in which the kernels differ, in many
+ * ways, and then reclaims the pages and reads them back. A chain goes on while its pages still differ;
+ * {@link DifferingStates} says which goes on first.
  */
 final class DifferenceChains extends VisitSource {
     /** The calls that act on what a page has become, and that the builders of states lack. */
@@ -67,7 +68,9 @@ final class DifferenceChains extends VisitSource {
         return List.of(turn);
     }
 
-    /** Causes a known difference in other start states. A wrong bit may be harmless in a memfd, and lose data on a disk. */
+    /**
+     * Causes a known difference in other start states. A wrong bit may be harmless in a memfd, and lose data on a disk.
+     */
     private List<Plan> variations() {
         List<Plan> plans = new ArrayList<>();
         for (DifferingState cause : variedCauses.takeLeastTried(differingStates.causes(), 1)) {
@@ -143,7 +146,10 @@ final class DifferenceChains extends VisitSource {
         }
     }
 
-    /** Enough for all calls of a turn, since entering a state on both kernels costs as much as several. A stall ends the job. */
+    /**
+     * Enough for all calls of a turn, since entering a state on both kernels costs as much as several. A stall ends the
+     * job.
+     */
     @Override
     long stepsPerJob() {
         return 15 * SearchBudget.JOB;

@@ -17,8 +17,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Goes to states that differ from the known ones in many dimensions. Mostly it makes the calls there that reach the patch. While a
- * changed function has not run, half of its jobs make any calls in the next covering start state.
+ * Goes to states that differ from the known ones in many dimensions. Mostly it makes the calls there that reach the
+ * patch. While a changed function has not run, half of its jobs make any calls in the next covering start state.
  */
 final class DistantStates extends VisitSource {
     private static final int VALUES_CHANGED = 12;
@@ -40,7 +40,9 @@ final class DistantStates extends VisitSource {
         this.queue = CorpusQueue.repeating(planner.corpus(), Transition::plain);
     }
 
-    /** A source that ends once a call has run the patch. Other strategies need such a call, and the index may have none. */
+    /**
+     * A source that ends once a call has run the patch. Other strategies need such a call, and the index may have none.
+     */
     static DistantStates untilPatchRuns(VisitPlanner planner, List<StartState> starts) {
         return new DistantStates(planner, starts, /* endsAtPatch= */ true);
     }

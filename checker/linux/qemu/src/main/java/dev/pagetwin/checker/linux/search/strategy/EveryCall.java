@@ -17,7 +17,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/** The breadth-first search of {@code explore}: makes every call after up to {@code depth - 1} calls that build states. */
+/**
+ * The breadth-first search of {@code explore}: makes every call after up to {@code depth - 1} calls that build states.
+ */
 final class EveryCall extends VisitSource {
     /** States with the same start and the same {@link JobResult.Made#key} count as one. */
     private record StateKey(StartState start, String observed) {}

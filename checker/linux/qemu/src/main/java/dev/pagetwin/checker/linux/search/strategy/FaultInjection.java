@@ -110,7 +110,10 @@ public final class FaultInjection implements Source {
         return new Sweep(from, move, dice.seed(), corpus.indexing() ? Visit.Checks.DIRECTED : Visit.Checks.READ_BACK);
     }
 
-    /** Kills a call at a few moments if its move has {@link Arg#KILL}. Otherwise tries each {@link Arg#FAIL_NTH} after the move's. */
+    /**
+     * Kills a call at a few moments if its move has {@link Arg#KILL}. Otherwise tries each {@link Arg#FAIL_NTH} after
+     * the move's.
+     */
     record Sweep(State from, Move move, long seed, Visit.Checks checks) implements Job {
         @Override
         public void run(Worker worker) {

@@ -24,14 +24,16 @@ import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Runs a call on one CPU while the other is stopped in a TLB flush: PTEs are cleared, and TLBs still hold them. On one CPU that
- * never shows, since the flush is under a spinlock or a context switch completes it.
+ * Runs a call on one CPU while the other is stopped in a TLB flush: PTEs are cleared, and TLBs still hold them. On one
+ * CPU that never shows, since the flush is under a spinlock or a context switch completes it.
  */
 final class FlushRaces implements Source {
     private static final int CPUS = 2;
     private static final int SCHEDULES = 12;
 
-    /** The schedule in which the calls swap their roles, since the patch may also be on the side that owes the flush. */
+    /**
+     * The schedule in which the calls swap their roles, since the patch may also be on the side that owes the flush.
+     */
     private static final int SWAPPED_SCHEDULE = 1;
 
     /** Calls that find PTEs through the reverse map, and defer their flush. */

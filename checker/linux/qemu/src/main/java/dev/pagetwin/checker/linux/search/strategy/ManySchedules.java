@@ -19,8 +19,8 @@ import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Races a transition of the corpus against other calls, with several schedules each: in both roles, with one preemption or two,
- * and on one CPU or two.
+ * Races a transition of the corpus against other calls, with several schedules each: in both roles, with one preemption
+ * or two, and on one CPU or two.
  */
 final class ManySchedules implements Source {
     private static final int SCHEDULES_PER_PARTNER = 4;
@@ -63,8 +63,8 @@ final class ManySchedules implements Source {
     }
 
     /**
-     * A few schedules of a call against each partner. {@link Move#IDLE} stands for the call that has led to the state: if that is
-     * interrupted, the changed code finds its work half done.
+     * A few schedules of a call against each partner. {@link Move#IDLE} stands for the call that has led to the state:
+     * if that is interrupted, the changed code finds its work half done.
      */
     record Sample(State from, Move move, List<Move> partners, int cpus, long seed) implements Job {
         @Override

@@ -27,8 +27,9 @@ import java.util.Map;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Races in many states, with one schedule for each partner: a race is missed more often for want of the state than of the schedule.
- * Each combination of call, backing and folio size gets equal turns. A turn takes a state of the corpus, and changes one dimension.
+ * Races in many states, with one schedule for each partner: a race is missed more often for want of the state than of
+ * the schedule. Each combination of call, backing and folio size gets equal turns. A turn takes a state of the corpus,
+ * and changes one dimension.
  */
 final class ManyStates implements Source {
     private static final int STATES_PER_JOB = 3;
@@ -107,7 +108,10 @@ final class ManyStates implements Source {
         return new Target(state, transition.move(), dice.shuffled(planner.partners(this, transition, state)));
     }
 
-    /** Gives a transition's start state the least tried value that keeps its backing and folio size, and likely its path. */
+    /**
+     * Gives a transition's start state the least tried value that keeps its backing and folio size, and likely its
+     * path.
+     */
     private StartState changeOneDimension(Transition transition) {
         StartState start = transition.from().start();
         CallOnFolio call = CallOnFolio.of(transition);
@@ -139,7 +143,10 @@ final class ManyStates implements Source {
     /** A call in a state, and the calls to race against it. */
     record Target(State state, Move move, List<Move> partners) {}
 
-    /** One schedule for each partner of each target. A costly state ends early, so that it does not take the steps of many. */
+    /**
+     * One schedule for each partner of each target. A costly state ends early, so that it does not take the steps of
+     * many.
+     */
     record Batch(List<Target> targets, int cpus, long seed) implements Job {
         @Override
         public void run(Worker worker) {

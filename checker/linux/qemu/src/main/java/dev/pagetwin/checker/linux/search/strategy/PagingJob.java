@@ -45,7 +45,10 @@ record PagingJob(List<Program> programs) implements Job {
         }
     }
 
-    /** Unlocks the pages and reclaims them. It then reads one back, whose neighbours may be read ahead, and reclaims again. */
+    /**
+     * Unlocks the pages and reclaims them. It then reads one back, whose neighbours may be read ahead, and reclaims
+     * again.
+     */
     private static @Nullable AddressSpace reclaimed(AddressSpace after) {
         AddressSpace space = after.then(after.onEachVma(Call.of(CallType.MUNLOCK)));
         if (space == null || !PagingRules.mustReclaimAll(space.program(), space.memory())) {

@@ -15,8 +15,8 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Makes a call of the corpus with each flag and on each part of a plain folio, with tags and without. Most memory is in such a
- * state, but hardly any covering start state is, and so few programs of the index are.
+ * Makes a call of the corpus with each flag and on each part of a plain folio, with tags and without. Most memory is in
+ * such a state, but hardly any covering start state is, and so few programs of the index are.
  */
 final class PlainFolios extends VisitSource {
     private static final List<StartState> PLAIN_STATES = List.of(StartState.DEFAULT, StartState.parse("tags=none"));

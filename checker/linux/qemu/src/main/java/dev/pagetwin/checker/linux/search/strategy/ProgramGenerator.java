@@ -22,8 +22,8 @@ import java.util.stream.IntStream;
 /**
  * Builds one random program that the specification defines and the kernel supports.
  *
- * <p>This is swarm testing: each program leaves out many types of call and stresses a few, which reaches deep states that
- * a uniform mix keeps undoing. Calls tend to use the pages of the call before them.
+ * <p>This is swarm testing: each program leaves out many types of call and stresses a few, which reaches deep states
+ * that a uniform mix keeps undoing. Calls tend to use the pages of the call before them.
  */
 final class ProgramGenerator {
     private static final CallType[] TYPES = CallType.values();

@@ -119,7 +119,10 @@ record ProgramShape(
         return largeRange ? MAX_ACCESS_IF_LARGE : MAX_ACCESS;
     }
 
-    /** Draws the weight of each type of call, by its ordinal. The favoured types become common, unless they are slow or lack a guest. */
+    /**
+     * Draws the weight of each type of call, by its ordinal. The favoured types become common, unless they are slow or
+     * lack a guest.
+     */
     int[] drawCallWeights(Call setup, List<CallType> favoured, Capabilities kernel, Dice dice) {
         Set<Condition> conditions = Condition.of(setup, kernel.pmdOrder(), mapsFile, fewValues, wide);
         if (guests) {

@@ -23,7 +23,9 @@ import java.util.List;
 import java.util.Map;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** Runs the programs of the ABI's promises, each once. Any code may break a promise, so none is left out for a patch. */
+/**
+ * Runs the programs of the ABI's promises, each once. Any code may break a promise, so none is left out for a patch.
+ */
 final class PromisePrograms implements Source {
     private static final int PROMISES_PER_JOB = 7;
 

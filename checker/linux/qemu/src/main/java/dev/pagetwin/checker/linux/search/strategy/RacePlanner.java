@@ -33,8 +33,8 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Chooses racing calls for the sources of races, and follows up on their results. Code that only a race reaches retries or backs
- * out, which is where references get lost. So a new path gets a leak check.
+ * Chooses racing calls for the sources of races, and follows up on their results. Code that only a race reaches retries
+ * or backs out, which is where references get lost. So a new path gets a leak check.
  */
 final class RacePlanner {
     /** A leak shows only if its schedule hits the window in each repetition, so several schedules are checked. */
@@ -58,7 +58,10 @@ final class RacePlanner {
     /** The choices of one source for a role on one path through the patch. */
     private record Choice(Source source, Role role, int path) {}
 
-    /** A {@link Reach#context} on one guest. The guest with two CPUs counts no kmalloc objects, so each needs its own leak check. */
+    /**
+     * A {@link Reach#context} on one guest. The guest with two CPUs counts no kmalloc objects, so each needs its own
+     * leak check.
+     */
     private record ContextOnGuest(int context, int cpus) {}
 
     private final Corpus corpus;
@@ -103,7 +106,10 @@ final class RacePlanner {
         return !move.injected() && !move.has(CallRow.Flag.RARE);
     }
 
-    /** Chooses calls to race against a transition's call in a state: for each role, the type that the source has tried least. */
+    /**
+     * Chooses calls to race against a transition's call in a state: for each role, the type that the source has tried
+     * least.
+     */
     List<Move> partners(Source source, Transition transition, State state) {
         List<Move> candidates = movesOnSamePages(transition.move(), state);
         List<Move> partners = new ArrayList<>();

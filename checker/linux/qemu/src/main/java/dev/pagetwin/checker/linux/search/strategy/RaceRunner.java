@@ -29,8 +29,8 @@ record RaceRunner(Worker worker, State state, Dice dice) {
     private static final int RECLAIM_MICROSECONDS = 800;
 
     /**
-     * Adapts a call to thread 0 or 1 of a race. The specification orders only accesses of one instruction, so each thread accesses
-     * one granule of its own.
+     * Adapts a call to thread 0 or 1 of a race. The specification orders only accesses of one instruction, so each
+     * thread accesses one granule of its own.
      */
     static Call forThread(Call call, int thread) {
         if (call.type() == CallType.RECLAIM) {

@@ -94,7 +94,9 @@ public final class RandomPrograms implements Source {
         return new Batch(from, List.copyOf(favoured), cpus, dice.seed());
     }
 
-    /** Makes a call of a random program as a transition. Few earlier calls matter, so it first keeps only the last ones. */
+    /**
+     * Makes a call of a random program as a transition. Few earlier calls matter, so it first keeps only the last ones.
+     */
     private static Job asTransition(State afterCall) {
         List<Move> earlier = afterCall.before().moves();
         Set<Visit.Plan> plans = new LinkedHashSet<>();
@@ -154,7 +156,9 @@ public final class RandomPrograms implements Source {
             }
         }
 
-        /** Looks for regressions on one CPU, where two kernels must agree. See {@link Compatibility#comparableCalls}. */
+        /**
+         * Looks for regressions on one CPU, where two kernels must agree. See {@link Compatibility#comparableCalls}.
+         */
         private static void compare(Worker worker, Outcome outcome) {
             Subject base = worker.base();
             Call setup = outcome.program().setup().with(Arg.CPUS, 1).with(Arg.KMEM, false);

@@ -41,7 +41,9 @@ final class RoundRobin implements Source {
         return this;
     }
 
-    /** Adds a source that also gets each turn for which another has no job. Without a fallback such a turn is skipped. */
+    /**
+     * Adds a source that also gets each turn for which another has no job. Without a fallback such a turn is skipped.
+     */
     RoundRobin addFallback(int weight, Source source) {
         fallback = source;
         return add(weight, source);

@@ -28,7 +28,10 @@ public final class SavedPrograms implements Source {
     private final int possible;
     private int sent;
 
-    /** The files run in a random order, since neighbours in a directory are alike. The {@code redundant} ones are left out. */
+    /**
+     * The files run in a random order, since neighbours in a directory are alike. The {@code redundant} ones are left
+     * out.
+     */
     public SavedPrograms(List<KernelInput> counterexamples, Set<String> redundant, Dice dice) {
         this.inputs = dice.shuffled(counterexamples.stream()
                 .filter(input -> !redundant.contains(input.name()))

@@ -15,8 +15,8 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * The table of weights: which sources a search has, and how much each gets. The weight of a {@link Share} divides the budget's
- * steps. Within a share, the weights of a {@link RoundRobin} divide the jobs.
+ * The table of weights: which sources a search has, and how much each gets. The weight of a {@link Share} divides the
+ * budget's steps. Within a share, the weights of a {@link RoundRobin} divide the jobs.
  *
  * @param starts the covering start states
  * @param seeds transitions that are known to enter a changed function, each as the state after its call
@@ -29,8 +29,8 @@ public record SearchPlan(
             Set.of(Strategy.RACES, Strategy.FAULT_INJECTION, Strategy.SLOW_PATHS);
 
     /**
-     * The sources of {@code check}. Their weights add up to about 100, without two that are mostly idle: the slow paths, and the chains,
-     * which get most of the steps once the kernels differ.
+     * The sources of {@code check}. Their weights add up to about 100, without two that are mostly idle: the slow
+     * paths, and the chains, which get most of the steps once the kernels differ.
      *
      * @param redundant the names of the counterexamples to leave out
      * @param changedFiles the files of the patch, relative to the tree
@@ -81,13 +81,19 @@ public record SearchPlan(
         return shares.stream().filter(share -> runs(share.strategy(), chosen)).toList();
     }
 
-    /** The source of the transitions that a further search is made for. It gets half of the steps until they have all run. */
+    /**
+     * The source of the transitions that a further search is made for. It gets half of the steps until they have all
+     * run.
+     */
     public Share forGiven(List<State> transitions) {
         return new Share(
                 Strategy.DIRECTED, 100, new SeedTransitions(new VisitPlanner(corpus, dice.split()), transitions));
     }
 
-    /** The source of the counterexamples that are about a changed function. It gets half of the steps until they have all run. */
+    /**
+     * The source of the counterexamples that are about a changed function. It gets half of the steps until they have
+     * all run.
+     */
     public Share forRelated(List<KernelInput> related) {
         return new Share(Strategy.REPLAY, 100, new SavedPrograms(related, Set.of(), dice.split()));
     }

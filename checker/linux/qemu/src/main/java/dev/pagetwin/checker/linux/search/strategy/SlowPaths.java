@@ -129,7 +129,10 @@ public final class SlowPaths implements Source {
         }
     }
 
-    /** One state for each value of the {@link #DIMENSIONS}. The dimensions take turns, and start with their least usual values. */
+    /**
+     * One state for each value of the {@link #DIMENSIONS}. The dimensions take turns, and start with their least usual
+     * values.
+     */
     private Set<StartState> statesWithTags() {
         List<Dimension.Value> values = new ArrayList<>();
         DIMENSIONS.forEach(name -> values.addAll(valuesLike(StartState.DEFAULT.get(name))));

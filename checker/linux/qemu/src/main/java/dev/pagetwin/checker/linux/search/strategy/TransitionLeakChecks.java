@@ -24,7 +24,10 @@ final class TransitionLeakChecks implements Source {
         this.queue = CorpusQueue.once(planner.corpus(), transition -> transition.plain() && transition.judged());
     }
 
-    /** A source that takes at most a sixth of the directed search. One leak check of huge pages costs as much as many other jobs. */
+    /**
+     * A source that takes at most a sixth of the directed search. One leak check of huge pages costs as much as many
+     * other jobs.
+     */
     static Source limited(VisitPlanner planner) {
         return new TransitionLeakChecks(planner, /* limited= */ true);
     }

@@ -92,7 +92,10 @@ final class VisitPlanner {
         return unreached && dice.oneIn(4) ? Checks.READ_BACK : wanted;
     }
 
-    /** Plans a transition's call in another state, at times by the other process, and a few more calls that may reach the patch. */
+    /**
+     * Plans a transition's call in another state, at times by the other process, and a few more calls that may reach
+     * the patch.
+     */
     Plan repeatIn(State state, Transition transition) {
         List<Move> moves = new ArrayList<>();
         Move byOtherProcess = transition.move().with(Arg.MM, transition.call().mm() == 0 ? 1 : 0);
@@ -105,8 +108,8 @@ final class VisitPlanner {
     }
 
     /**
-     * Plans a transition's call in a simpler state, on a kind of folio that is new to the call, and with each of the {@code count}
-     * least tried values.
+     * Plans a transition's call in a simpler state, on a kind of folio that is new to the call, and with each of the
+     * {@code count} least tried values.
      */
     List<Plan> variations(Transition transition, TryCounts<Value> tries, int count) {
         StartState start = transition.from().start();
@@ -150,7 +153,10 @@ final class VisitPlanner {
                 plainer.moves().stream().filter(move -> !dice.oneIn(3)).toList());
     }
 
-    /** Gives a transition's state the values of {@code target}, except those with which its path through the patch is seldom taken. */
+    /**
+     * Gives a transition's state the values of {@code target}, except those with which its path through the patch is
+     * seldom taken.
+     */
     State stateTowards(Transition transition, StartState target) {
         StartState start = transition.from().start();
         List<Value> adopted = dice.shuffled(target.values());
@@ -169,14 +175,18 @@ final class VisitPlanner {
         return new State(start, transition.from().moves());
     }
 
-    /** Chooses up to {@code count} moves that have run changed code in other states, or have entered a changed function. */
+    /**
+     * Chooses up to {@code count} moves that have run changed code in other states, or have entered a changed function.
+     */
     List<Move> movesReachingPatch(State state, int count) {
         boolean hitsOnly = corpus.maxUsefulDistance() == Distance.HIT || corpus.hit() && !dice.oneIn(4);
         Distance limit = hitsOnly ? Distance.HIT : Distance.NEAR;
         return leastTriedMoves(state, move -> corpus.distance(move).compareTo(limit) <= 0, count);
     }
 
-    /** Chooses the wanted moves that were planned least with the values of a state, so that each call meets each value. */
+    /**
+     * Chooses the wanted moves that were planned least with the values of a state, so that each call meets each value.
+     */
     List<Move> leastTriedMoves(State state, Predicate<Move> wanted, int count) {
         record Rated(Move move, double novelty) {}
         List<Move> candidates =

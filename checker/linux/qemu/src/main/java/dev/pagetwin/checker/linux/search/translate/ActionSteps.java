@@ -47,8 +47,8 @@ import java.util.Map;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The operations that continue an {@link Action}, and those that a guest cannot cause. Any other is an action of one step.
- * {@link DirectCalls} and {@link Triggers} have the calls that start the actions.
+ * The operations that continue an {@link Action}, and those that a guest cannot cause. Any other is an action of one
+ * step. {@link DirectCalls} and {@link Triggers} have the calls that start the actions.
  */
 final class ActionSteps {
     /** For each operation that starts an action of several steps, the steps by which the kernel may continue it. */

@@ -6,7 +6,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Pattern;
 
-/** Finds the lines that count in the hunks of a Makefile, a Kconfig file, or another file that is neither C nor assembly. */
+/**
+ * Finds the lines that count in the hunks of a Makefile, a Kconfig file, or another file that is neither C nor
+ * assembly.
+ */
 final class BuildFileHunks {
     private static final Pattern MAKEFILE = Pattern.compile("(.*/)?(Makefile|Kbuild)");
     private static final Pattern HAS_HASH_COMMENTS = Pattern.compile("(.*/)?(Makefile|Kbuild|Kconfig)[^/]*");
@@ -59,7 +62,9 @@ final class BuildFileHunks {
         return new HunkProbes(change, hunk, sites, /* deletion= */ false);
     }
 
-    /** A line counts by the objects that it adds, else by those that it names. Compiler flags count by the directory. */
+    /**
+     * A line counts by the objects that it adds, else by those that it names. Compiler flags count by the directory.
+     */
     private Probe makefileLine(String line, List<String> oldWords) {
         String directory = change.path().replaceFirst("[^/]*$", "");
         List<String> named = OBJECT_OR_DIRECTORY

@@ -37,7 +37,10 @@ final class ChangedConditions {
         }
     }
 
-    /** The branches of the conditions and of the functions inlined there. Assertions are left out, since they go one way only. */
+    /**
+     * The branches of the conditions and of the functions inlined there. Assertions are left out, since they go one way
+     * only.
+     */
     BitSet branches(Stacks stacks) {
         BitSet branches = new BitSet();
         if (!starts.isEmpty()) {

@@ -34,7 +34,9 @@ record Conditionals(List<Arm> arms) {
         return new Conditionals(arms);
     }
 
-    /** The arms between an {@code #if} and its {@code #endif}. An arm with a line in {@code code} was certainly built. */
+    /**
+     * The arms between an {@code #if} and its {@code #endif}. An arm with a line in {@code code} was certainly built.
+     */
     private static List<Arm> arms(IfSection section, BitSet code, Set<String> options) {
         List<Arm> arms = new ArrayList<>();
         Truth taken = Truth.NO;

@@ -82,7 +82,9 @@ public record CoverageGate(int failUnder) {
                 .toList();
     }
 
-    /** A helper that only a changed condition keeps from running counts by its lines, as it would inside that branch. */
+    /**
+     * A helper that only a changed condition keeps from running counts by its lines, as it would inside that branch.
+     */
     private static boolean isNewBranch(Gap gap, CoverageReport report) {
         Condition condition = gap.condition();
         if (condition == null || !knobsTestedBefore(gap, report).isEmpty()) {

@@ -133,7 +133,10 @@ public record CoverageReport(List<HunkCoverage> hunks, List<Gap> gaps, List<Knob
         return ChangedLine.location(lines) + (function.isEmpty() ? "" : " in " + function + "()");
     }
 
-    /** The lines that count, as an lcov tracefile. Lines that were not built have a count of 0, so that no consumer overlooks them. */
+    /**
+     * The lines that count, as an lcov tracefile. Lines that were not built have a count of 0, so that no consumer
+     * overlooks them.
+     */
     public String lcov() {
         Map<String, Map<Integer, Boolean>> files = new LinkedHashMap<>();
         for (HunkCoverage hunk : hunks) {

@@ -13,7 +13,9 @@ import java.util.Optional;
 import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** Groups the changed lines that never ran by what kept them from running: a condition, or a new knob that nothing set. */
+/**
+ * Groups the changed lines that never ran by what kept them from running: a condition, or a new knob that nothing set.
+ */
 final class GapFinder {
     /** Gaps behind a knob come first, and among them those with a condition. Whole functions precede parts. */
     private static final Comparator<Gap> MOST_USEFUL_FIRST = Comparator.comparing(
@@ -37,7 +39,9 @@ final class GapFinder {
         this.unsetKnobs = unsetKnobs;
     }
 
-    /** A folded line or an operand has no sign of its own. Behind a knob that nothing set, it is taken not to have run. */
+    /**
+     * A folded line or an operand has no sign of its own. Behind a knob that nothing set, it is taken not to have run.
+     */
     boolean isBehindKnob(ChangedLine line) {
         if (line.ran()) {
             return shortCircuit(line).isPresent();

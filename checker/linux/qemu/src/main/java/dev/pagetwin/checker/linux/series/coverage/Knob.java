@@ -33,7 +33,10 @@ public record Knob(
         }
     }
 
-    /** The option that sets this knob, such as {@code --append zswap.enabled=VALUE}. The source does not show a file's directory. */
+    /**
+     * The option that sets this knob, such as {@code --append zswap.enabled=VALUE}. The source does not show a file's
+     * directory.
+     */
     String option() {
         String start = switch (kind) {
             case SYSFS -> "--set /sys/.../";

@@ -54,7 +54,9 @@ public final class PatchCoverage {
         return coverage;
     }
 
-    /** The names of the functions with a changed line, as in the source, so also those that the compiler has inlined. */
+    /**
+     * The names of the functions with a changed line, as in the source, so also those that the compiler has inlined.
+     */
     public Set<String> changedFunctions() {
         Set<String> names = new TreeSet<>();
         for (HunkProbes hunk : hunks) {
@@ -161,7 +163,10 @@ public final class PatchCoverage {
         return conditions.branches(stacks);
     }
 
-    /** The status of each line, given the instructions that ran. Faster than {@link #measure}, since it explains nothing. */
+    /**
+     * The status of each line, given the instructions that ran. Faster than {@link #measure}, since it explains
+     * nothing.
+     */
     public CoverageReport lines(BitSet executed) {
         List<HunkCoverage> measured = new ArrayList<>();
         for (HunkProbes hunk : hunks) {

@@ -175,7 +175,10 @@ final class Probes {
         return Probe.NO_CODE;
     }
 
-    /** The index of the head of a branch with nothing left in it, which is compiled away as a whole. Otherwise {@code index}. */
+    /**
+     * The index of the head of a branch with nothing left in it, which is compiled away as a whole. Otherwise
+     * {@code index}.
+     */
     private static int emptiedBranch(List<Unit> units, int index) {
         int depth = units.get(index).depth();
         Predicate<Unit> empty = unit -> unit.doesNothing() || unit.is(Kind.OPEN, Kind.CLOSE);

@@ -73,7 +73,9 @@ final class SourceHunks {
         return !oldWords.equals(after.words(hunks.get(index).newFirst(), newLast));
     }
 
-    /** Whether a hunk has nothing but braces, labels or variables, for code that another hunk of its function changes. */
+    /**
+     * Whether a hunk has nothing but braces, labels or variables, for code that another hunk of its function changes.
+     */
     private boolean onlyAccompanies(Series.Hunk hunk) {
         SourceFunction function = after.functionAt(hunk.newFirst()).orElse(null);
         if (function == null || !isStructural(hunk)) {
@@ -157,7 +159,9 @@ final class SourceHunks {
                 : new Site(line, probe, /* folded= */ false);
     }
 
-    /** The line before a deletion, unless that is the condition of its block, which runs whether or not the block does. */
+    /**
+     * The line before a deletion, unless that is the condition of its block, which runs whether or not the block does.
+     */
     private int deletionLine(Series.Hunk hunk) {
         int previous = Math.max(1, hunk.newStart());
         boolean opensBlock =

@@ -55,7 +55,10 @@ public final class Stacks {
         this.tools = tools;
     }
 
-    /** Adds file and line to each frame of a report. Inlined functions get lines of their own, and an ambiguous frame stays as it is. */
+    /**
+     * Adds file and line to each frame of a report. Inlined functions get lines of their own, and an ambiguous frame
+     * stays as it is.
+     */
     public String withLines(String report) {
         try {
             Map<Integer, Long> addresses = frameAddresses(report);
@@ -117,7 +120,10 @@ public final class Stacks {
         return text + frame.group() + " " + outermost(inlined);
     }
 
-    /** The conditional branches of the functions that have one of some instructions, each with its line and those where it was inlined. */
+    /**
+     * The conditional branches of the functions that have one of some instructions, each with its line and those where
+     * it was inlined.
+     */
     Map<Integer, List<SourceLine>> branchesNear(BitSet instructions) {
         ByteBuffer image = ByteBuffer.wrap(build.imageBytes()).order(ByteOrder.LITTLE_ENDIAN);
         long imageStart = imageStart();

@@ -216,7 +216,9 @@ public final class BuildCache implements Closeable {
         return bytes;
     }
 
-    /** Fills a directory, and then puts it in an entry's place. What an interruption leaves is trash, which is evicted. */
+    /**
+     * Fills a directory, and then puts it in an entry's place. What an interruption leaves is trash, which is evicted.
+     */
     void publish(Path entry, Directories.Work work) throws IOException {
         Path staged = Files.createDirectories(use(Kind.TRASH, UUID.randomUUID().toString()));
         try {

@@ -11,12 +11,12 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Deletes the half-written files that an interrupted make leaves in a workspace's active object set. They are newer than
- * their sources, so the next make would trust them.
+ * Deletes the half-written files that an interrupted make leaves in a workspace's active object set. They are newer
+ * than their sources, so the next make would trust them.
  *
- * <p>A marker exists while make runs. If the marker is found later, all files written since are deleted, except finished
- * objects. Files with visible damage are deleted in any case, because a crash of the host or an older pagetwin leaves no
- * marker. A repair may itself be interrupted.
+ * <p>A marker exists while make runs. If the marker is found later, all files written since are deleted, except
+ * finished objects. Files with visible damage are deleted in any case, because a crash of the host or an older pagetwin
+ * leaves no marker. A repair may itself be interrupted.
  */
 record BuildRecovery(Workspace workspace) {
     /**

@@ -132,7 +132,10 @@ record CompileTests(SeriesBuilds builds, Jobs jobs, BuildCache cache) {
         return Snapshot.read(jobs.tree(), version, path).text();
     }
 
-    /** Whether later patches leave these files, and all that they may read, as they are. The patched kernel has then tested them. */
+    /**
+     * Whether later patches leave these files, and all that they may read, as they are. The patched kernel has then
+     * tested them.
+     */
     private boolean isCoveredByLastBuild(int index, Set<String> sources, Map<String, String> includers)
             throws IOException {
         Series series = jobs.series();

@@ -16,7 +16,9 @@ final class ElfFile {
     private static final int ELFCLASS64 = 2;
     private static final int ELFDATA2LSB = 1;
 
-    /** The offsets of {@code e_shoff} and {@code e_shentsize} in each class of file. {@code e_shnum} follows the latter. */
+    /**
+     * The offsets of {@code e_shoff} and {@code e_shentsize} in each class of file. {@code e_shnum} follows the latter.
+     */
     private static final int SHOFF_32 = 32;
 
     private static final int SHOFF_64 = 40;

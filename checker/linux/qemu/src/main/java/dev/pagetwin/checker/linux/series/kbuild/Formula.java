@@ -9,8 +9,8 @@ import java.util.TreeSet;
 import java.util.function.Predicate;
 
 /**
- * The condition of an {@code #if}, reduced to the options and macros that it tests. Any other test, such as a comparison,
- * counts as satisfiable both ways.
+ * The condition of an {@code #if}, reduced to the options and macros that it tests. Any other test, such as a
+ * comparison, counts as satisfiable both ways.
  */
 public sealed interface Formula {
     /** An option or a macro that must be on, or off. */

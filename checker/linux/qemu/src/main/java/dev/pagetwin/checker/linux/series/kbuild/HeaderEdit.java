@@ -6,7 +6,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * What one patch changes in a header, outside the bodies of its functions. Any file that includes the header tests those.
+ * What one patch changes in a header, outside the bodies of its functions. Any file that includes the header tests
+ * those.
  *
  * @param declarations the words of each declaration that only one version has
  */
@@ -29,7 +30,10 @@ record HeaderEdit(List<List<String>> declarations) {
         return new ArrayList<>(units.stream().map(Unit::words).toList());
     }
 
-    /** Whether a C file needs a compile test. A function concerns the files that name it; a type, macro or include concerns all. */
+    /**
+     * Whether a C file needs a compile test. A function concerns the files that name it; a type, macro or include
+     * concerns all.
+     */
     boolean concerns(String text) {
         return declarations.stream()
                 .anyMatch(words -> !isFunction(words) || text.contains(words.get(words.indexOf("(") - 1)));

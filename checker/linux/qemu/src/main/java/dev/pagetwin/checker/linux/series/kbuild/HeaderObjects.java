@@ -98,7 +98,9 @@ record HeaderObjects(SeriesBuilds builds, Jobs jobs, Workspace workspace) {
         set.set(State.REASONS, String.join("\n", users.reasons()));
     }
 
-    /** Returns the objects of the base that read a file with the name of one of these headers, and preprocesses them. */
+    /**
+     * Returns the objects of the base that read a file with the name of one of these headers, and preprocesses them.
+     */
     private List<CompileCommand> preprocessReaders(Preprocessor base, Set<String> headers) throws IOException {
         List<String> names = headers.stream()
                 .map(path -> "/" + Directories.name(Path.of(path)))

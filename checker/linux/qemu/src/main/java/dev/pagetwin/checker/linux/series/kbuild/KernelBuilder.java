@@ -107,8 +107,8 @@ public final class KernelBuilder implements AutoCloseable {
 
     /**
      * Runs the compiler's front end after each patch but the last: on the files that the patch changes and, if they are
-     * not all C or assembly, on those that it may break and later patches change. One file that includes a header stands for it.
-     * A patch needs no test if the patched kernel was built from the same files.
+     * not all C or assembly, on those that it may break and later patches change. One file that includes a header
+     * stands for it. A patch needs no test if the patched kernel was built from the same files.
      *
      * @throws BadInput if the cache cannot be written
      * @throws Unsupported if the build was stopped, or failed because of the host

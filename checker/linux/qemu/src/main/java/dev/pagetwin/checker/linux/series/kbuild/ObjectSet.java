@@ -28,7 +28,9 @@ record ObjectSet(Path directory) {
         CHANGED,
         /** From {@link HeaderObjects}: a digest of the base and the changed headers. */
         HEADERS,
-        /** From {@link HeaderObjects}: the objects that read a changed header and need no compiling, one on each line. */
+        /**
+         * From {@link HeaderObjects}: the objects that read a changed header and need no compiling, one on each line.
+         */
         REUSED,
         /** From {@link HeaderObjects}: a line {@code OBJECT: REASON} for each object that must be compiled. */
         REASONS

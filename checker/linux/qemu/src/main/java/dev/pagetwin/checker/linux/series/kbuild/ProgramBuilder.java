@@ -115,7 +115,10 @@ public record ProgramBuilder(Setup setup, @Nullable Path linux, Overlay version,
         return Files.readAllBytes(step(work, headers, selftestTree == null ? "file" : "selftest", files));
     }
 
-    /** Copies a user's C files and their headers, as they lie to each other. Returns the C files, relative to {@code to}. */
+    /**
+     * Copies a user's C files and their headers, as they lie to each other. Returns the C files, relative to
+     * {@code to}.
+     */
     private static List<String> copySources(UserProgram program, Path to) throws IOException {
         List<Path> sources = Stream.concat(Stream.of(program.file()), program.moreSources().stream())
                 .map(source -> source.toAbsolutePath().normalize())

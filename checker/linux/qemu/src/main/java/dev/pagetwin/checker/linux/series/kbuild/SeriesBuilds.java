@@ -352,8 +352,8 @@ final class SeriesBuilds {
     }
 
     /**
-     * Whether these edits need no walk over all Makefiles: each file is merely compiled, or is left out by the config, as most files of
-     * a rebase are. {@link Make#relink} notices if a host program reads one.
+     * Whether these edits need no walk over all Makefiles: each file is merely compiled, or is left out by the config,
+     * as most files of a rebase are. {@link Make#relink} notices if a host program reads one.
      */
     private boolean canRelink(Set<String> edited) throws IOException {
         if (edited.size() > FEW_FILES) {

@@ -23,8 +23,9 @@ import java.util.stream.Collectors;
 /**
  * A workspace's copy of the kernel sources. Hard links would let the user's edits into a running build.
  *
- * <p>A manifest maps each path to a stamp: the file's digest, a plus if it is compiled without the precompiled header, and
- * its modification time. The copy has a manifest of what is on disk, and each object set has one of what make last saw.
+ * <p>A manifest maps each path to a stamp: the file's digest, a plus if it is compiled without the precompiled header,
+ * and its modification time. The copy has a manifest of what is on disk, and each object set has one of what make last
+ * saw.
  */
 record SourceCopy(Workspace workspace, BuildProgress progress) {
     /** The time of the sources in a new set, in microseconds. All sets use the same, so that switching is cheap. */

@@ -146,7 +146,10 @@ public record UserProgram(
         return leadingFiles(words.subList(leadingVariables(words).size(), words.size()));
     }
 
-    /** The headers of a user's C file, as absolute paths: those beside it, and all that they or it include by a relative path. */
+    /**
+     * The headers of a user's C file, as absolute paths: those beside it, and all that they or it include by a relative
+     * path.
+     */
     public static Set<Path> headersOf(Path source) {
         Path file = source.toAbsolutePath().normalize();
         Set<Path> headers = new TreeSet<>(headersBeside(file));

@@ -10,8 +10,8 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * Shows whether programs that a killed run has started still write to a workspace. The workspace's own lock ends with the
- * JVM. This lock is inherited by every child of a command, and ends with the last of them.
+ * Shows whether programs that a killed run has started still write to a workspace. The workspace's own lock ends with
+ * the JVM. This lock is inherited by every child of a command, and ends with the last of them.
  */
 record WriterLock(Path file) {
     /** The status of flock(1) if another process holds the lock. */

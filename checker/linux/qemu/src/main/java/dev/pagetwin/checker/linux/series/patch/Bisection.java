@@ -9,9 +9,9 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /**
- * The search for the patch that introduces a symptom. Patches count from 1, and version {@code n} is the kernel with the first
- * {@code n} of them. The base is good, and the last version is bad. As with {@code git bisect}, a symptom that is introduced twice
- * can be traced to either patch.
+ * The search for the patch that introduces a symptom. Patches count from 1, and version {@code n} is the kernel with
+ * the first {@code n} of them. The base is good, and the last version is bad. As with {@code git bisect}, a symptom
+ * that is introduced twice can be traced to either patch.
  */
 public final class Bisection {
     /** The result of testing one version. */

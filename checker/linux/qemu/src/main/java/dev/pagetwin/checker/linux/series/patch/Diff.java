@@ -6,8 +6,8 @@ import java.util.Set;
 import java.util.regex.Pattern;
 
 /**
- * The file headers and unified hunks of a text, without the prose between them. GNU patch would run an ed script that it
- * finds there, and its option {@code --unified} holds for the first file only.
+ * The file headers and unified hunks of a text, without the prose between them. GNU patch would run an ed script that
+ * it finds there, and its option {@code --unified} holds for the first file only.
  *
  * @param text the input for GNU patch; or, if the diff is {@code binary}, the whole original text for git
  * @param paths every path that a header names, without its first component

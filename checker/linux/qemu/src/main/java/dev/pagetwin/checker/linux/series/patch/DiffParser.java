@@ -11,8 +11,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Separates a {@link Diff} from the prose around it. GNU patch skips whatever it does not recognise, so a damaged diff would be
- * tested with only some of its changes. This parser refuses prose that is evidently the remains of a diff.
+ * Separates a {@link Diff} from the prose around it. GNU patch skips whatever it does not recognise, so a damaged diff
+ * would be tested with only some of its changes. This parser refuses prose that is evidently the remains of a diff.
  */
 final class DiffParser {
     static final String CONTEXT_HUNK = "\\*\\*\\* \\d+(,\\d+)? \\*\\*\\*\\*";

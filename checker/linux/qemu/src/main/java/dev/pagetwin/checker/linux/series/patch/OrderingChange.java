@@ -13,8 +13,9 @@ import java.util.Set;
 import java.util.regex.Pattern;
 
 /**
- * A barrier, marked access or acquire/release operation that a series changes: its statement is added, deleted or rewritten, or
- * another statement moves across it. It is known by its name, so the ordering that a lock or a wrapper implies is not seen.
+ * A barrier, marked access or acquire/release operation that a series changes: its statement is added, deleted or
+ * rewritten, or another statement moves across it. It is known by its name, so the ordering that a lock or a wrapper
+ * implies is not seen.
  *
  * @param primitive the macro or instruction, such as {@code smp_rmb}
  */

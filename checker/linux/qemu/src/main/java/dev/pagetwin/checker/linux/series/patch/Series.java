@@ -58,8 +58,9 @@ public record Series(
     }
 
     /**
-     * The patches, counted from 1, from which some lines of a hunk may come. It is judged by text: a patch has added such a line to
-     * the file, or deleted one of the hunk's old lines. A line that was only moved may come from any patch to the file.
+     * The patches, counted from 1, from which some lines of a hunk may come. It is judged by text: a patch has added
+     * such a line to the file, or deleted one of the hunk's old lines. A line that was only moved may come from any
+     * patch to the file.
      *
      * @param numbers lines of the patched file, counted from 1; those outside the hunk are ignored
      */
@@ -108,7 +109,9 @@ public record Series(
         return (entry == null ? onDisk : entry.text()).lines().toList();
     }
 
-    /** A name for headings: the subject of the only patch, or else where the series comes from. Empty without patches. */
+    /**
+     * A name for headings: the subject of the only patch, or else where the series comes from. Empty without patches.
+     */
     public String title() {
         if (patches.isEmpty()) {
             return "";

@@ -32,7 +32,8 @@ public final class SeriesReader {
      *
      * @param spec a diff or an mbox (gzipped or not), a pipe, a directory of patches, {@code -} for stdin, or a git
      *     range; null for the uncommitted changes, which gives no patches if the tree is clean or not a checkout
-     * @throws BadInput if there is no patch or a damaged one, or with every hunk that fails in the first patch that does not apply
+     * @throws BadInput if there is no patch or a damaged one, or with every hunk that fails in the first patch that
+     *     does not apply
      * @throws SetupException if the tree or a temporary file cannot be accessed
      */
     public static Series read(Path tree, @Nullable String spec, InputStream stdin) {

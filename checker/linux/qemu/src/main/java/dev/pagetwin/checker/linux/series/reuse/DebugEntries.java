@@ -7,8 +7,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * An object's {@code .debug_info}, which has the lines of functions and of inlined calls. They are overwritten in place.
- * See section 7.5 of DWARF 5.
+ * An object's {@code .debug_info}, which has the lines of functions and of inlined calls. They are overwritten in
+ * place. See section 7.5 of DWARF 5.
  */
 final class DebugEntries {
     private static final int HEADER_BYTES = 12;

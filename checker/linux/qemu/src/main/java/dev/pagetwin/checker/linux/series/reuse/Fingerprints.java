@@ -7,8 +7,8 @@ import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * A hash for each declaration of a translation unit, over its text and over how the names in it were declared. A declaration with a new
- * hash can give a new error or warning, even if it is dead code.
+ * A hash for each declaration of a translation unit, over its text and over how the names in it were declared. A
+ * declaration with a new hash can give a new error or warning, even if it is dead code.
  */
 public final class Fingerprints {
     private static final long HASH_MULTIPLIER = 0x9e3779b97f4a7c15L;
@@ -38,7 +38,9 @@ public final class Fingerprints {
         return added;
     }
 
-    /** Whether two prefixes declare the same names in the same way. Equal code after them then has equal fingerprints. */
+    /**
+     * Whether two prefixes declare the same names in the same way. Equal code after them then has equal fingerprints.
+     */
     public boolean declaresSameAs(Fingerprints other) {
         return scope.equals(other.scope);
     }

@@ -72,7 +72,8 @@ public final class KernelCexText {
     }
 
     /**
-     * Formats a counterexample for a mail that {@link KernelMail} can read again. The calls and the stack appear only as the file has them.
+     * Formats a counterexample for a mail that {@link KernelMail} can read again. The calls and the stack appear only
+     * as the file has them.
      *
      * @param pages the lines on the pages that differ between base and patch
      */

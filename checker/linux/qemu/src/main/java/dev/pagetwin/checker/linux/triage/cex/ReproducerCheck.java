@@ -31,8 +31,8 @@ record ReproducerCheck(int call, Seen field, Span pages, Span granules, Rule rul
     }
 
     /**
-     * The check for a recorded failure. Its allowed values are complete only for data and tags, and only for the recorded
-     * order of a race. Otherwise just the value that was found counts as the failure.
+     * The check for a recorded failure. Its allowed values are complete only for data and tags, and only for the
+     * recorded order of a race. Otherwise just the value that was found counts as the failure.
      */
     static ReproducerCheck recorded(Program program, int index, Violation.Mismatch value) {
         Seen field = field(value);

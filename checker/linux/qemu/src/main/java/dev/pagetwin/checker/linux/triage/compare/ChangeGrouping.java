@@ -16,8 +16,9 @@ import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Covers the transitions that differ from the base with few {@link Change}s. One cause moves many observables, so a transition is mostly
- * in one change only: the change of its result or data if these differ, else the change of its most widespread observable.
+ * Covers the transitions that differ from the base with few {@link Change}s. One cause moves many observables, so a
+ * transition is mostly in one change only: the change of its result or data if these differ, else the change of its
+ * most widespread observable.
  */
 final class ChangeGrouping {
     private final Comparer comparer;

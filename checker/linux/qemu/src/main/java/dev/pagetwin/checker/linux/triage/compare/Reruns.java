@@ -21,7 +21,10 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
-/** Runs one transition again on both kernels, with each of {@link Disturbance#FEW}, to tell its differences from {@link Noise}. */
+/**
+ * Runs one transition again on both kernels, with each of {@link Disturbance#FEW}, to tell its differences from
+ * {@link Noise}.
+ */
 final class Reruns {
     private final Comparer kernels;
     private final Transition transition;
@@ -73,7 +76,10 @@ final class Reruns {
         return again != null && differsAlike(difference, again);
     }
 
-    /** A disturbance moves counters on both kernels, so only the direction of their difference must stay. Anything else must not take the base's value. */
+    /**
+     * A disturbance moves counters on both kernels, so only the direction of their difference must stay. Anything else
+     * must not take the base's value.
+     */
     static boolean differsAlike(Difference first, Difference again) {
         return isCounter(first)
                 ? again.direction() == first.direction()

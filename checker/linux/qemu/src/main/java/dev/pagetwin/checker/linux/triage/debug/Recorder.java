@@ -18,7 +18,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * Runs programs from the initial state with {@link Hooks}, and judges nothing. Of a list of programs, only the last is
- * recorded. The constructor and each method that takes programs may throw {@link GuestException} and {@link Runner.Crash}.
+ * recorded. The constructor and each method that takes programs may throw {@link GuestException} and
+ * {@link Runner.Crash}.
  */
 public final class Recorder {
     /** printk calls these functions in another file, so they are never inlined. */

@@ -13,7 +13,10 @@ public record Recording(Program program, List<Hooks.Logged> log) {
     private static final int LOG_LINES_PER_CALL = 1_000;
     private static final String INDENT = "      ";
 
-    /** The call, counted from 1, at which a failure shows or is logged. A failure without a call, such as a leak, gives 1. */
+    /**
+     * The call, counted from 1, at which a failure shows or is logged. A failure without a call, such as a leak, gives
+     * 1.
+     */
     public int callOf(Failure failure) {
         int report = indexInLog(failure);
         int call = failure.call() == 0 && report < log.size() ? log.get(report).call() : failure.call();

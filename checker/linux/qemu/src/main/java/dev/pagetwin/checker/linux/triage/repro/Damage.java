@@ -43,7 +43,10 @@ final class Damage {
         throw new NoShortForm("a process sees no wrong value, even after further writes and a swap-out");
     }
 
-    /** The shortest comes first. Writes show a page that is wrongly shared or writable, and a swap-out one that is wrongly clean. */
+    /**
+     * The shortest comes first. Writes show a page that is wrongly shared or writable, and a swap-out one that is
+     * wrongly clean.
+     */
     private static List<Program> continuations(Program program) {
         List<Call> reads = byEachProcess(program, CallType.READ);
         Program written = program;

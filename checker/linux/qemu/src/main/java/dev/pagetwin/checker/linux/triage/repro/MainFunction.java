@@ -96,8 +96,9 @@ final class MainFunction {
     }
 
     /**
-     * Returns the statements past which only a child for each injected failure gets. Empty if no call has one. The executor's own
-     * VMAs change how many allocations a call makes, so the number that it has found only sets the range.
+     * Returns the statements past which only a child for each injected failure gets. Empty if no call has one. The
+     * executor's own VMAs change how many allocations a call makes, so the number that it has found only sets the
+     * range.
      *
      * @throws NoShortForm if several calls have one
      */
@@ -116,7 +117,9 @@ final class MainFunction {
                 hasParentCheck ? "\treturn 0;" : "\treturn report(1);");
     }
 
-    /** As the executor does, this repeats a call that has failed, if its effect is visible and the program is checked. */
+    /**
+     * As the executor does, this repeats a call that has failed, if its effect is visible and the program is checked.
+     */
     private void addInjected(Call call) throws NoShortForm {
         boolean isRepeated = !INSTRUCTIONS.contains(call.type())
                 && !call.type().invisible()

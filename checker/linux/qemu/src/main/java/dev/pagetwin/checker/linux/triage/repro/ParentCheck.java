@@ -6,7 +6,10 @@ import dev.pagetwin.checker.linux.search.replay.KernelCex;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The C that looks for a failure which no call returns: a child makes the calls, and its parent then examines the kernel. */
+/**
+ * The C that looks for a failure which no call returns: a child makes the calls, and its parent then examines the
+ * kernel.
+ */
 final class ParentCheck {
     /** The runs that fill caches, and those over which a leak must then outgrow the per-CPU batches. */
     private static final int WARM_UP_RUNS = 20, LEAK_RUNS = 200;
@@ -70,7 +73,9 @@ final class ParentCheck {
         return lines;
     }
 
-    /** The terms in files that every machine has. The others are small corrections, or belong to the guest's cgroups. */
+    /**
+     * The terms in files that every machine has. The others are small corrections, or belong to the guest's cgroups.
+     */
     private static List<LeakCounter.Term> readableTerms(Failure failure, int pageSize) throws NoShortForm {
         List<LeakCounter.Term> terms = LeakCounter.named(failure.subject(), pageSize).stream()
                 .flatMap(counter -> counter.terms().stream())

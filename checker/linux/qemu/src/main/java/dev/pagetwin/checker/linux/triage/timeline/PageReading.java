@@ -9,7 +9,8 @@ import java.util.stream.Stream;
  * What was read of one page of one kernel.
  *
  * @param words the value of each field. A flag that is clear has an empty word, and a field that was not read has none.
- * @param frame the page frame number, or empty. Like the slot it is shown but never compared, since any patch moves both.
+ * @param frame the page frame number, or empty. Like the slot it is shown but never compared, since any patch moves
+ *     both.
  * @param slot the swap device and offset, or empty
  */
 public record PageReading(Map<PageField, String> words, String frame, String slot) {

@@ -19,7 +19,10 @@ import java.util.List;
 import java.util.Map;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** Puts a page into words: those of {@link AbstractPage}, and a few for what that leaves out, such as dirty bits and content. */
+/**
+ * Puts a page into words: those of {@link AbstractPage}, and a few for what that leaves out, such as dirty bits and
+ * content.
+ */
 final class PageWords {
     /** In pagemap, a swap entry has its type in the low bits, and its offset above them. */
     private static final int TYPE_BITS = 5;

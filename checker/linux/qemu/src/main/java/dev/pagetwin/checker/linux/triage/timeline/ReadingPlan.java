@@ -14,7 +14,8 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Which pages of a failing program are read, and when. The limits keep a long program or a THP from delaying the report.
+ * Which pages of a failing program are read, and when. The limits keep a long program or a THP from delaying the
+ * report.
  *
  * @param pages ascending; they are read in every process
  * @param partial whether a mapped page or an early call is left out
@@ -115,7 +116,9 @@ record ReadingPlan(
         return mapped.stream().boxed().toList();
     }
 
-    /** The page with the wrong value, and then those on both sides of each range's ends, from the last call backwards. */
+    /**
+     * The page with the wrong value, and then those on both sides of each range's ends, from the last call backwards.
+     */
     private static Set<Integer> namedPages(Finding finding) {
         List<Call> calls = finding.program().calls();
         Set<Integer> pages = new LinkedHashSet<>();
@@ -134,7 +137,9 @@ record ReadingPlan(
         return pages;
     }
 
-    /** The address of a page, and those from which the earlier calls may have moved it. It can have been damaged at any. */
+    /**
+     * The address of a page, and those from which the earlier calls may have moved it. It can have been damaged at any.
+     */
     private static Set<Integer> addressesOverTime(int va, List<Call> earlier) {
         Set<Integer> addresses = new LinkedHashSet<>(List.of(va));
         for (int i = earlier.size() - 1; i >= 0; i--) {

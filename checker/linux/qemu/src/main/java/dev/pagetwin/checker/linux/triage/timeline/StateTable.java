@@ -65,9 +65,11 @@ public record StateTable(
     }
 
     /**
-     * Runs a failing program again on a kernel, and on its base if it has one. Whatever goes wrong in a guest becomes a note.
+     * Runs a failing program again on a kernel, and on its base if it has one. Whatever goes wrong in a guest becomes a
+     * note.
      *
-     * @param savedAfter the number of calls before the snapshot from which the failing run has started; 0 if it ran whole
+     * @param savedAfter the number of calls before the snapshot from which the failing run has started; 0 if it ran
+     *     whole
      */
     public static StateTable read(
             Finding finding, int savedAfter, ShownKernel tested, @Nullable ShownKernel base, Stop stop) {

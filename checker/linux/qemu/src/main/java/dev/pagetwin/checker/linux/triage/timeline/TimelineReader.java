@@ -26,7 +26,8 @@ import java.util.TreeSet;
 
 /**
  * Reads a {@link Timeline}. Looking at pages takes guest time and makes PTEs young, which could move a race or hide the
- * bug. So each step has a run of its own, which is exactly the failing run up to that step, and is dropped after the reading.
+ * bug. So each step has a run of its own, which is exactly the failing run up to that step, and is dropped after the
+ * reading.
  *
  * <p>The runs bypass the runner's oracles, and count towards neither a budget nor the coverage.
  */
@@ -50,7 +51,10 @@ final class TimelineReader {
         this.kernel = kernel;
     }
 
-    /** Reads as many steps as it can. {@code stallingCall} is known not to return, which is slow to find out again; or it is 0. */
+    /**
+     * Reads as many steps as it can. {@code stallingCall} is known not to return, which is slow to find out again; or
+     * it is 0.
+     */
     Timeline read(int stallingCall, Stop stop) {
         Runner runner = kernel.runner();
         try {
@@ -112,7 +116,9 @@ final class TimelineReader {
         };
     }
 
-    /** Observes all pages, and only then loads from those that are mapped. Returns {@code PAUSED} if the step was read. */
+    /**
+     * Observes all pages, and only then loads from those that are mapped. Returns {@code PAUSED} if the step was read.
+     */
     private Trace.End readStep(Vm vm, Pause pause) {
         List<PageAddress> addresses = plan.addresses(pause);
         List<Call> probes = new ArrayList<>();

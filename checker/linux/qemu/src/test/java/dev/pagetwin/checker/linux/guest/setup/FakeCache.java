@@ -8,7 +8,10 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 
-/** A cache with a kernel "6.12" that runs on {@link FakeQemu}, so that tests need only a JDK. It needs {@code --no-sandbox}. */
+/**
+ * A cache with a kernel "6.12" that runs on {@link FakeQemu}, so that tests need only a JDK. It needs
+ * {@code --no-sandbox}.
+ */
 public final class FakeCache {
     /** If this file is in the cache, the next QEMU deletes it and is killed. */
     public static final String KILL_NEXT = "kill-next";

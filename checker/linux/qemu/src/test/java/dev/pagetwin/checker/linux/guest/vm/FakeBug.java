@@ -11,7 +11,8 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * A bug of a {@link FakeKernel}, written as {@code EFFECT [AMOUNT] [SUBJECT] on CALL, ... [after CALL, ...] [unless CALL, ...]}.
+ * A bug of a {@link FakeKernel}, written as {@code EFFECT [AMOUNT] [SUBJECT] on CALL, ... [after CALL, ...] [unless
+ * CALL, ...]}.
  *
  * <pre>
  * lost-data on setup zswap=yes, madvise.pageout, read
@@ -43,7 +44,9 @@ public record FakeBug(
         WRONG_RESULT,
         /** The call fails with the amount as its errno. */
         RETURNS_ERROR,
-        /** The request of the executor that the subject names fails with the amount as its errno, and the program ends. */
+        /**
+         * The request of the executor that the subject names fails with the amount as its errno, and the program ends.
+         */
         EXECUTOR_ERROR,
         /** The bits of the amount are set in the result. */
         SETS_BITS,
@@ -86,7 +89,9 @@ public record FakeBug(
         PLAIN_STORE,
         /** A free swap slot has saved tags after the call. */
         LEAKED_TAGS,
-        /** From then on {@code observe} reports whole PTEs, frames and slots, numbered from the amount. This is no bug. */
+        /**
+         * From then on {@code observe} reports whole PTEs, frames and slots, numbered from the amount. This is no bug.
+         */
         FRAMES,
         /** From then on each page has the bit of kpageflags that the amount numbers. This alone is no bug. */
         PAGE_FLAG,

@@ -110,7 +110,10 @@ final class FakePages {
         return LongStream.of(entry == 0 ? 0 : entry | firstNumber + va << SWAP_TYPE_BITS, 0, 0, 0, 0, 0);
     }
 
-    /** The words of a {@link GuestState} with the first page of a call: its frames, slots and mappings, each after their count. */
+    /**
+     * The words of a {@link GuestState} with the first page of a call: its frames, slots and mappings, each after their
+     * count.
+     */
     long[] state(Call call) {
         long entry = entries[call.mm()][call.va()];
         if (entry == 0) {

@@ -8,8 +8,8 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 
 /**
- * Speaks the plugin's protocol without a kernel. The last kernel parameter selects a defect. Its whole state is a clock,
- * which each call advances by one, and which a setup reports as its start.
+ * Speaks the plugin's protocol without a kernel. The last kernel parameter selects a defect. Its whole state is a
+ * clock, which each call advances by one, and which a setup reports as its start.
  */
 public final class FakeQemu {
     /** Longer than any probe of a feature. */

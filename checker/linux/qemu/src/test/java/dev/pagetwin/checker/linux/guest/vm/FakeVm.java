@@ -316,7 +316,10 @@ public final class FakeVm implements Vm {
                 (kernel.injects(call) ? 1 : 0) | detours(calls, index));
     }
 
-    /** As in Linux 6.12, a mremap right after a mprotect of a part is refused. The bits are those of {@code struct result}. */
+    /**
+     * As in Linux 6.12, a mremap right after a mprotect of a part is refused. The bits are those of
+     * {@code struct result}.
+     */
     private static long detours(List<Call> calls, int index) {
         boolean spansVmas = calls.get(index).type() == CallType.MREMAP
                 && calls.get(index - 1).type() == CallType.MPROTECT

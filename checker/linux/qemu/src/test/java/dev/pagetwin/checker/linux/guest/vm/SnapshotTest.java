@@ -100,7 +100,9 @@ public class SnapshotTest {
         }
     }
 
-    /** The static keys of MGLRU rewrite the kernel's code, and each reset undoes that. Swap runs the code of modules. */
+    /**
+     * The static keys of MGLRU rewrite the kernel's code, and each reset undoes that. Swap runs the code of modules.
+     */
     @ParameterizedTest
     @CsvSource({"1", "2"})
     void fastPathsChangeNothingThatTheGuestDoes(int cpus) {

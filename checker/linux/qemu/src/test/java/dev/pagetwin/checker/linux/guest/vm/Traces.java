@@ -13,7 +13,10 @@ public final class Traces {
         return trace;
     }
 
-    /** Each call returns 0 after 10,000 instructions. It runs one of these kernel instructions, and drops a lock at 5,000. */
+    /**
+     * Each call returns 0 after 10,000 instructions. It runs one of these kernel instructions, and drops a lock at
+     * 5,000.
+     */
     public static Trace ran(int... instructions) {
         Trace trace = new Trace();
         for (int call = 1; call <= instructions.length; call++) {

@@ -13,7 +13,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** Litmus tests with every pair of some calls, in either process, between a start and a full reclaim. Every page is read back. */
+/**
+ * Litmus tests with every pair of some calls, in either process, between a start and a full reclaim. Every page is read
+ * back.
+ */
 final class CallPairs {
     /** Small pages, a large folio, pages that are mapped and in the swap cache, and shmem. Each has four pages. */
     private static final String STARTS = """

@@ -23,7 +23,9 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The {@link CallPairs} on the model and on stock Linux. No difference in data, tags, signals or errors is accepted. */
+/**
+ * The {@link CallPairs} on the model and on stock Linux. No difference in data, tags, signals or errors is accepted.
+ */
 class CallPairsTest {
     /** A prime, so that the part has every call in each place. */
     private static final int STRIDE = 199;

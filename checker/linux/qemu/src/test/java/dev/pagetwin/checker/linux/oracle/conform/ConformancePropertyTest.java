@@ -37,7 +37,10 @@ import net.jqwik.api.lifecycle.PropertyExecutor;
 import net.jqwik.api.lifecycle.PropertyLifecycleContext;
 import net.jqwik.api.statistics.Statistics;
 
-/** Random sequential litmus tests on the model and on stock Linux. Each release may show only what the model allows for it. */
+/**
+ * Random sequential litmus tests on the model and on stock Linux. Each release may show only what the model allows for
+ * it.
+ */
 @PropertyDefaults(
         shrinking = ShrinkingMode.FULL,
         edgeCases = EdgeCasesMode.NONE,
@@ -87,8 +90,8 @@ class ConformancePropertyTest {
     }
 
     /**
-     * A new seed each night. A test on which a kernel fails a check is only counted, since it may reach a security bug. A
-     * difference in a visible fact is shrunk, and the others are held to their rates.
+     * A new seed each night. A test on which a kernel fails a check is only counted, since it may reach a security bug.
+     * A difference in a visible fact is shrunk, and the others are held to their rates.
      */
     @Property(tries = 330)
     @Tag("nightly")

@@ -21,8 +21,8 @@ import net.jqwik.api.RandomDistribution;
 import net.jqwik.api.Tuple;
 
 /**
- * A random sequential litmus test: a mapping, some calls on it, and then every page observed, read and observed again. A call
- * that is not defined at its place is left out, so that jqwik is free to remove any.
+ * A random sequential litmus test: a mapping, some calls on it, and then every page observed, read and observed again.
+ * A call that is not defined at its place is left out, so that jqwik is free to remove any.
  *
  * @param pages the size of the mapping
  */
@@ -47,7 +47,10 @@ record RandomLitmus(Call setup, Call mmap, int pages, List<Call> calls) {
             1 setup order=9; mmap len=1024
             """;
 
-    /** The first calls. Random ones seldom leave all pages in swap by themselves. A reclaim with a wait asks for every page. */
+    /**
+     * The first calls. Random ones seldom leave all pages in swap by themselves. A reclaim with a wait asks for every
+     * page.
+     */
     private static final String STARTS = """
             sleep
             store len=$n data=1

@@ -16,7 +16,9 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Without an operation that Linux has, the search of a standard workload finds a difference. Linux 7.3 has them all. */
+/**
+ * Without an operation that Linux has, the search of a standard workload finds a difference. Linux 7.3 has them all.
+ */
 @Tag("qemu")
 class WithdrawnOperationTest {
     private static ObservedKernel linux;

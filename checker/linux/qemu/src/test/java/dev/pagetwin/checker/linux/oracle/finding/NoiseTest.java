@@ -12,7 +12,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** One program is run in the three {@link Disturbance#FEW} variants, which sleep for 300, 1,700 and 2,900 microseconds. */
+/**
+ * One program is run in the three {@link Disturbance#FEW} variants, which sleep for 300, 1,700 and 2,900 microseconds.
+ */
 class NoiseTest {
     private static final Program PROGRAM = Program.parse("setup; mmap; store data=1; load");
 

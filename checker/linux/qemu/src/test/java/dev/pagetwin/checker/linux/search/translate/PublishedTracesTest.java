@@ -17,8 +17,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * A search chooses the traces of the state diagrams, and they are committed. So none may harm a released kernel. Traces that user space
- * cannot cause on demand, such as races, are not run.
+ * A search chooses the traces of the state diagrams, and they are committed. So none may harm a released kernel. Traces
+ * that user space cannot cause on demand, such as races, are not run.
  */
 @Tag("qemu")
 class PublishedTracesTest {

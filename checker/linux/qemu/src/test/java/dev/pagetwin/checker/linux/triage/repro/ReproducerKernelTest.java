@@ -29,10 +29,15 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Compiles every template, and runs it on Debian's 6.12. Some rows expect a wrong value, so that their programs fail. */
+/**
+ * Compiles every template, and runs it on Debian's 6.12. Some rows expect a wrong value, so that their programs fail.
+ */
 @Tag("qemu")
 class ReproducerKernelTest {
-    /** The program; the kind, page, granule, found and allowed value of its failure, or its title; the arguments; the exit status. */
+    /**
+     * The program; the kind, page, granule, found and allowed value of its failure, or its title; the arguments; the
+     * exit status.
+     */
     static final String ROWS = """
             setup; mmap mte=yes; stg tag=1; madvise.pageout; swapoff; ldg | LOST_TAGS 0 0 0 1 | /dev/zram0 | 0
             setup; mmap mte=yes; swapoff; ldg | LOST_TAGS 0 0 0 1 | | 4
