@@ -5,7 +5,7 @@ import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.litmus.syscall.Arg;
 import dev.pagetwin.checker.litmus.syscall.Call;
 import dev.pagetwin.checker.litmus.syscall.CallType;
-import dev.pagetwin.checker.litmus.syscall.Content;
+import dev.pagetwin.checker.litmus.syscall.page.Content;
 import dev.pagetwin.checker.litmus.syscall.Errors;
 import dev.pagetwin.checker.litmus.syscall.Limits;
 import dev.pagetwin.checker.litmus.syscall.Memory;

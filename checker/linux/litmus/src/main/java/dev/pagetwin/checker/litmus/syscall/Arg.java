@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.litmus.syscall;
 
+import dev.pagetwin.checker.litmus.syscall.page.Content;
 import java.util.List;
 import java.util.Locale;
 
@@ -125,7 +126,7 @@ public enum Arg {
     /** The guest's memory size, which is decided at boot. */
     RAM("the guest has room to hibernate, or for gigantic hugetlb pages", "usual large gigantic"),
     /**
-     * The program may make calls and races that the specification does not define. Only {@link Compatibility} judges
+     * The program may make calls and races that the specification does not define. Only {@code Compatibility} judges
      * what it reads. The kernel must not crash, stall or leak.
      */
     UNCHECKED("reads are judged only against the base; crashes and leaks count"),
@@ -138,7 +139,7 @@ public enum Arg {
     FAIL_NTH("the n-th allocation in the call fails", 0, 1000),
     /** The call must return this error, and change nothing. See {@link Errors}. */
     ERROR("the call must fail with this error", "none EPERM ENOMEM EACCES EFAULT EINVAL"),
-    /** Any call that {@link CallType#passesAddress}, in an unchecked program. Only {@link Compatibility} judges it. */
+    /** Any call that {@link CallType#passesAddress}, in an unchecked program. Only {@code Compatibility} judges it. */
     VA_TAG("the tag on the address of page va=; needs unchecked=yes", 0, Content.TAGS - 1),
     TO_TAG("the tag on the address of page to=; needs unchecked=yes", 0, Content.TAGS - 1),
     RACE("this many following calls run in a second thread", 0, 4),

@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.litmus.syscall;
 
+import dev.pagetwin.checker.litmus.syscall.page.Content;
 import java.util.Arrays;
 import java.util.EnumSet;
 import java.util.LinkedHashSet;

@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.litmus.syscall;
 
+import dev.pagetwin.checker.litmus.syscall.page.Content;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
@@ -182,7 +183,7 @@ public enum CallType {
     }
 
     /**
-     * Whether the call must leave all data, tags and VMAs as they are, and only {@link Compatibility} limits its
+     * Whether the call must leave all data, tags and VMAs as they are, and only {@code Compatibility} limits its
      * result.
      */
     public boolean invisible() {

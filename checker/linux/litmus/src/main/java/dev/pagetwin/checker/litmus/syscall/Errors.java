@@ -1,6 +1,7 @@
 package dev.pagetwin.checker.litmus.syscall;
 
-import dev.pagetwin.checker.litmus.syscall.Vma.Flag;
+import dev.pagetwin.checker.litmus.syscall.page.Vma;
+import dev.pagetwin.checker.litmus.syscall.page.Vma.Flag;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**

@@ -1,8 +1,11 @@
 package dev.pagetwin.checker.litmus.syscall;
 
-import dev.pagetwin.checker.litmus.syscall.Content.Field;
+import dev.pagetwin.checker.litmus.syscall.page.Content;
+import dev.pagetwin.checker.litmus.syscall.page.Page;
+import dev.pagetwin.checker.litmus.syscall.page.Sets;
+import dev.pagetwin.checker.litmus.syscall.page.Content.Field;
 import dev.pagetwin.checker.litmus.syscall.Observation.Fault;
-import dev.pagetwin.checker.litmus.syscall.Vma.Flag;
+import dev.pagetwin.checker.litmus.syscall.page.Vma.Flag;
 import java.util.Set;
 import java.util.function.UnaryOperator;
 

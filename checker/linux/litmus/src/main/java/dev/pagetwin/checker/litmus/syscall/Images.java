@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.pagetwin.checker.litmus.syscall;
 
-import dev.pagetwin.checker.litmus.syscall.Content.Field;
-import dev.pagetwin.checker.litmus.syscall.Vma.Flag;
+import dev.pagetwin.checker.litmus.syscall.page.Content;
+import dev.pagetwin.checker.litmus.syscall.page.Vma;
+import dev.pagetwin.checker.litmus.syscall.page.Content.Field;
+import dev.pagetwin.checker.litmus.syscall.page.Vma.Flag;
 import java.util.stream.Stream;
 
 /** Images of memory: a process's core file, and the machine's hibernation image. Both hold the tags beside the data. */

@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.litmus.syscall;
 
+import dev.pagetwin.checker.litmus.syscall.page.Content;
 import static dev.pagetwin.checker.litmus.syscall.CallType.*;
 
 import java.util.EnumSet;

@@ -1,6 +1,9 @@
 package dev.pagetwin.checker.litmus.syscall;
 
-import dev.pagetwin.checker.litmus.syscall.Vma.Flag;
+import dev.pagetwin.checker.litmus.syscall.page.Page;
+import dev.pagetwin.checker.litmus.syscall.page.Value;
+import dev.pagetwin.checker.litmus.syscall.page.Vma;
+import dev.pagetwin.checker.litmus.syscall.page.Vma.Flag;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 

@@ -1,6 +1,7 @@
 package dev.pagetwin.checker.litmus.syscall;
 
-import dev.pagetwin.checker.litmus.syscall.Vma.Flag;
+import dev.pagetwin.checker.litmus.syscall.page.Vma;
+import dev.pagetwin.checker.litmus.syscall.page.Vma.Flag;
 
 /** {@code mlock} and its accounting ({@code mlock_fixup}). */
 final class MemoryLocks {

@@ -1,6 +1,7 @@
 package dev.pagetwin.checker.litmus.syscall;
 
-import dev.pagetwin.checker.litmus.syscall.Content.Field;
+import dev.pagetwin.checker.litmus.syscall.page.Content;
+import dev.pagetwin.checker.litmus.syscall.page.Content.Field;
 import dev.pagetwin.checker.litmus.syscall.Violation.Kind;
 import dev.pagetwin.checker.litmus.syscall.Violation.Mismatch;
 import java.util.List;
@@ -35,7 +36,7 @@ public record Observation(long result, List<Access> pages, boolean mayFail) {
     }
 
     /** The first result, fault, datum or tag that differs, with that of {@code was} as the allowed value; or null. */
-    static @Nullable Mismatch firstDifference(Observation was, Observation now) {
+    public static @Nullable Mismatch firstDifference(Observation was, Observation now) {
         if (was.result() != now.result()) {
             return new Mismatch(Kind.WRONG_RESULT, 0, 0, now.result(), List.of(was.result()));
         }

@@ -1,6 +1,8 @@
 package dev.pagetwin.checker.litmus.syscall;
 
-import dev.pagetwin.checker.litmus.syscall.Vma.Flag;
+import dev.pagetwin.checker.litmus.syscall.page.Content;
+import dev.pagetwin.checker.litmus.syscall.page.Vma;
+import dev.pagetwin.checker.litmus.syscall.page.Vma.Flag;
 import java.util.function.UnaryOperator;
 
 /**

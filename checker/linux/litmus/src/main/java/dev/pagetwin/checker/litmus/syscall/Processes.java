@@ -1,6 +1,7 @@
 package dev.pagetwin.checker.litmus.syscall;
 
-import dev.pagetwin.checker.litmus.syscall.Vma.Flag;
+import dev.pagetwin.checker.litmus.syscall.page.Page;
+import dev.pagetwin.checker.litmus.syscall.page.Vma.Flag;
 import java.util.List;
 
 /** {@code fork} ({@code dup_mmap}) and {@code exit} ({@code exit_mmap}). */

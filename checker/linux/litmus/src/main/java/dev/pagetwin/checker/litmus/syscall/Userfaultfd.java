@@ -1,6 +1,11 @@
 package dev.pagetwin.checker.litmus.syscall;
 
-import dev.pagetwin.checker.litmus.syscall.Vma.Flag;
+import dev.pagetwin.checker.litmus.syscall.page.Content;
+import dev.pagetwin.checker.litmus.syscall.page.Page;
+import dev.pagetwin.checker.litmus.syscall.page.Sets;
+import dev.pagetwin.checker.litmus.syscall.page.Value;
+import dev.pagetwin.checker.litmus.syscall.page.Vma;
+import dev.pagetwin.checker.litmus.syscall.page.Vma.Flag;
 import java.util.List;
 import java.util.Set;
 import java.util.function.BiPredicate;

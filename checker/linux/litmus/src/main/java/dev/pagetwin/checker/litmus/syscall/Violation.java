@@ -27,7 +27,7 @@ public final class Violation extends Exception {
     private final transient Mismatch mismatch;
     private final int call;
 
-    Violation(Mismatch mismatch, String message) {
+    public Violation(Mismatch mismatch, String message) {
         this(mismatch, message, 0);
     }
 
@@ -50,7 +50,7 @@ public final class Violation extends Exception {
                         + text(expected));
     }
 
-    static String text(Observation.Fault fault) {
+    public static String text(Observation.Fault fault) {
         return switch (fault) {
             case NONE -> "no fault";
             case SIGSEGV, SIGBUS -> fault.name();
@@ -59,7 +59,7 @@ public final class Violation extends Exception {
         };
     }
 
-    Violation inCall(int index) {
+    public Violation inCall(int index) {
         return new Violation(mismatch, getMessage(), index);
     }
 

@@ -7,7 +7,7 @@ import dev.pagetwin.checker.litmus.syscall.Call;
 import dev.pagetwin.checker.litmus.syscall.CallType;
 import dev.pagetwin.checker.litmus.syscall.Memory;
 import dev.pagetwin.checker.litmus.syscall.Program;
-import dev.pagetwin.checker.litmus.syscall.Vma;
+import dev.pagetwin.checker.litmus.syscall.page.Vma;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;

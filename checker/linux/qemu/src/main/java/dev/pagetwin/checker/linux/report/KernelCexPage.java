@@ -14,7 +14,7 @@ import dev.pagetwin.checker.litmus.syscall.Memory;
 import dev.pagetwin.checker.litmus.syscall.Program;
 import dev.pagetwin.checker.litmus.syscall.Step;
 import dev.pagetwin.checker.litmus.syscall.Violation;
-import dev.pagetwin.checker.litmus.syscall.Vma;
+import dev.pagetwin.checker.litmus.syscall.page.Vma;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;

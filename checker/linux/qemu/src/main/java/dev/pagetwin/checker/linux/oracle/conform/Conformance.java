@@ -10,7 +10,7 @@ import dev.pagetwin.checker.litmus.syscall.CallType;
 import dev.pagetwin.checker.litmus.syscall.Memory;
 import dev.pagetwin.checker.litmus.syscall.Program;
 import dev.pagetwin.checker.litmus.syscall.Step;
-import dev.pagetwin.checker.litmus.syscall.Vma;
+import dev.pagetwin.checker.litmus.syscall.page.Vma;
 import dev.pagetwin.checker.model.report.diagram.SeenOnLinux;
 import dev.pagetwin.checker.model.report.diagram.Sighting;
 import dev.pagetwin.checker.model.script.page.AbstractPage;

@@ -9,7 +9,7 @@ import dev.pagetwin.checker.linux.search.state.Move.Destination;
 import dev.pagetwin.checker.litmus.syscall.Arg;
 import dev.pagetwin.checker.litmus.syscall.Call;
 import dev.pagetwin.checker.litmus.syscall.CallType;
-import dev.pagetwin.checker.litmus.syscall.Content;
+import dev.pagetwin.checker.litmus.syscall.page.Content;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.EnumSet;

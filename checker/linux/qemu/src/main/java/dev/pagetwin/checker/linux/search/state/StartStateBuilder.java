@@ -6,7 +6,7 @@ import dev.pagetwin.checker.linux.search.state.Dimension.Value;
 import dev.pagetwin.checker.litmus.syscall.Arg;
 import dev.pagetwin.checker.litmus.syscall.Call;
 import dev.pagetwin.checker.litmus.syscall.CallType;
-import dev.pagetwin.checker.litmus.syscall.Content;
+import dev.pagetwin.checker.litmus.syscall.page.Content;
 import dev.pagetwin.checker.litmus.syscall.Range;
 import java.util.ArrayList;
 import java.util.List;

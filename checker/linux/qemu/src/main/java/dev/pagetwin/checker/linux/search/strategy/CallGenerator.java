@@ -9,10 +9,10 @@ import dev.pagetwin.checker.linux.search.state.Dice;
 import dev.pagetwin.checker.litmus.syscall.Arg;
 import dev.pagetwin.checker.litmus.syscall.Call;
 import dev.pagetwin.checker.litmus.syscall.CallType;
-import dev.pagetwin.checker.litmus.syscall.Content;
+import dev.pagetwin.checker.litmus.syscall.page.Content;
 import dev.pagetwin.checker.litmus.syscall.Memory;
 import dev.pagetwin.checker.litmus.syscall.Range;
-import dev.pagetwin.checker.litmus.syscall.Vma;
+import dev.pagetwin.checker.litmus.syscall.page.Vma;
 import java.util.List;
 import java.util.Set;
 

@@ -7,7 +7,7 @@ import dev.pagetwin.checker.litmus.syscall.Memory;
 import dev.pagetwin.checker.litmus.syscall.Program;
 import dev.pagetwin.checker.litmus.syscall.Range;
 import dev.pagetwin.checker.litmus.syscall.Step;
-import dev.pagetwin.checker.litmus.syscall.Vma;
+import dev.pagetwin.checker.litmus.syscall.page.Vma;
 import dev.pagetwin.spec.state.MmId;
 import dev.pagetwin.spec.state.Va;
 import java.util.ArrayList;

@@ -1,4 +1,4 @@
-package dev.pagetwin.checker.litmus.syscall;
+package dev.pagetwin.checker.litmus.syscall.page;
 
 import java.util.Arrays;
 import java.util.function.IntUnaryOperator;
@@ -61,7 +61,7 @@ public final class Content {
     }
 
     /** The first granule of a range in which the two differ, or -1. */
-    int mismatch(Content other, Field field, int first, int count) {
+    public int mismatch(Content other, Field field, int first, int count) {
         int from = field.ordinal() * GRANULES + first;
         int at = Arrays.mismatch(bytes, from, from + count, other.bytes, from, from + count);
         return at < 0 ? -1 : first + at;

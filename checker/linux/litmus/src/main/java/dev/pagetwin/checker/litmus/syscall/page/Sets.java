@@ -1,4 +1,4 @@
-package dev.pagetwin.checker.litmus.syscall;
+package dev.pagetwin.checker.litmus.syscall.page;
 
 import java.util.LinkedHashSet;
 import java.util.Set;
@@ -6,10 +6,10 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 
 /** Operations on small sets that leave their arguments alone and keep the order, so that reports are repeatable. */
-final class Sets {
+public final class Sets {
     private Sets() {}
 
-    static <T extends Object> Set<T> union(Set<T> first, Set<T> second) {
+    public static <T extends Object> Set<T> union(Set<T> first, Set<T> second) {
         if (second.isEmpty()) {
             return first;
         }
@@ -21,7 +21,7 @@ final class Sets {
         return result;
     }
 
-    static <T extends Object, R extends Object> Set<R> flatMap(Set<T> set, Function<T, Set<R>> mapper) {
+    public static <T extends Object, R extends Object> Set<R> flatMap(Set<T> set, Function<T, Set<R>> mapper) {
         Set<R> result = Set.of();
         for (T element : set) {
             result = union(result, mapper.apply(element));
@@ -29,15 +29,15 @@ final class Sets {
         return result;
     }
 
-    static <T extends Object, R extends Object> Set<R> map(Set<T> set, Function<T, R> mapper) {
+    public static <T extends Object, R extends Object> Set<R> map(Set<T> set, Function<T, R> mapper) {
         return Sets.<T, R>flatMap(set, element -> Set.of(mapper.apply(element)));
     }
 
-    static <T extends Object> Set<T> filter(Set<T> set, Predicate<T> test) {
+    public static <T extends Object> Set<T> filter(Set<T> set, Predicate<T> test) {
         return Sets.<T, T>flatMap(set, element -> test.test(element) ? Set.of(element) : Set.of());
     }
 
-    static <T extends Object> boolean any(Set<T> set, Predicate<T> test) {
+    public static <T extends Object> boolean any(Set<T> set, Predicate<T> test) {
         return !filter(set, test).isEmpty();
     }
 }

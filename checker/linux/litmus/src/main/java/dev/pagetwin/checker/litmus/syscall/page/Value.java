@@ -1,4 +1,4 @@
-package dev.pagetwin.checker.litmus.syscall;
+package dev.pagetwin.checker.litmus.syscall.page;
 
 import org.checkerframework.checker.nullness.qual.Nullable;
 
@@ -9,20 +9,20 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param lazyFree reclaim may discard it ({@code MADV_FREE})
  * @param writeProtected by userfaultfd
  */
-record Value(@Nullable Content anon, boolean lazyFree, boolean writeProtected) {
+public record Value(@Nullable Content anon, boolean lazyFree, boolean writeProtected) {
     private static final Value ZERO = written(Content.ZERO);
     private static final Value FILE = new Value(null, /* lazyFree= */ false, /* writeProtected= */ false);
 
     /** The value behind an empty PTE. */
-    static Value fresh(Vma vma) {
+    public static Value fresh(Vma vma) {
         return vma.fileBacked() ? FILE : ZERO;
     }
 
-    static Value written(Content content) {
+    public static Value written(Content content) {
         return new Value(content, /* lazyFree= */ false, /* writeProtected= */ false);
     }
 
-    Value protect(boolean on) {
+    public Value protect(boolean on) {
         return new Value(anon, lazyFree, on);
     }
 }

@@ -1,5 +1,16 @@
-package dev.pagetwin.checker.litmus.syscall;
+package dev.pagetwin.checker.litmus.syscall.compat;
 
+import dev.pagetwin.checker.litmus.syscall.Arg;
+import dev.pagetwin.checker.litmus.syscall.Call;
+import dev.pagetwin.checker.litmus.syscall.CallType;
+import dev.pagetwin.checker.litmus.syscall.page.Content;
+import dev.pagetwin.checker.litmus.syscall.Errno;
+import dev.pagetwin.checker.litmus.syscall.Observation;
+import dev.pagetwin.checker.litmus.syscall.Program;
+import dev.pagetwin.checker.litmus.syscall.Range;
+import dev.pagetwin.checker.litmus.syscall.Step;
+import dev.pagetwin.checker.litmus.syscall.SyscallOracle;
+import dev.pagetwin.checker.litmus.syscall.Violation;
 import dev.pagetwin.checker.litmus.syscall.Observation.Fault;
 import dev.pagetwin.checker.litmus.syscall.Violation.Kind;
 import dev.pagetwin.checker.litmus.syscall.Violation.Mismatch;
@@ -11,7 +22,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * A patch must not break user space: a call that works on the base must not raise a signal, return an error or read
- * other data or tags. That also holds for calls that no {@link Rule} defines. Nor may a call accept a tagged address
+ * other data or tags. That also holds for calls that no {@code Rule} defines. Nor may a call accept a tagged address
  * that the base refuses. This class and {@link MemoryFailure} have every exception.
  */
 public final class Compatibility {

@@ -1,4 +1,4 @@
-package dev.pagetwin.checker.litmus.syscall;
+package dev.pagetwin.checker.litmus.syscall.page;
 
 /**
  * The attributes of the VMA at one page. Where VMAs split and merge is the kernel's choice, so it is not recorded.
@@ -68,7 +68,7 @@ public record Vma(Backing backing, int offset, int flags) {
         return has(Flag.UFFD_MISSING) || has(Flag.UFFD_WP) || has(Flag.UFFD_MINOR);
     }
 
-    Vma with(Flag flag, boolean on) {
+    public Vma with(Flag flag, boolean on) {
         int bit = 1 << flag.ordinal();
         return new Vma(backing, offset, on ? flags | bit : flags & ~bit);
     }

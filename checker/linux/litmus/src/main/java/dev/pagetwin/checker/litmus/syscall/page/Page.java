@@ -1,43 +1,43 @@
-package dev.pagetwin.checker.litmus.syscall;
+package dev.pagetwin.checker.litmus.syscall.page;
 
 import java.util.Set;
 import java.util.function.UnaryOperator;
 
 /** One page of a process: its VMA, and every value that it may have. */
-record Page(Vma vma, Set<Value> values) {
-    static final Page HOLE = fresh(Vma.HOLE);
+public record Page(Vma vma, Set<Value> values) {
+    public static final Page HOLE = fresh(Vma.HOLE);
 
-    static Page fresh(Vma vma) {
+    public static Page fresh(Vma vma) {
         return new Page(vma, Set.of(Value.fresh(vma)));
     }
 
     /** The values at this moment: reclaim may have discarded the page since the last call. */
-    Set<Value> now() {
+    public Set<Value> now() {
         boolean discardable = vma.has(Vma.Flag.DROPPABLE) || Sets.any(values, Value::lazyFree);
         return discardable ? Sets.union(values, Set.of(Value.fresh(vma))) : values;
     }
 
-    Page with(Vma.Flag flag, boolean on) {
+    public Page with(Vma.Flag flag, boolean on) {
         return new Page(vma.with(flag, on), values);
     }
 
-    Page map(UnaryOperator<Value> change) {
+    public Page map(UnaryOperator<Value> change) {
         return new Page(vma, Sets.map(values, change));
     }
 
-    Page or(Set<Value> others) {
+    public Page or(Set<Value> others) {
         return new Page(vma, Sets.union(values, others));
     }
 
     /** The page after {@code zap_pte_range}. In shmem and hugetlb, a PTE marker may keep the write protection. */
-    Page zapped() {
+    public Page zapped() {
         Page fresh = fresh(vma.with(Vma.Flag.PINNED, false));
         boolean marker = (vma.fileBacked() || vma.has(Vma.Flag.HUGETLB)) && Sets.any(values, Value::writeProtected);
         return marker ? fresh.or(Set.of(Value.fresh(vma).protect(true))) : fresh;
     }
 
     /** The page without its userfaultfd registration, as after fork and mremap when their events were not requested. */
-    Page unregistered() {
+    public Page unregistered() {
         // Only a VMA that is in the mode for write protection has its PTE bits cleared for certain.
         return with(Vma.Flag.UFFD_MISSING, false)
                 .with(Vma.Flag.UFFD_WP, false)
