@@ -4,7 +4,7 @@ import dev.pagetwin.impl.mm.Calls;
 import dev.pagetwin.impl.mm.PteCodec;
 import dev.pagetwin.impl.mm.VmaFlags;
 import dev.pagetwin.impl.page.NibbleTags;
-import dev.pagetwin.impl.path.Core;
+import dev.pagetwin.impl.path.shared.Core;
 import dev.pagetwin.spec.id.FolioLock;
 import dev.pagetwin.spec.id.PfnNo;
 import dev.pagetwin.spec.id.Prot;

@@ -1,6 +1,6 @@
 package dev.pagetwin.impl;
 
-import dev.pagetwin.impl.path.FailNth;
+import dev.pagetwin.impl.path.shared.FailNth;
 import dev.pagetwin.spec.id.Advice;
 import dev.pagetwin.spec.id.Prot;
 import java.util.ArrayList;

@@ -4,7 +4,7 @@ import dev.pagetwin.impl.arch.Guarantee;
 import dev.pagetwin.impl.mm.PageTables;
 import dev.pagetwin.impl.mm.PteCodec;
 import dev.pagetwin.impl.page.Frames;
-import dev.pagetwin.impl.path.Core;
+import dev.pagetwin.impl.path.shared.Core;
 import dev.pagetwin.impl.swap.SwapMap;
 import dev.pagetwin.spec.id.PfnNo;
 import java.util.Set;

@@ -1,5 +1,6 @@
 /**
- * Kernel code paths, one class each, named as in the specification. {@link dev.pagetwin.impl.path.Paths} creates them,
- * so that a seeded bug can override one protected method of one path.
+ * The kernel's code paths, one class each. The subpackages are the chapters of the specification: an operation in
+ * {@code spec/op/swap/Unuse.java} is implemented in {@code impl/path/swap/Unuse.java}.
+ * {@link dev.pagetwin.impl.path.KernelPaths} creates the paths of all chapters and connects them.
  */
 package dev.pagetwin.impl.path;

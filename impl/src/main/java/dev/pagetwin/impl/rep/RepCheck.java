@@ -5,7 +5,7 @@ import dev.pagetwin.impl.RepError;
 import dev.pagetwin.impl.mm.CallKind;
 import dev.pagetwin.impl.mm.PteCodec;
 import dev.pagetwin.impl.mm.VmaFlags;
-import dev.pagetwin.impl.path.Core;
+import dev.pagetwin.impl.path.shared.Core;
 import dev.pagetwin.impl.swap.SwapMap;
 import dev.pagetwin.spec.id.FolioLock;
 import dev.pagetwin.spec.id.PfnNo;

@@ -10,7 +10,7 @@ import dev.pagetwin.impl.ResultCode;
 import dev.pagetwin.impl.Tuning;
 import dev.pagetwin.impl.arch.mte.Mte;
 import dev.pagetwin.impl.page.NibbleTags;
-import dev.pagetwin.impl.path.FailNth;
+import dev.pagetwin.impl.path.shared.FailNth;
 import dev.pagetwin.spec.id.Prot;
 import java.util.HashMap;
 import java.util.Map;

@@ -1,5 +1,19 @@
 package dev.pagetwin.impl.path;
 
+import dev.pagetwin.impl.path.shared.Core;
+import dev.pagetwin.impl.path.fork.Cow;
+import dev.pagetwin.impl.path.shared.FailNth;
+import dev.pagetwin.impl.path.fork.Fork;
+import dev.pagetwin.impl.path.migrate.Migrate;
+import dev.pagetwin.impl.path.shmem.Pageout;
+import dev.pagetwin.impl.path.shared.Paths;
+import dev.pagetwin.impl.path.access.Ptrace;
+import dev.pagetwin.impl.path.shmem.Punch;
+import dev.pagetwin.impl.path.swap.Readahead;
+import dev.pagetwin.impl.path.swap.Reclaim;
+import dev.pagetwin.impl.path.swap.SwapIn;
+import dev.pagetwin.impl.path.swap.Unuse;
+import dev.pagetwin.impl.path.vma.Zap;
 import static dev.pagetwin.impl.InWords.assertThatResult;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -108,7 +122,7 @@ class OverriddenPathTest {
                     }
 
                     @Override
-                    protected boolean pteSame(int mm, int va, int slot) {
+                    public boolean pteSame(int mm, int va, int slot) {
                         return true;
                     }
                 }),

@@ -83,6 +83,18 @@ class ArchitectureTest extends ArchitectureRules {
         assertThat(Ops.KINDS).extracting(OpKind::chapter).hasSameElementsAs(Ops.CHAPTERS);
     }
 
+    @Test
+    void eachOperationIsInTheSameChapterOfSpecAndImpl() {
+        for (OpKind kind : Ops.KINDS) {
+            String path = kind.type().getNestHost().getSimpleName();
+            assertThat(CLASSES.that(resideInAPackage("dev.pagetwin.impl.path..")))
+                    .as(path)
+                    .filteredOn(type -> type.getSimpleName().equals(path))
+                    .extracting(type -> type.getPackageName())
+                    .containsExactly("dev.pagetwin.impl.path." + kind.chapter());
+        }
+    }
+
     /** A nested type is named with its outer one, as in {@code Cow.Copy}. */
     @Test
     void noTwoTypesOfTheSpecificationShareAName() {

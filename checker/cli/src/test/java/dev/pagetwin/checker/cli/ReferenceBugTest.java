@@ -103,7 +103,7 @@ class ReferenceBugTest {
     @Test
     @Tag("slow")
     void aReferenceThatThrowsFailsUnderItsOwnName() throws Exception {
-        breakPath("LargeSwapIn", "exists \\?", "true ?");
+        breakPath("large", "LargeSwapIn", "exists \\?", "true ?");
         CliRun run = withBrokenReference("replay", steps().toString(), "--design=mte-slab", "--out=" + temp);
         assertFailsWithAFile(run, "a bug of the reference implementation, and not of mte-slab", "FAIL: mte crashes");
 
@@ -116,7 +116,7 @@ class ReferenceBugTest {
     @Test
     @Tag("slow")
     void itsCounterexampleFailsUntilTheReferenceIsFixed() throws Exception {
-        breakPath("Unuse", "[\\w.]+\\.swapRestore\\(.*", "");
+        breakPath("swap", "Unuse", "[\\w.]+\\.swapRestore\\(.*", "");
         assertThat(withBrokenReference("check", "--design=mte", "--out=" + temp).code())
                 .isEqualTo(ExitCode.FAIL);
         String file = CexFiles.below(temp).get(0).toString();
@@ -130,7 +130,7 @@ class ReferenceBugTest {
     @Test
     @Tag("slow")
     void seededBugsThatFailForTheSameCauseAreOnlyCounted() throws Exception {
-        breakPath("Release", "[\\w.]+\\.swapInvalidatePage\\(.*", "");
+        breakPath("shared", "Release", "[\\w.]+\\.swapInvalidatePage\\(.*", "");
         assertThat(withBrokenReference("check", "--out=" + temp).words())
                 .containsPattern("FAIL: mte in .* \\d+ counterexamples do not reproduce$")
                 .doesNotContain("the file says");
@@ -155,9 +155,9 @@ class ReferenceBugTest {
     @Test
     @Tag("slow")
     void aFailureOfADesignOfTheSuiteIsKeptLikeOneOfTheReference() throws Exception {
-        breakPath("Zap", "k\\.arch\\.zapPte\\(.*", "");
+        breakPath("vma", "Zap", "k\\.arch\\.zapPte\\(.*", "");
         CliRun found = withBrokenReference("check", "--design=" + TrackingHooks.class.getName(), "--out=" + temp);
-        assertThat(found.out()).contains("impl/path/Zap.java", "copy it to counterexamples/fixed");
+        assertThat(found.out()).contains("impl/path/vma/Zap.java", "copy it to counterexamples/fixed");
         String file = CexFiles.below(temp).get(0).toString();
 
         assertThat(withBrokenReference("replay", file).code()).isEqualTo(ExitCode.FAIL);
@@ -203,7 +203,7 @@ class ReferenceBugTest {
     @Test
     @Tag("nightly")
     void anEndlessLoopFails() throws Exception {
-        breakPath("Unuse", "[\\w.]+\\.swapRestore\\(.*", "while (k.geometry.slots() > 0) { k.swap.hashCode(); }");
+        breakPath("swap", "Unuse", "[\\w.]+\\.swapRestore\\(.*", "while (k.geometry.slots() > 0) { k.swap.hashCode(); }");
         String file = assertFailsWithAFile(withBrokenReference("check"), "does not return from restore in Unuse.java");
         assertThat(CliRun.of("replay", file).code()).isEqualTo(ExitCode.PASS);
     }
@@ -221,8 +221,8 @@ class ReferenceBugTest {
             value = {
                 "''|Kernel|core.mms.create\\(0\\);|new ArrayList<String>(-1);|Illegal Capacity",
                 "''|Kernel|core.frames.setListener.*|listener.toString().charAt(-1);|while it boots",
-                "path/|Zap|k.mms.displacePin.*|while (mm >= 0) { k.mms.setPte(mm, va, pte); clear(mm, va, reason); }|does not return from zap",
-                "path/|Zap|return ResultCode.OK;|return -77;|which is no ResultCode"
+                "path/vma/|Zap|k.mms.displacePin.*|while (mm >= 0) { k.mms.setPte(mm, va, pte); clear(mm, va, reason); }|does not return from zap",
+                "path/vma/|Zap|return ResultCode.OK;|return -77;|which is no ResultCode"
             })
     @Tag("nightly")
     void anUnusualBugFails(String directory, String name, String regex, String bug, String text) throws Exception {
@@ -234,7 +234,7 @@ class ReferenceBugTest {
     @Tag("nightly")
     void aFailureThatDoesNotRepeatFails() throws Exception {
         breakPath(
-                "Ldg",
+                "access", "Ldg",
                 "public long ldg\\(.*",
                 "private static int calls; $0 if (++calls == 1000) { return ResultCode.OK; }");
         assertFailsWithAFile(withBrokenReference("check", "--design=mte", "--threads=1"), "Look for a static field");
@@ -279,8 +279,8 @@ class ReferenceBugTest {
         return withBrokenReference(FirstProperty.class);
     }
 
-    private void breakPath(String name, String regex, String replacement) throws IOException {
-        breakClass("path/", name, regex, replacement);
+    private void breakPath(String chapter, String name, String regex, String replacement) throws IOException {
+        breakClass("path/" + chapter + "/", name, regex, replacement);
     }
 
     private void breakClass(String directory, String name, String regex, String replacement) throws IOException {

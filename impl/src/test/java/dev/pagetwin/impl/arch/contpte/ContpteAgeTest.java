@@ -10,7 +10,7 @@ import dev.pagetwin.impl.Tuning;
 import dev.pagetwin.impl.arch.mte.MteSwapTags;
 import dev.pagetwin.impl.mm.PageTables;
 import dev.pagetwin.impl.mm.PteCodec;
-import dev.pagetwin.impl.path.Paths;
+import dev.pagetwin.impl.path.shared.Paths;
 import dev.pagetwin.spec.id.Prot;
 import org.junit.jupiter.api.Test;
 

@@ -9,7 +9,7 @@ import dev.pagetwin.impl.ResultCode;
 import dev.pagetwin.impl.Tuning;
 import dev.pagetwin.impl.arch.ArchHooks;
 import dev.pagetwin.impl.mm.PteCodec;
-import dev.pagetwin.impl.path.FailNth;
+import dev.pagetwin.impl.path.shared.FailNth;
 import dev.pagetwin.spec.id.Advice;
 import dev.pagetwin.spec.id.Errno;
 import dev.pagetwin.spec.id.Prot;

@@ -9,7 +9,7 @@ import dev.pagetwin.impl.Ids;
 import dev.pagetwin.impl.Kernel;
 import dev.pagetwin.impl.mm.PageTables;
 import dev.pagetwin.impl.mm.PteCodec;
-import dev.pagetwin.impl.path.Core;
+import dev.pagetwin.impl.path.shared.Core;
 import dev.pagetwin.spec.id.Prot;
 import dev.pagetwin.spec.preset.Presets;
 import java.lang.reflect.Field;

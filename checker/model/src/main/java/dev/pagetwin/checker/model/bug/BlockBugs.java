@@ -8,7 +8,7 @@ import dev.pagetwin.impl.TagRegion;
 import dev.pagetwin.impl.arch.tagstorage.BlockRange;
 import dev.pagetwin.impl.arch.tagstorage.RfcBlockRange;
 import dev.pagetwin.impl.arch.tagstorage.TagStorage;
-import dev.pagetwin.impl.path.PageAlloc;
+import dev.pagetwin.impl.path.shared.PageAlloc;
 import dev.pagetwin.spec.id.PfnNo;
 import java.util.List;
 import java.util.function.Function;

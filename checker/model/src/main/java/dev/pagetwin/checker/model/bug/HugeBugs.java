@@ -4,8 +4,8 @@ import static dev.pagetwin.checker.model.bug.Row.bug;
 import static dev.pagetwin.checker.model.bug.Row.visible;
 
 import dev.pagetwin.impl.mm.PteCodec;
-import dev.pagetwin.impl.path.Mremap;
-import dev.pagetwin.impl.path.Pmd;
+import dev.pagetwin.impl.path.vma.Mremap;
+import dev.pagetwin.impl.path.large.Pmd;
 import java.util.List;
 
 /** Bugs in PMD-mapped THPs. */

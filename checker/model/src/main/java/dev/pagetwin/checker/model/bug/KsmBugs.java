@@ -3,7 +3,7 @@ package dev.pagetwin.checker.model.bug;
 import static dev.pagetwin.checker.model.bug.Row.bug;
 import static dev.pagetwin.checker.model.bug.SeededBug.AGREEMENT;
 
-import dev.pagetwin.impl.path.Ksm;
+import dev.pagetwin.impl.path.fork.Ksm;
 import java.util.List;
 
 /** Bugs in KSM page merging. */

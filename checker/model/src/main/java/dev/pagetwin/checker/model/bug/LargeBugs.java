@@ -5,14 +5,14 @@ import static dev.pagetwin.checker.model.bug.Row.visible;
 import static dev.pagetwin.checker.model.bug.SeededBug.AGREEMENT;
 
 import dev.pagetwin.impl.arch.mte.MteSwapTags;
-import dev.pagetwin.impl.path.Collapse;
-import dev.pagetwin.impl.path.FreeSwap;
-import dev.pagetwin.impl.path.LargeReuse;
-import dev.pagetwin.impl.path.LargeSwapIn;
-import dev.pagetwin.impl.path.Mapping;
-import dev.pagetwin.impl.path.Migrate;
-import dev.pagetwin.impl.path.Split;
-import dev.pagetwin.impl.path.Zap;
+import dev.pagetwin.impl.path.large.Collapse;
+import dev.pagetwin.impl.path.swap.FreeSwap;
+import dev.pagetwin.impl.path.large.LargeReuse;
+import dev.pagetwin.impl.path.large.LargeSwapIn;
+import dev.pagetwin.impl.path.shared.Mapping;
+import dev.pagetwin.impl.path.migrate.Migrate;
+import dev.pagetwin.impl.path.large.Split;
+import dev.pagetwin.impl.path.vma.Zap;
 import java.util.List;
 
 /**
@@ -55,7 +55,7 @@ final class LargeBugs {
             bug("large", "zap-frees-large-folio-early", "tiny-large", "MappedPageIsAllocated")
                     .in(Zap.class, k -> new Zap(k) {
                         @Override
-                        protected void zapPresent(long pte, int pfn) {
+                        public void zapPresent(long pte, int pfn) {
                             super.zapPresent(pte, pfn);
                             if (k.frames.order(pfn) > 0 && k.frames.mapcount(pfn) == 0) {
                                 k.pages.free(pfn);

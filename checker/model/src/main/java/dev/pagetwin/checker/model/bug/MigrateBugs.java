@@ -4,10 +4,10 @@ import static dev.pagetwin.checker.model.bug.Row.bug;
 import static dev.pagetwin.checker.model.bug.Row.visible;
 import static dev.pagetwin.checker.model.bug.SeededBug.AGREEMENT;
 
-import dev.pagetwin.impl.path.Cow;
-import dev.pagetwin.impl.path.Fork;
-import dev.pagetwin.impl.path.Migrate;
-import dev.pagetwin.impl.path.Zap;
+import dev.pagetwin.impl.path.fork.Cow;
+import dev.pagetwin.impl.path.fork.Fork;
+import dev.pagetwin.impl.path.migrate.Migrate;
+import dev.pagetwin.impl.path.vma.Zap;
 import dev.pagetwin.spec.id.FolioLock;
 import dev.pagetwin.spec.id.Prot;
 import java.util.List;

@@ -5,7 +5,7 @@ import static dev.pagetwin.checker.model.bug.SeededBug.AGREEMENT;
 
 import dev.pagetwin.impl.Ids;
 import dev.pagetwin.impl.mm.PteCodec;
-import dev.pagetwin.impl.path.Mremap;
+import dev.pagetwin.impl.path.vma.Mremap;
 import java.util.List;
 
 /** Bugs in which mremap loses, duplicates or changes PTEs. */

@@ -4,12 +4,12 @@ import static dev.pagetwin.checker.model.bug.Row.bug;
 import static dev.pagetwin.checker.model.bug.Row.visible;
 import static dev.pagetwin.checker.model.bug.SeededBug.AGREEMENT;
 
-import dev.pagetwin.impl.path.Cow;
-import dev.pagetwin.impl.path.Fork;
-import dev.pagetwin.impl.path.ForkCopy;
-import dev.pagetwin.impl.path.Migrate;
-import dev.pagetwin.impl.path.Reclaim;
-import dev.pagetwin.impl.path.SwapIn;
+import dev.pagetwin.impl.path.fork.Cow;
+import dev.pagetwin.impl.path.fork.Fork;
+import dev.pagetwin.impl.path.fork.ForkCopy;
+import dev.pagetwin.impl.path.migrate.Migrate;
+import dev.pagetwin.impl.path.swap.Reclaim;
+import dev.pagetwin.impl.path.swap.SwapIn;
 import java.util.List;
 
 /** Bugs in {@code PageAnonExclusive} and pinned pages. */
@@ -27,7 +27,7 @@ final class PinBugs {
             bug("fork", "fork-keeps-exclusive", "swap+fork", "ExclusivePageHasOneOwner")
                     .in(Fork.class, k -> new Fork(k) {
                         @Override
-                        protected void clearExclusive(int pfn) {}
+                        public void clearExclusive(int pfn) {}
                     }),
             bug("fork", "fork-keeps-exclusive-swap-entry", "swap+fork", "ExclusivePageHasOneOwner")
                     .in(Fork.class, k -> new Fork(k) {
@@ -55,7 +55,7 @@ final class PinBugs {
             bug("swap", "swap-in-claims-shared-page", "swap+fork", "ExclusivePageHasOneOwner")
                     .in(SwapIn.class, k -> new SwapIn(k) {
                         @Override
-                        protected boolean exclusive(long entry, boolean bypass) {
+                        public boolean exclusive(long entry, boolean bypass) {
                             return true;
                         }
                     }),

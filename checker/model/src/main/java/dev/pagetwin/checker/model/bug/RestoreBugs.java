@@ -5,8 +5,8 @@ import static dev.pagetwin.checker.model.bug.Row.visible;
 
 import dev.pagetwin.impl.arch.mte.MteSwapTags;
 import dev.pagetwin.impl.mm.PteCodec;
-import dev.pagetwin.impl.path.SwapIn;
-import dev.pagetwin.impl.path.Unuse;
+import dev.pagetwin.impl.path.swap.SwapIn;
+import dev.pagetwin.impl.path.swap.Unuse;
 import java.util.List;
 
 /** Bugs in restoring tags at swap-in. */
@@ -97,7 +97,7 @@ final class RestoreBugs {
             bug("swap", "swap-in-map-forgets-pte-same", "fork+swapoff", "SwapCountMatchesEntries")
                     .in(SwapIn.class, k -> new SwapIn(k) {
                         @Override
-                        protected boolean pteSame(int mm, int va, int slot) {
+                        public boolean pteSame(int mm, int va, int slot) {
                             return true;
                         }
                     }),

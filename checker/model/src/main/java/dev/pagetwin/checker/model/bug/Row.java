@@ -6,7 +6,7 @@ import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.impl.arch.ArchHooks;
 import dev.pagetwin.impl.mm.PageTables;
-import dev.pagetwin.impl.path.Core;
+import dev.pagetwin.impl.path.shared.Core;
 import java.util.function.Function;
 import java.util.function.Supplier;
 

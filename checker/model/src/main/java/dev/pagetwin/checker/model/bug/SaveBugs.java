@@ -4,10 +4,10 @@ import static dev.pagetwin.checker.model.bug.Row.bug;
 import static dev.pagetwin.checker.model.bug.SeededBug.AGREEMENT;
 
 import dev.pagetwin.impl.arch.mte.MteSwapTags;
-import dev.pagetwin.impl.path.FlushSlot;
-import dev.pagetwin.impl.path.Reclaim;
-import dev.pagetwin.impl.path.Release;
-import dev.pagetwin.impl.path.Swapoff;
+import dev.pagetwin.impl.path.swap.FlushSlot;
+import dev.pagetwin.impl.path.swap.Reclaim;
+import dev.pagetwin.impl.path.shared.Release;
+import dev.pagetwin.impl.path.swap.Swapoff;
 import java.util.List;
 
 /** Bugs in saving tags at swap-out and freeing them with the swap slot. */

@@ -7,7 +7,7 @@ import static dev.pagetwin.checker.model.bug.SeededBug.AGREEMENT;
 import dev.pagetwin.checker.model.design.AdiDesign;
 import dev.pagetwin.checker.model.design.Mte2020Design;
 import dev.pagetwin.impl.arch.adi.AdiRepaired;
-import dev.pagetwin.impl.path.Paths;
+import dev.pagetwin.impl.path.shared.Paths;
 import java.util.List;
 
 /** Bugs in SPARC ADI, which saves tags by virtual address, and in the April 2020 MTE swap series and its variants. */

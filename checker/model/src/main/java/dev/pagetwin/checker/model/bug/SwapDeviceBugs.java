@@ -5,8 +5,8 @@ import static dev.pagetwin.checker.model.bug.SeededBug.AGREEMENT;
 
 import dev.pagetwin.impl.Ids;
 import dev.pagetwin.impl.arch.mte.MteSwapTags;
-import dev.pagetwin.impl.path.Reclaim;
-import dev.pagetwin.impl.path.Swapoff;
+import dev.pagetwin.impl.path.swap.Reclaim;
+import dev.pagetwin.impl.path.swap.Swapoff;
 import dev.pagetwin.spec.id.Rejection;
 import dev.pagetwin.spec.id.SwapDeviceState;
 import java.util.List;

@@ -6,10 +6,10 @@ import static dev.pagetwin.checker.model.bug.Row.visible;
 import dev.pagetwin.impl.arch.mte.MteSwapTags;
 import dev.pagetwin.impl.mm.PteCodec;
 import dev.pagetwin.impl.mm.VmaFlags;
-import dev.pagetwin.impl.path.Cow;
-import dev.pagetwin.impl.path.Mapping;
-import dev.pagetwin.impl.path.Mprotect;
-import dev.pagetwin.impl.path.Ptrace;
+import dev.pagetwin.impl.path.fork.Cow;
+import dev.pagetwin.impl.path.shared.Mapping;
+import dev.pagetwin.impl.path.vma.Mprotect;
+import dev.pagetwin.impl.path.access.Ptrace;
 import dev.pagetwin.spec.id.Prot;
 import java.util.List;
 
@@ -45,7 +45,7 @@ final class TagBugs {
                     .from("synthetic, based on commit adfb6609c680")
                     .in(Mapping.class, k -> new Mapping(k) {
                         @Override
-                        protected void syncTags(int mm, int va, long pte) {}
+                        public void syncTags(int mm, int va, long pte) {}
                     }),
             bug("vma", "tag-lock-ignored", "swap+fork+mprotect", "TagLockHasOneHolder")
                     .from("fixed in Linux 6.2 by commit d77e59a8fccd")

@@ -4,9 +4,9 @@ import static dev.pagetwin.checker.model.bug.Row.bug;
 import static dev.pagetwin.checker.model.bug.Row.visible;
 import static dev.pagetwin.checker.model.bug.SeededBug.AGREEMENT;
 
-import dev.pagetwin.impl.path.Ldg;
-import dev.pagetwin.impl.path.Mprotect;
-import dev.pagetwin.impl.path.ZeroPage;
+import dev.pagetwin.impl.path.access.Ldg;
+import dev.pagetwin.impl.path.vma.Mprotect;
+import dev.pagetwin.impl.path.fork.ZeroPage;
 import java.util.List;
 
 /**

@@ -1,5 +1,7 @@
 package dev.pagetwin.checker.model.design;
 
+import dev.pagetwin.impl.path.tagstorage.Storage;
+import dev.pagetwin.impl.arch.tagstorage.TagStorage;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.impl.Geometry;
 import dev.pagetwin.impl.Kernel;
@@ -9,8 +11,8 @@ import dev.pagetwin.impl.arch.ArchHooks;
 import dev.pagetwin.impl.arch.mte.MteSaveAtUnmap;
 import dev.pagetwin.impl.arch.mte.MteScrubbing;
 import dev.pagetwin.impl.arch.mte.MteSwapTags;
-import dev.pagetwin.impl.path.Core;
-import dev.pagetwin.impl.path.Paths;
+import dev.pagetwin.impl.path.shared.Core;
+import dev.pagetwin.impl.path.shared.Paths;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Profile;
 import dev.pagetwin.spec.Profile.Device;
@@ -35,7 +37,7 @@ public record Reference(String name, Function<Profile, ArchHooks> hooks, Paths p
 
     @Override
     public boolean managesTagStorage() {
-        return paths.replacesTagStorage();
+        return paths.replaces(TagStorage.class) || paths.replaces(Storage.class);
     }
 
     /** A bug of any path may depend on a page's place in its block. */

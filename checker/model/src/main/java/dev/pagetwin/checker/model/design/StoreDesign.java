@@ -11,7 +11,7 @@ import dev.pagetwin.impl.arch.mte.MteSpilled;
 import dev.pagetwin.impl.arch.mte.MteWithData;
 import dev.pagetwin.impl.arch.mte.store.CompressedTagStore;
 import dev.pagetwin.impl.arch.mte.store.SlabTagStore;
-import dev.pagetwin.impl.path.Paths;
+import dev.pagetwin.impl.path.shared.Paths;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Profile;
 import dev.pagetwin.spec.Profile.SaveAt;

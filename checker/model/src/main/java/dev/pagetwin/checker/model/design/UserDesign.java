@@ -20,7 +20,7 @@ import dev.pagetwin.impl.arch.DesignHooks;
 import dev.pagetwin.impl.arch.PageTableHooks;
 import dev.pagetwin.impl.arch.Symmetric;
 import dev.pagetwin.impl.arch.TagStorageHooks;
-import dev.pagetwin.impl.path.Paths;
+import dev.pagetwin.impl.path.shared.Paths;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Profile;
 import dev.pagetwin.spec.Profile.SaveAt;

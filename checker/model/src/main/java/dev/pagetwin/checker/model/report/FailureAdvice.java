@@ -171,13 +171,19 @@ public final class FailureAdvice {
         if (operation == Bulk.Snapshot.class) {
             return sourceOf(Kernel.class);
         }
-        String directory = Bulk.class.isAssignableFrom(operation) ? "bulk/" : "path/";
+        String directory = Bulk.class.isAssignableFrom(operation) ? "bulk/" : "path/" + chapterOf(operation) + "/";
         return "impl/src/main/java/dev/pagetwin/impl/" + directory + fileOf(operation);
     }
 
     /** The file with the rule of an operation, relative to the top of a checkout. */
     static String ruleOf(Class<?> operation) {
         return "spec/src/main/java/" + operation.getNestHost().getName().replace('.', '/') + ".java";
+    }
+
+    /** The last part of the operation's package, which has the same name in {@code spec/op} and {@code impl/path}. */
+    private static String chapterOf(Class<?> operation) {
+        String packageName = operation.getPackageName();
+        return packageName.substring(packageName.lastIndexOf('.') + 1);
     }
 
     private static String fileOf(Class<?> type) {

@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.model.twin;
 
 import dev.pagetwin.impl.Kernel;
-import dev.pagetwin.impl.path.FailNth;
+import dev.pagetwin.impl.path.shared.FailNth;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.id.Rejection;
 import dev.pagetwin.spec.op.Op;

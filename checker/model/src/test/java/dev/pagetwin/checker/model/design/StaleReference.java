@@ -2,7 +2,7 @@ package dev.pagetwin.checker.model.design;
 
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.impl.Kernel;
-import dev.pagetwin.impl.path.Paths;
+import dev.pagetwin.impl.path.shared.Paths;
 import dev.pagetwin.spec.Bounds;
 
 /** The reference on the machine that a user's design gets, whose frames boot with stale tags. */

@@ -5,7 +5,7 @@ import dev.pagetwin.checker.model.explore.engine.Options;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.impl.ResultCode;
 import dev.pagetwin.impl.arch.mte.MteSwapTags;
-import dev.pagetwin.impl.path.Zap;
+import dev.pagetwin.impl.path.vma.Zap;
 import dev.pagetwin.spec.id.Errno;
 import java.io.IOException;
 

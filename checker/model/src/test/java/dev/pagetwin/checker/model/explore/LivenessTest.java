@@ -21,8 +21,8 @@ import dev.pagetwin.checker.model.twin.Run;
 import dev.pagetwin.impl.ResultCode;
 import dev.pagetwin.impl.arch.ArchHooks;
 import dev.pagetwin.impl.arch.mte.MteSwapTags;
-import dev.pagetwin.impl.path.Unuse;
-import dev.pagetwin.impl.path.Zap;
+import dev.pagetwin.impl.path.swap.Unuse;
+import dev.pagetwin.impl.path.vma.Zap;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Profile;
 import dev.pagetwin.spec.id.Errno;
@@ -109,7 +109,7 @@ class LivenessTest {
     void findsALeakedPage() throws IOException, CexException {
         Design design = Reference.MTE.with(Zap.class, k -> new Zap(k) {
             @Override
-            protected void zapPresent(long pte, int pfn) {
+            public void zapPresent(long pte, int pfn) {
                 k.frames.get(pfn);
                 super.zapPresent(pte, pfn);
             }

@@ -47,7 +47,7 @@ class FailureAdviceTest {
         Counterexample cex = Counterexamples.load(file);
         Design design = Designs.named(cex.design());
         assertThat(FailureAdvice.evidence(cex, RecordedRun.of(cex, design), design))
-                .containsExactly("step 8 starts in impl/src/main/java/dev/pagetwin/impl/path/LargeSwapIn.java");
+                .containsExactly("step 8 starts in impl/src/main/java/dev/pagetwin/impl/path/large/LargeSwapIn.java");
         assertThat(String.join("\n", FailureAdvice.lines(cex, design, file)))
                 .contains(
                         ROOT.resolve("checker/pagetwin")
@@ -89,7 +89,7 @@ class FailureAdviceTest {
         // As if core mm had thrown the same, on a value that a hook returned.
         Throwable inCoreMm = new ArrayIndexOutOfBoundsException();
         inCoreMm.setStackTrace(
-                new StackTraceElement[] {new StackTraceElement("dev.pagetwin.impl.path.Zap", "zap", "Zap.java", 1)});
+                new StackTraceElement[] {new StackTraceElement("dev.pagetwin.impl.path.vma.Zap", "zap", "Zap.java", 1)});
         Thrown.caught(inCoreMm);
         assertThat(String.join("\n", FailureAdvice.evidence(cex, recording, throwing)))
                 .contains("also check what its hooks return")

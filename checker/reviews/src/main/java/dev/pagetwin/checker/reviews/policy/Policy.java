@@ -2,9 +2,9 @@ package dev.pagetwin.checker.reviews.policy;
 
 import dev.pagetwin.impl.Ids;
 import dev.pagetwin.impl.Tuning.Claim;
-import dev.pagetwin.impl.path.Core;
-import dev.pagetwin.impl.path.PageAlloc;
-import dev.pagetwin.impl.path.Paths;
+import dev.pagetwin.impl.path.shared.Core;
+import dev.pagetwin.impl.path.shared.PageAlloc;
+import dev.pagetwin.impl.path.shared.Paths;
 import dev.pagetwin.spec.id.PfnNo;
 import org.checkerframework.checker.nullness.qual.Nullable;
 

@@ -12,7 +12,7 @@ import com.esotericsoftware.kryo.kryo5.serializers.FieldSerializer;
 import com.esotericsoftware.kryo.kryo5.serializers.JavaSerializer;
 import com.esotericsoftware.kryo.kryo5.util.MapReferenceResolver;
 import dev.pagetwin.impl.arch.DesignHooks;
-import dev.pagetwin.impl.path.TagAccess;
+import dev.pagetwin.impl.path.shared.TagAccess;
 import java.math.BigInteger;
 import java.util.AbstractCollection;
 import java.util.AbstractMap;

@@ -6,7 +6,7 @@ import com.esotericsoftware.kryo.kryo5.io.Output;
 import dev.pagetwin.checker.common.stop.Unsupported;
 import dev.pagetwin.checker.model.twin.Thrown;
 import dev.pagetwin.impl.arch.DesignHooks;
-import dev.pagetwin.impl.path.TagAccess;
+import dev.pagetwin.impl.path.shared.TagAccess;
 import java.io.Serializable;
 import java.lang.reflect.Field;
 import java.nio.ByteBuffer;

@@ -9,7 +9,7 @@ import dev.pagetwin.impl.Kernel;
 import dev.pagetwin.impl.ResultCode;
 import dev.pagetwin.impl.Tuning;
 import dev.pagetwin.impl.arch.ArchHooks;
-import dev.pagetwin.impl.path.FailNth;
+import dev.pagetwin.impl.path.shared.FailNth;
 import dev.pagetwin.spec.id.Prot;
 import dev.pagetwin.spec.id.TagSpan;
 import dev.pagetwin.spec.op.compound.LockRace;

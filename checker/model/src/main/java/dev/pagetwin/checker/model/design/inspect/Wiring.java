@@ -10,7 +10,7 @@ import dev.pagetwin.impl.arch.tagstorage.HookedTagStorage;
 import dev.pagetwin.impl.arch.tagstorage.TagStorage;
 import dev.pagetwin.impl.mm.PageTables;
 import dev.pagetwin.impl.mm.PteCodec;
-import dev.pagetwin.impl.path.Paths;
+import dev.pagetwin.impl.path.shared.Paths;
 import java.util.function.Consumer;
 
 /** Connects a design's contpte and tag storage hooks to a kernel. The kernel itself attaches tag hooks. */

@@ -1,0 +1,101 @@
+package dev.pagetwin.impl.path.access;
+
+import dev.pagetwin.impl.path.shared.Core;
+import dev.pagetwin.impl.path.shared.KernelPath;
+import dev.pagetwin.impl.ResultCode;
+import dev.pagetwin.impl.mm.CallKind;
+import dev.pagetwin.impl.mm.PteCodec;
+import dev.pagetwin.impl.mm.VmaFlags;
+import dev.pagetwin.spec.id.PfnNo;
+import dev.pagetwin.spec.id.Rejection;
+import dev.pagetwin.spec.id.VpnNo;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/** {@code access_remote_tags}: a tracer reads and writes the tags of another process. */
+public class Ptrace extends KernelPath {
+    public Ptrace(Core k) {
+        super(k);
+    }
+
+    private @Nullable Rejection finds(int mm, @VpnNo int va) {
+        Rejection rejection = k.guards.canBeginFault(mm, va);
+        if (rejection != null) {
+            return rejection;
+        }
+        long pte = k.mms.pte(mm, va);
+        return PteCodec.isPresent(pte) || PteCodec.isZero(pte) ? null : Rejection.NOT_PRESENT;
+    }
+
+    private @Nullable Rejection tagged(int mm, @VpnNo int va) {
+        return VmaFlags.mte(k.mms.vma(mm, va)) ? null : Rejection.NOT_TAGGED;
+    }
+
+    /** {@code PTRACE_PEEKMTETAGS}, one granule. */
+    public long peek(int mm, @VpnNo int va, int granule) {
+        Rejection rejection = finds(mm, va);
+        if (rejection == null) {
+            rejection = tagged(mm, va);
+        }
+        if (rejection == null) {
+            rejection = hasTagStorage(k.mms.pte(mm, va));
+        }
+        if (rejection != null) {
+            return ResultCode.rejected(rejection);
+        }
+        long pte = k.mms.pte(mm, va);
+        return ResultCode.value(PteCodec.isZero(pte) ? 0 : tag(PteCodec.pfn(pte), granule));
+    }
+
+    /** Requires tag storage for the page, since ptrace reads tag memory directly. */
+    protected @Nullable Rejection hasTagStorage(long pte) {
+        boolean room = PteCodec.isZero(pte) || k.storage.hasStorage(PteCodec.pfn(pte));
+        return room ? null : Rejection.NO_STORAGE;
+    }
+
+    /** The granule's tag, or 0 without {@code PG_mte_tagged}, since the tag memory is then stale. */
+    private int tag(@PfnNo int pfn, int granule) {
+        return k.storage.tagged(pfn) ? k.frames.tag(pfn, granule) : 0;
+    }
+
+    /** {@code PTRACE_POKEMTETAGS}, one granule, up to where the folio lock is taken; the page is held. */
+    public long poke(int mm, @VpnNo int va, int granule, int tag) {
+        Rejection rejection = finds(mm, va);
+        if (rejection == null) {
+            rejection = followsWrite(k.mms.pte(mm, va)) ? tagged(mm, va) : Rejection.NOT_ACCESSIBLE;
+        }
+        if (rejection != null) {
+            return ResultCode.rejected(rejection);
+        }
+        @PfnNo int pfn = PteCodec.pfn(k.mms.pte(mm, va));
+        k.frames.get(pfn);
+        k.frames.setTag(pfn, granule, tag);
+        k.calls.poke(mm, pfn);
+        return ResultCode.OK;
+    }
+
+    /** Whether the PTE is writable, as {@code FOLL_WRITE} requires. */
+    protected boolean followsWrite(long pte) {
+        return PteCodec.prot(pte).writable();
+    }
+
+    /** {@code set_page_dirty_lock} and {@code put_page}. */
+    public long finish(int mm) {
+        Rejection rejection = k.guards.inCall(mm, CallKind.POKING);
+        if (rejection != null) {
+            return ResultCode.rejected(rejection);
+        }
+        @PfnNo int pfn = k.calls.page(mm);
+        if (k.frames.locked(pfn)) {
+            return ResultCode.rejected(Rejection.FOLIO_LOCKED);
+        }
+        markDirty(pfn);
+        k.calls.end(mm);
+        k.release.put(pfn);
+        return ResultCode.OK;
+    }
+
+    /** Dirties the folio explicitly, since the tag write dirtied no PTE. */
+    protected void markDirty(@PfnNo int pfn) {
+        k.frames.setDirty(pfn, true);
+    }
+}

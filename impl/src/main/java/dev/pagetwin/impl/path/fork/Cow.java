@@ -1,0 +1,163 @@
+package dev.pagetwin.impl.path.fork;
+
+import dev.pagetwin.impl.path.shared.Core;
+import dev.pagetwin.impl.path.shared.KernelPath;
+import dev.pagetwin.impl.Ids;
+import dev.pagetwin.impl.ResultCode;
+import dev.pagetwin.impl.mm.CallKind;
+import dev.pagetwin.impl.mm.PteCodec;
+import dev.pagetwin.impl.mm.VmaFlags;
+import dev.pagetwin.spec.id.Errno;
+import dev.pagetwin.spec.id.PfnNo;
+import dev.pagetwin.spec.id.Prot;
+import dev.pagetwin.spec.id.Rejection;
+import dev.pagetwin.spec.id.VpnNo;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/** {@code do_wp_page}: a write fault on a read-only PTE of a writable VMA. */
+public class Cow extends KernelPath {
+    public Cow(Core k) {
+        super(k);
+    }
+
+    public @Nullable Rejection guard(int mm, @VpnNo int va) {
+        Rejection rejection = k.guards.canBeginFault(mm, va);
+        if (rejection != null) {
+            return rejection;
+        }
+        if (!VmaFlags.prot(k.mms.vma(mm, va)).writable()) {
+            return Rejection.NOT_PERMITTED;
+        }
+        long pte = k.mms.pte(mm, va);
+        if (!PteCodec.isPresent(pte)) {
+            return Rejection.NOT_PRESENT;
+        }
+        if (k.mms.leaf(mm, va)) {
+            return Rejection.PMD_MAPPED;
+        }
+        return PteCodec.prot(pte) == Prot.RO ? null : Rejection.NOT_ACCESSIBLE;
+    }
+
+    /**
+     * {@code wp_can_reuse_anon_folio}: whether this mapping is the only reference, apart from a removable swap cache
+     * reference. Always false for large folios and KSM pages.
+     */
+    protected boolean reusable(@PfnNo int pfn) {
+        int cache = k.frames.cached(pfn) ? 1 : 0;
+        boolean alone = k.frames.order(pfn) == 0 && !k.frames.ksm(pfn) && k.frames.refcount(pfn) == 1 + cache;
+        return alone && (cache == 0 || k.release.canFreeSwap(pfn));
+    }
+
+    /** {@code PageAnonExclusive}, which allows reuse without further checks. */
+    protected boolean exclusive(@PfnNo int pfn) {
+        return k.frames.anonExclusive(pfn);
+    }
+
+    // ---- reuse
+
+    /** {@code wp_page_reuse}: the sole owner keeps the page. An already exclusive page stays in the swap cache. */
+    public long reuse(int mm, @VpnNo int va) {
+        Rejection rejection = guard(mm, va);
+        if (rejection != null) {
+            return ResultCode.rejected(rejection);
+        }
+        @PfnNo int pfn = PteCodec.pfn(k.mms.pte(mm, va));
+        boolean exclusive = exclusive(pfn);
+        if (!exclusive && !reusable(pfn)) {
+            return ResultCode.rejected(Rejection.SHARED);
+        }
+        if (!exclusive && k.frames.cached(pfn)) {
+            k.release.freeSwap(pfn);
+        }
+        // folio_move_anon_rmap.
+        k.frames.setAnonExclusive(pfn, true);
+        makeWritable(mm, va, k.mms.pte(mm, va));
+        return ResultCode.OK;
+    }
+
+    /** Makes the PTE writable. */
+    protected void makeWritable(int mm, @VpnNo int va, long pte) {
+        k.mms.setAccessFlags(
+                mm, va, PteCodec.present(PteCodec.pfn(pte), Prot.RW, PteCodec.isTagged(pte), /* dirty= */ true));
+    }
+
+    // ---- copy
+
+    /**
+     * {@code wp_page_copy}, up to retaking the page table lock. Holds a reference on both pages. Can fail with ENOMEM.
+     */
+    public long copy(int mm, @VpnNo int va, @PfnNo int to, boolean busy) {
+        Rejection rejection = guard(mm, va);
+        if (rejection != null) {
+            return ResultCode.rejected(rejection);
+        }
+        @PfnNo int from = PteCodec.pfn(k.mms.pte(mm, va));
+        if (exclusive(from) || (!busy && reusable(from))) {
+            return ResultCode.rejected(Rejection.EXCLUSIVE);
+        }
+        rejection = k.guards.canAllocate(to, VmaFlags.mte(k.mms.vma(mm, va)));
+        if (rejection != null) {
+            return ResultCode.rejected(rejection);
+        }
+        if (to == Ids.NO_PFN) {
+            return ResultCode.failed(Errno.ENOMEM);
+        }
+        k.frames.get(from);
+        k.pages.alloc(to, /* zero= */ false, VmaFlags.mte(k.mms.vma(mm, va)));
+        copyPage(to, from, VmaFlags.mte(k.mms.vma(mm, va)));
+        k.calls.copy(mm, va, from, to, unshares());
+        return ResultCode.OK;
+    }
+
+    /** Whether the fault has {@code FAULT_FLAG_UNSHARE}. */
+    protected boolean unshares() {
+        return false;
+    }
+
+    /** {@code copy_user_highpage}: copies the data, then the tags. */
+    protected void copyPage(@PfnNo int to, @PfnNo int from, boolean tagged) {
+        k.frames.setData(to, k.frames.data(from));
+        copyTags(to, from, tagged);
+    }
+
+    protected void copyTags(@PfnNo int to, @PfnNo int from, boolean tagged) {
+        k.arch.copyUserHighpage(to, from, tagged);
+    }
+
+    // ---- map
+
+    /** The rest of {@code wp_page_copy}: maps the copy, or fails with EAGAIN if the PTE changed. */
+    public long map(int mm) {
+        Rejection rejection = k.guards.inCall(mm, CallKind.COPYING);
+        if (rejection != null) {
+            return ResultCode.rejected(rejection);
+        }
+        @VpnNo int va = k.calls.va(mm);
+        @PfnNo int from = k.calls.from(mm);
+        @PfnNo int to = k.calls.page(mm);
+        long pte = k.mms.pte(mm, va);
+        boolean unchanged = unchanged(pte, from);
+        if (unchanged) {
+            replace(mm, va, pte, from, to);
+        } else {
+            k.release.put(to);
+        }
+        k.release.put(from);
+        k.calls.end(mm);
+        return unchanged ? ResultCode.OK : ResultCode.failed(Errno.EAGAIN);
+    }
+
+    /** Rechecks under the page table lock that the PTE still maps the source page read-only. */
+    protected boolean unchanged(long pte, @PfnNo int from) {
+        return PteCodec.isPresent(pte) && PteCodec.pfn(pte) == from && PteCodec.prot(pte) == Prot.RO;
+    }
+
+    /** Maps the copy in place of the source page. The mapping inherits the fault's reference. */
+    protected void replace(int mm, @VpnNo int va, long pte, @PfnNo int from, @PfnNo int to) {
+        boolean unshare = k.calls.unshare(mm);
+        byte vma = k.mms.vma(mm, va);
+        Prot prot = unshare ? VmaFlags.prot(vma).min(Prot.RO) : Prot.RW;
+        k.mapping.mapNew(mm, va, PteCodec.present(to, prot, VmaFlags.mte(vma), !unshare));
+        k.release.unmap(from);
+    }
+}

@@ -1,0 +1,158 @@
+package dev.pagetwin.impl.path.fork;
+
+import dev.pagetwin.impl.path.shared.Core;
+import dev.pagetwin.impl.path.shared.KernelPath;
+import dev.pagetwin.impl.Ids;
+import dev.pagetwin.impl.ResultCode;
+import dev.pagetwin.impl.mm.CallKind;
+import dev.pagetwin.impl.mm.PteCodec;
+import dev.pagetwin.impl.mm.VmaFlags;
+import dev.pagetwin.spec.id.Errno;
+import dev.pagetwin.spec.id.PfnNo;
+import dev.pagetwin.spec.id.Rejection;
+import dev.pagetwin.spec.id.SlotNo;
+import dev.pagetwin.spec.id.VpnNo;
+import dev.pagetwin.spec.id.ZapReason;
+
+/** {@code dup_mmap} and {@code copy_pte_range}: copies all VMAs atomically, then one PTE per step. */
+public class Fork extends KernelPath {
+    public Fork(Core k) {
+        super(k);
+    }
+
+    public long fork(int mm, int child) {
+        Rejection rejection = k.guards.canBeginCall(mm);
+        if (rejection != null) {
+            return ResultCode.rejected(rejection);
+        }
+        if (k.mms.alive(child)) {
+            return ResultCode.rejected(Rejection.MM_EXISTS);
+        }
+        k.mms.create(child);
+        k.arch.initNewContext(child);
+        k.mms.copyVmas(mm, child);
+        proceed(mm, child, 0);
+        return ResultCode.OK;
+    }
+
+    public void proceed(int mm, int child, int from) {
+        @VpnNo int next = k.mms.firstPopulated(mm, from, k.mms.lastVa());
+        while (next != Ids.NO_VPN && !needsCopy(mm, next)) {
+            next = k.mms.firstPopulated(mm, next + 1, k.mms.lastVa());
+        }
+        if (next == Ids.NO_VPN) {
+            k.calls.end(mm);
+        } else {
+            k.calls.fork(mm, child, next);
+        }
+    }
+
+    protected boolean needsCopy(int mm, @VpnNo int va) {
+        return VmaFlags.copied(k.mms.vma(mm, va));
+    }
+
+    /**
+     * Copies the next PTE.
+     *
+     * @param dupFails whether {@code swap_duplicate} fails; fork then fails with ENOMEM and tears down the child
+     */
+    public long copyPte(int mm, boolean dupFails) {
+        Rejection rejection = k.guards.inCall(mm, CallKind.FORKING);
+        if (rejection != null) {
+            return ResultCode.rejected(rejection);
+        }
+        @VpnNo int va = k.calls.va(mm);
+        int child = k.calls.child(mm);
+        long pte = k.mms.pte(mm, va);
+        boolean swapped = PteCodec.isSwap(pte);
+        if (dupFails && !swapped) {
+            return ResultCode.rejected(Rejection.CANNOT_FAIL);
+        }
+        if (k.mms.leaf(mm, va)) {
+            int pages = k.mms.pages(mm, va);
+            proceed(mm, child, k.pmd.copy(mm, child, va) ? va + pages : va);
+            return ResultCode.OK;
+        }
+        if (PteCodec.isPresent(pte) && needsCopy(PteCodec.pfn(pte))) {
+            return ResultCode.rejected(Rejection.PINNED);
+        }
+        if (swapped && (dupFails || !duplicate(k.swap.slot(pte)))) {
+            return abort(mm, child);
+        }
+        if (swapped) {
+            copySwap(mm, child, va, pte);
+        } else if (PteCodec.isPresent(pte)) {
+            copyPresent(mm, child, va, pte, PteCodec.pfn(pte));
+        } else if (PteCodec.isMigration(pte)) {
+            copyMigration(mm, child, va, pte);
+        } else if (PteCodec.isZero(pte)) {
+            copyZero(mm, child, va, pte);
+        }
+        proceed(mm, child, va + 1);
+        return ResultCode.OK;
+    }
+
+    /** {@code page_needs_cow_for_dma}: the page is pinned, and {@link ForkCopy} must copy it. */
+    protected boolean needsCopy(@PfnNo int pfn) {
+        return k.mapping.staysExclusive(pfn);
+    }
+
+    protected long abort(int mm, int child) {
+        k.calls.end(mm);
+        k.zap.begin(child, Ids.vpn(0), k.mms.lastVa(), ZapReason.EXIT);
+        return ResultCode.failed(Errno.ENOMEM);
+    }
+
+    /** {@code swap_duplicate} for the child. Returns false if the swap count cannot be raised. */
+    protected boolean duplicate(@SlotNo int slot) {
+        return k.swap.duplicate(slot);
+    }
+
+    /** Copies a swap entry and clears its exclusive bit in parent and child. */
+    protected void copySwap(int mm, int child, @VpnNo int va, long pte) {
+        long shared = PteCodec.swapShared(pte);
+        setParent(mm, va, shared);
+        k.mms.setPte(child, va, shared);
+        k.arch.copyPte(mm, child, va, shared);
+    }
+
+    /** Writes the parent's non-exclusive swap entry. */
+    protected void setParent(int mm, @VpnNo int va, long shared) {
+        k.mms.setPte(mm, va, shared);
+    }
+
+    /** Shares the page copy-on-write: write-protects both PTEs and clears {@code PageAnonExclusive}. */
+    protected void copyPresent(int mm, int child, @VpnNo int va, long pte, @PfnNo int pfn) {
+        long shared = wrprotect(pte);
+        k.frames.get(pfn);
+        clearExclusive(pfn);
+        if (shared != pte) {
+            k.mms.tables().wrprotectAll(mm, va, 1);
+        }
+        long copy = PteCodec.mkYoung(shared);
+        k.mapping.map(child, va, copy);
+        k.arch.copyPte(mm, child, va, copy);
+    }
+
+    public void clearExclusive(@PfnNo int pfn) {
+        k.frames.setAnonExclusive(pfn, false);
+    }
+
+    /** Copies a migration entry and makes it read-only and non-exclusive in parent and child. */
+    protected void copyMigration(int mm, int child, @VpnNo int va, long pte) {
+        long shared = PteCodec.migrationShared(pte);
+        k.mms.setPte(mm, va, shared);
+        k.mms.setPte(child, va, shared);
+        k.arch.copyPte(mm, child, va, shared);
+    }
+
+    /** Copies a zero page PTE, which holds no reference. */
+    protected void copyZero(int mm, int child, @VpnNo int va, long pte) {
+        k.mms.setPte(child, va, pte);
+        k.arch.copyPte(mm, child, va, pte);
+    }
+
+    protected long wrprotect(long pte) {
+        return PteCodec.wrprotect(pte);
+    }
+}

@@ -1,0 +1,163 @@
+package dev.pagetwin.impl.path.fork;
+
+import dev.pagetwin.impl.path.shared.Core;
+import dev.pagetwin.impl.path.shared.KernelPath;
+import dev.pagetwin.impl.ResultCode;
+import dev.pagetwin.impl.mm.PteCodec;
+import dev.pagetwin.impl.mm.VmaFlags;
+import dev.pagetwin.spec.id.Errno;
+import dev.pagetwin.spec.id.PfnNo;
+import dev.pagetwin.spec.id.Prot;
+import dev.pagetwin.spec.id.Rejection;
+import dev.pagetwin.spec.id.VpnNo;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/** {@code try_to_merge_one_page}: merges identical pages with each other or with the zero page. */
+public class Ksm extends KernelPath {
+    public Ksm(Core k) {
+        super(k);
+    }
+
+    private @Nullable Rejection finds(int mm, @VpnNo int va) {
+        Rejection rejection = k.guards.canBeginPrivateFault(mm, va);
+        if (rejection != null) {
+            return rejection;
+        }
+        long pte = k.mms.pte(mm, va);
+        if (!PteCodec.isPresent(pte)) {
+            return Rejection.NOT_PRESENT;
+        }
+        return k.frames.large(PteCodec.pfn(pte)) ? Rejection.LARGE : null;
+    }
+
+    /** Whether the page may be equal to another: a tagged one never is ({@code memcmp_pages}). */
+    protected boolean comparable(@PfnNo int pfn) {
+        return !k.storage.tagged(pfn);
+    }
+
+    // ---- protect
+
+    /**
+     * {@code write_protect_page}: write-protects and cleans the PTE, and dirties the folio. Fails with EBUSY on an
+     * extra reference.
+     *
+     * @param busy whether there is a transient extra reference
+     */
+    public long protect(int mm, @VpnNo int va, boolean busy) {
+        Rejection rejection = finds(mm, va);
+        if (rejection != null) {
+            return ResultCode.rejected(rejection);
+        }
+        long pte = k.mms.pte(mm, va);
+        @PfnNo int pfn = PteCodec.pfn(pte);
+        if (k.frames.locked(pfn)) {
+            return ResultCode.rejected(Rejection.FOLIO_LOCKED);
+        }
+        if (hasExtraReference(pfn, busy)) {
+            return ResultCode.failed(Errno.EBUSY);
+        }
+        k.frames.setDirty(pfn, true);
+        k.frames.setAnonExclusive(pfn, false);
+        k.frames.setKsm(pfn, true);
+        k.mms.setPte(mm, va, PteCodec.clean(PteCodec.wrprotect(k.mms.clearPte(mm, va))));
+        return ResultCode.OK;
+    }
+
+    /** Whether the page has references other than its PTEs and the swap cache. */
+    protected boolean hasExtraReference(@PfnNo int pfn, boolean busy) {
+        return busy || k.frames.refcount(pfn) != k.frames.mapcount(pfn) + (k.frames.cached(pfn) ? 1 : 0);
+    }
+
+    // ---- merge
+
+    /** {@code replace_page}: the PTE maps another page of the same content. */
+    public long merge(int mm, @VpnNo int va, @PfnNo int to) {
+        Rejection rejection = mergeGuard(mm, va, to);
+        if (rejection != null) {
+            return ResultCode.rejected(rejection);
+        }
+        long pte = k.mms.pte(mm, va);
+        byte vma = k.mms.vma(mm, va);
+        getMerged(to);
+        k.mapping.map(
+                mm, va, PteCodec.present(to, VmaFlags.prot(vma).min(Prot.RO), VmaFlags.mte(vma), /* dirty= */ false));
+        dropOldMapping(pte);
+        return ResultCode.OK;
+    }
+
+    private @Nullable Rejection mergeGuard(int mm, @VpnNo int va, @PfnNo int to) {
+        Rejection rejection = finds(mm, va);
+        if (rejection != null) {
+            return rejection;
+        }
+        if (k.frames.free(to)) {
+            return Rejection.PAGE_FREE;
+        }
+        @PfnNo int own = PteCodec.pfn(k.mms.pte(mm, va));
+        if (own == to) {
+            return Rejection.MERGED;
+        }
+        if (k.frames.mapcount(to) == 0) {
+            return Rejection.NOT_MAPPED;
+        }
+        if (k.cache.holds(to)) {
+            return Rejection.FILE_BACKED;
+        }
+        if (k.frames.large(to)) {
+            return Rejection.LARGE;
+        }
+        if (k.frames.locked(own) || k.frames.locked(to)) {
+            return Rejection.FOLIO_LOCKED;
+        }
+        if (!isKsm(own) || !isKsm(to)) {
+            return Rejection.WRITABLE;
+        }
+        boolean equal = k.frames.data(own) == k.frames.data(to) && comparable(own) && comparable(to);
+        return equal ? null : Rejection.DIFFERENT;
+    }
+
+    /** {@code PageKsm}: the page is write-protected, so its content is stable. */
+    protected boolean isKsm(@PfnNo int pfn) {
+        return k.frames.ksm(pfn);
+    }
+
+    /** Takes a reference on the KSM page for the new mapping. */
+    protected void getMerged(@PfnNo int pfn) {
+        k.frames.get(pfn);
+    }
+
+    /** Drops the mapping of the replaced page. */
+    protected void dropOldMapping(long pte) {
+        k.release.keepDirty(pte, PteCodec.pfn(pte));
+        k.release.unmap(PteCodec.pfn(pte));
+    }
+
+    // ---- the zero page
+
+    /** {@code replace_page} with {@code use_zero_pages}. */
+    public long mergeZero(int mm, @VpnNo int va) {
+        Rejection rejection = finds(mm, va);
+        if (rejection != null) {
+            return ResultCode.rejected(rejection);
+        }
+        long pte = k.mms.pte(mm, va);
+        @PfnNo int pfn = PteCodec.pfn(pte);
+        if (k.frames.locked(pfn)) {
+            return ResultCode.rejected(Rejection.FOLIO_LOCKED);
+        }
+        if (!isKsm(pfn)) {
+            return ResultCode.rejected(Rejection.WRITABLE);
+        }
+        if (!likeZeroPage(pfn)) {
+            return ResultCode.rejected(Rejection.DIFFERENT);
+        }
+        byte vma = k.mms.vma(mm, va);
+        k.mms.setPte(mm, va, PteCodec.zero(VmaFlags.prot(vma).readable(), VmaFlags.mte(vma)));
+        dropOldMapping(pte);
+        return ResultCode.OK;
+    }
+
+    protected boolean likeZeroPage(@PfnNo int pfn) {
+        return k.frames.data(pfn) == 0 && comparable(pfn);
+    }
+}

@@ -1,0 +1,67 @@
+package dev.pagetwin.impl.path.large;
+
+import dev.pagetwin.impl.path.shared.Core;
+import dev.pagetwin.impl.path.fork.Cow;
+import dev.pagetwin.impl.path.shared.KernelPath;
+import dev.pagetwin.impl.Ids;
+import dev.pagetwin.impl.ResultCode;
+import dev.pagetwin.impl.mm.PteCodec;
+import dev.pagetwin.spec.id.PfnNo;
+import dev.pagetwin.spec.id.Rejection;
+import dev.pagetwin.spec.id.VpnNo;
+
+/** {@code do_wp_page} on a large folio that only the faulting process refers to. */
+public class LargeReuse extends KernelPath {
+    private final Cow cow;
+
+    public LargeReuse(Core k) {
+        super(k);
+        cow = new Cow(k);
+    }
+
+    /** {@code wp_page_reuse} of one page of a large folio. */
+    public long largeReuse(int mm, @VpnNo int va) {
+        Rejection rejection = cow.guard(mm, va);
+        if (rejection != null) {
+            return ResultCode.rejected(rejection);
+        }
+        @PfnNo int pfn = PteCodec.pfn(k.mms.pte(mm, va));
+        if (k.frames.order(pfn) == 0) {
+            return ResultCode.rejected(Rejection.NOT_LARGE);
+        }
+        if (!k.frames.anonExclusive(pfn)) {
+            if (!reusable(mm, pfn)) {
+                return ResultCode.rejected(Rejection.SHARED);
+            }
+            if (k.frames.cached(pfn)) {
+                k.release.freeSwap(pfn);
+            }
+            k.frames.setAnonExclusive(pfn, true);
+        }
+        return cow.reuse(mm, va);
+    }
+
+    /** {@code __wp_can_reuse_large_anon_folio}. */
+    private boolean reusable(int mm, @PfnNo int pfn) {
+        int mapcount = k.frames.folioMapcount(pfn);
+        int cache = k.frames.cached(pfn) ? k.frames.pages(pfn) : 0;
+        return mapcount > 1
+                && k.frames.refcount(pfn) == mapcount + cache
+                && (cache == 0 || k.release.canFreeSwap(pfn))
+                && !mappedByOthers(mm, pfn);
+    }
+
+    /** {@code folio_maybe_mapped_shared}. The kernel tracks the owners in each folio; this walks the process's PTEs. */
+    protected boolean mappedByOthers(int mm, @PfnNo int pfn) {
+        int others = k.frames.folioMapcount(pfn);
+        @VpnNo int va = k.mms.firstWithPage(mm, 0, k.mms.lastVa());
+        while (others > 0 && va != Ids.NO_VPN) {
+            long pte = k.mms.pte(mm, va);
+            if (PteCodec.isPresent(pte) && k.frames.head(PteCodec.pfn(pte)) == k.frames.head(pfn)) {
+                others--;
+            }
+            va = k.mms.firstWithPage(mm, va + 1, k.mms.lastVa());
+        }
+        return others > 0;
+    }
+}

@@ -1,0 +1,395 @@
+package dev.pagetwin.impl.path.large;
+
+import dev.pagetwin.impl.path.shared.PmdMappings;
+import dev.pagetwin.impl.path.shared.Core;
+import dev.pagetwin.impl.path.shared.KernelPath;
+import dev.pagetwin.impl.Ids;
+import dev.pagetwin.impl.ResultCode;
+import dev.pagetwin.impl.mm.PteCodec;
+import dev.pagetwin.impl.mm.VmaFlags;
+import dev.pagetwin.spec.id.Errno;
+import dev.pagetwin.spec.id.FolioLock;
+import dev.pagetwin.spec.id.PfnNo;
+import dev.pagetwin.spec.id.Prot;
+import dev.pagetwin.spec.id.Rejection;
+import dev.pagetwin.spec.id.VpnNo;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * {@code mm/huge_memory.c}: PMD-mapped THP, using the maximum folio order. A PMD mapping is stored as one PTE value per
+ * page plus a leaf bit, and holds a single reference. Zap, fork, mprotect and mremap delegate whole PMDs to this class.
+ */
+public class Pmd extends KernelPath implements PmdMappings {
+    public Pmd(Core k) {
+        super(k);
+    }
+
+    private @Nullable Rejection begins(int mm, @VpnNo int va) {
+        if (!k.mms.alive(mm)) {
+            return Rejection.NO_SUCH_MM;
+        }
+        boolean first = k.mms.leaf(mm, va) && k.mms.leafStart(va) == va;
+        return first ? null : Rejection.NOT_PMD_MAPPED;
+    }
+
+    private int pages() {
+        return 1 << k.geometry.order();
+    }
+
+    /** {@code set_pmd_at}: synchronises each page's tags, then installs the PMD. */
+    protected void setPmd(int mm, @VpnNo int va, int pages, long pte) {
+        long entry = k.mapping.withStorageCheck(pte);
+        for (int i = 0; i < pages; i++) {
+            syncTags(mm, Ids.vpn(va + i), PteCodec.advance(entry, i), i);
+        }
+        k.mms.setPmd(mm, va, entry);
+    }
+
+    /** Synchronises the tags of the page at index {@code distance} in the THP. */
+    protected void syncTags(int mm, @VpnNo int va, long pte, int distance) {
+        k.mapping.syncTags(mm, va, pte);
+    }
+
+    private void addRmap(@PfnNo int pfn, int pages) {
+        for (int i = 0; i < pages; i++) {
+            k.frames.addRmap(Ids.pfn(pfn + i));
+        }
+    }
+
+    /** {@code folio_remove_rmap_pmd}. */
+    private void removeRmap(@PfnNo int pfn, int pages) {
+        for (int i = 0; i < pages; i++) {
+            k.frames.removeRmap(Ids.pfn(pfn + i));
+        }
+    }
+
+    /** Sets {@code PageAnonExclusive} to {@code value} on every page. Linux stores it only in the head page. */
+    protected void setExclusive(@PfnNo int pfn, int pages, boolean value) {
+        for (int i = 0; i < pages; i++) {
+            k.frames.setAnonExclusive(Ids.pfn(pfn + i), value);
+        }
+    }
+
+    // ---- fault
+
+    /** {@code do_huge_pmd_anonymous_page}: PMD-maps a zeroed THP, which initialises its tags. Can fail with ENOMEM. */
+    public long fault(int mm, @VpnNo int va, @PfnNo int pfn) {
+        int order = k.geometry.order();
+        if (order == 0) {
+            return ResultCode.rejected(Rejection.NOT_LARGE);
+        }
+        Rejection rejection = k.guards.largeFault(mm, va, order, pfn);
+        if (rejection != null) {
+            return ResultCode.rejected(rejection);
+        }
+        if (pfn == Ids.NO_PFN) {
+            return ResultCode.failed(Errno.ENOMEM);
+        }
+        k.pages.alloc(pfn, order, /* zero= */ true, VmaFlags.mte(k.mms.vma(mm, va)), /* zeroTags= */ false);
+        setExclusive(pfn, pages(), true);
+        addRmap(pfn, pages());
+        setPmd(mm, va, pages(), PteCodec.present(pfn, Prot.RW, VmaFlags.mte(k.mms.vma(mm, va)), /* dirty= */ true));
+        return ResultCode.OK;
+    }
+
+    // ---- split
+
+    /**
+     * An explicit {@code __split_huge_pmd}.
+     *
+     * @param freeze whether to install migration entries, in preparation for a folio split
+     */
+    public long split(int mm, @VpnNo int va, boolean freeze) {
+        Rejection rejection = freeze ? isolated(mm, va) : begins(mm, va);
+        if (rejection != null) {
+            return ResultCode.rejected(rejection);
+        }
+        if (freeze && !k.mapping.staysExclusive(PteCodec.pfn(k.mms.pte(mm, va)))) {
+            setMigration(mm, va);
+        }
+        splitPmd(mm, va);
+        return ResultCode.OK;
+    }
+
+    @Override
+    public void splitPmd(int mm, @VpnNo int va) {
+        @VpnNo int first = k.mms.leafStart(va);
+        int pages = k.mms.pages(mm, va);
+        long pte = k.mms.pte(mm, first);
+        k.mms.clearPmd(mm, first);
+        if (PteCodec.isPresent(pte)) {
+            k.release.keepDirty(pte, PteCodec.pfn(pte));
+            getMappings(PteCodec.pfn(pte), pages - 1);
+        }
+        for (int i = 0; i < pages; i++) {
+            k.mms.setPte(mm, Ids.vpn(first + i), pteAfterSplit(PteCodec.ofPmd(pte, i), i));
+        }
+    }
+
+    protected void getMappings(@PfnNo int pfn, int more) {
+        for (int i = 0; i < more; i++) {
+            k.frames.get(pfn);
+        }
+    }
+
+    /** The PTE at index {@code distance} after a split. It inherits the PMD's attributes. */
+    protected long pteAfterSplit(long pte, int distance) {
+        return pte;
+    }
+
+    @Override
+    public void splitAcross(int mm, @VpnNo int first, @VpnNo int last) {
+        if (k.mms.leaf(mm, first) && !within(first, first, last)) {
+            splitPmd(mm, first);
+        }
+        if (k.mms.leaf(mm, last) && !within(last, first, last)) {
+            splitPmd(mm, last);
+        }
+    }
+
+    @Override
+    public void splitAtVmaBoundary(int mm, @VpnNo int first, @VpnNo int last) {
+        splitAtVmaBoundary(mm, first);
+        splitAtVmaBoundary(mm, last);
+    }
+
+    private void splitAtVmaBoundary(int mm, @VpnNo int va) {
+        if (k.mms.leaf(mm, va) && k.mms.vmaRunLength(mm, k.mms.leafStart(va), pages()) < pages()) {
+            splitPmd(mm, va);
+        }
+    }
+
+    private boolean within(@VpnNo int va, @VpnNo int first, @VpnNo int last) {
+        @VpnNo int start = k.mms.leafStart(va);
+        return start >= first && start + pages() - 1 <= last;
+    }
+
+    // ---- whole-PMD helpers
+
+    @Override
+    public void zap(int mm, @VpnNo int va) {
+        int pages = k.mms.pages(mm, va);
+        long pte = k.mms.pte(mm, va);
+        for (int i = 0; i < pages; i++) {
+            k.arch.zapPte(mm, Ids.vpn(va + i), k.mms.pte(mm, Ids.vpn(va + i)));
+            k.mms.displacePin(mm, Ids.vpn(va + i));
+        }
+        k.mms.clearPmd(mm, va);
+        if (PteCodec.isPresent(pte)) {
+            removeRmap(PteCodec.pfn(pte), pages);
+            k.release.freeSwapCache(PteCodec.pfn(pte));
+            k.release.put(PteCodec.pfn(pte));
+        } else if (PteCodec.isMigration(pte)) {
+            zapMigration(PteCodec.migrationPfn(pte));
+        }
+    }
+
+    /** Does nothing: a migration entry holds no reference. */
+    protected void zapMigration(@PfnNo int pfn) {}
+
+    @Override
+    public void change(int mm, @VpnNo int va, long pte) {
+        setPmd(mm, va, k.mms.pages(mm, va), pte);
+    }
+
+    @Override
+    public void clearYoungDirty(int mm, @VpnNo int va) {
+        k.mms.setPmd(mm, va, PteCodec.mkOld(PteCodec.clean(k.mms.pte(mm, va))));
+    }
+
+    @Override
+    public void move(int mm, @VpnNo int from, @VpnNo int to) {
+        int pages = k.mms.pages(mm, from);
+        long pmd = k.mms.pte(mm, from);
+        clearOld(mm, from);
+        k.mms.setPmd(mm, to, pmd);
+        for (int i = 0; i < pages; i++) {
+            k.mms.displacePin(mm, Ids.vpn(from + i));
+            k.arch.movePte(mm, Ids.vpn(from + i), Ids.vpn(to + i), PteCodec.ofPmd(pmd, i));
+        }
+    }
+
+    /** {@code pmdp_huge_get_and_clear} at the source address. */
+    protected void clearOld(int mm, @VpnNo int from) {
+        k.mms.clearPmd(mm, from);
+    }
+
+    @Override
+    public boolean copy(int mm, int child, @VpnNo int va) {
+        long pte = k.mms.pte(mm, va);
+        int pages = k.mms.pages(mm, va);
+        if (PteCodec.isPresent(pte)) {
+            if (k.mapping.staysExclusive(PteCodec.pfn(pte))) {
+                splitPmd(mm, va);
+                return false;
+            }
+            k.frames.get(PteCodec.pfn(pte));
+            clearExclusive(PteCodec.pfn(pte), pages);
+            addRmap(PteCodec.pfn(pte), pages);
+        }
+        long shared = shared(pte);
+        k.mms.setPmd(mm, va, shared);
+        k.mms.setPmd(child, va, PteCodec.isPresent(shared) ? PteCodec.mkYoung(shared) : shared);
+        for (int i = 0; i < pages; i++) {
+            k.arch.copyPte(mm, child, Ids.vpn(va + i), PteCodec.ofPmd(shared, i));
+        }
+        return true;
+    }
+
+    protected void clearExclusive(@PfnNo int pfn, int pages) {
+        setExclusive(pfn, pages, false);
+    }
+
+    protected long shared(long pte) {
+        return PteCodec.isPresent(pte) ? PteCodec.wrprotect(pte) : PteCodec.migrationShared(pte);
+    }
+
+    // ---- migration
+
+    private @Nullable Rejection isolated(int mm, @VpnNo int va) {
+        Rejection rejection = begins(mm, va);
+        if (rejection != null) {
+            return rejection;
+        }
+        long pte = k.mms.pte(mm, va);
+        if (!PteCodec.isPresent(pte)) {
+            return Rejection.NOT_PRESENT;
+        }
+        return k.frames.lock(PteCodec.pfn(pte)) == FolioLock.MIGRATION ? null : Rejection.NOT_ISOLATED;
+    }
+
+    /** {@code set_pmd_migration_entry}; {@code arch_unmap_one} is not called. */
+    public long unmap(int mm, @VpnNo int va) {
+        Rejection rejection = isolated(mm, va);
+        if (rejection != null) {
+            return ResultCode.rejected(rejection);
+        }
+        if (k.mapping.staysExclusive(PteCodec.pfn(k.mms.pte(mm, va)))) {
+            return ResultCode.failed(Errno.EBUSY);
+        }
+        setMigration(mm, va);
+        return ResultCode.OK;
+    }
+
+    private void setMigration(int mm, @VpnNo int va) {
+        long pte = k.mms.pte(mm, va);
+        @PfnNo int pfn = PteCodec.pfn(pte);
+        int type = migrationType(pte, k.frames.anonExclusive(pfn));
+        k.release.keepDirty(pte, pfn);
+        k.mms.setPmd(mm, va, PteCodec.migration(pfn, type, PteCodec.isDirty(pte)));
+        setExclusive(pfn, pages(), false);
+        removeRmap(pfn, pages());
+        k.release.put(pfn);
+    }
+
+    /** The migration entry type, which encodes writability and exclusivity. */
+    protected int migrationType(long pte, boolean exclusive) {
+        if (PteCodec.prot(pte).writable()) {
+            return PteCodec.MIGRATION_WRITE;
+        }
+        return exclusive ? PteCodec.MIGRATION_READ_EXCLUSIVE : PteCodec.MIGRATION_READ;
+    }
+
+    /** {@code remove_migration_pmd}; {@code arch_do_swap_page} is not called. */
+    public long remap(int mm, @VpnNo int va) {
+        Rejection rejection = begins(mm, va);
+        if (rejection != null) {
+            return ResultCode.rejected(rejection);
+        }
+        for (int i = 0; i < pages(); i++) {
+            Rejection page = ready(mm, Ids.vpn(va + i));
+            if (page != null) {
+                return ResultCode.rejected(page);
+            }
+        }
+        long entry = k.mms.pte(mm, va);
+        @PfnNo int pfn = migrationTarget(PteCodec.migrationPfn(entry));
+        k.frames.get(pfn);
+        if (PteCodec.migrationExclusive(entry)) {
+            setExclusive(pfn, pages(), true);
+        }
+        addRmap(pfn, pages());
+        setPmd(mm, va, pages(), remapped(entry, pfn, k.mms.vma(mm, va)));
+        return ResultCode.OK;
+    }
+
+    private @Nullable Rejection ready(int mm, @VpnNo int va) {
+        long entry = k.mms.pte(mm, va);
+        if (!PteCodec.isMigration(entry)) {
+            return Rejection.NOT_MIGRATING;
+        }
+        if (!VmaFlags.mapped(k.mms.vma(mm, va))) {
+            return Rejection.NOT_MAPPED;
+        }
+        @PfnNo int pfn = PteCodec.migrationPfn(entry);
+        if (k.frames.migrationTo(pfn) != Ids.NO_PFN && !k.frames.moved(pfn)) {
+            return Rejection.NOT_MOVED;
+        }
+        boolean waits = k.mapping.waitsForTags(remapped(entry, migrationTarget(pfn), k.mms.vma(mm, va)));
+        return waits ? Rejection.TAGS_LOCKED : null;
+    }
+
+    /** The page to remap: the destination after a successful move, otherwise the source. */
+    protected @PfnNo int migrationTarget(@PfnNo int pfn) {
+        return k.frames.moved(pfn) ? k.frames.migrationTo(pfn) : pfn;
+    }
+
+    /** The PMD to install: with the VMA's protection, and writable only if the migration entry was. */
+    protected long remapped(long entry, @PfnNo int pfn, byte vma) {
+        Prot prot = VmaFlags.prot(vma).min(PteCodec.migrationWritable(entry) ? Prot.RW : Prot.RO);
+        return PteCodec.present(pfn, prot, VmaFlags.mte(vma), PteCodec.migrationDirty(entry));
+    }
+
+    @Override
+    public int mappings(@PfnNo int pfn) {
+        int mappingsWithoutRef = k.frames.pages(pfn) - 1;
+        int mapped = k.frames.folioMapcount(pfn);
+        return mappingsWithoutRef == 0 ? mapped : mapped - mappingsWithoutRef * k.mms.leafMappings(k.frames.head(pfn));
+    }
+
+    // ---- reuse
+
+    /** {@code do_huge_pmd_wp_page}: makes the PMD writable for the folio's sole owner. */
+    public long reuse(int mm, @VpnNo int va) {
+        Rejection rejection = reuseGuard(mm, va);
+        if (rejection != null) {
+            return ResultCode.rejected(rejection);
+        }
+        long pte = k.mms.pte(mm, va);
+        @PfnNo int pfn = PteCodec.pfn(pte);
+        if (!k.frames.anonExclusive(pfn) && k.frames.cached(pfn)) {
+            k.release.freeSwap(pfn);
+        }
+        setExclusive(pfn, pages(), true);
+        k.mms.setPmd(mm, va, PteCodec.present(pfn, Prot.RW, PteCodec.isTagged(pte), /* dirty= */ true));
+        return ResultCode.OK;
+    }
+
+    private @Nullable Rejection reuseGuard(int mm, @VpnNo int va) {
+        Rejection rejection = k.guards.canBeginFault(mm, va);
+        if (rejection != null) {
+            return rejection;
+        }
+        if (!VmaFlags.prot(k.mms.vma(mm, va)).writable()) {
+            return Rejection.NOT_PERMITTED;
+        }
+        if (begins(mm, va) != null) {
+            return Rejection.NOT_PMD_MAPPED;
+        }
+        long pte = k.mms.pte(mm, va);
+        if (!PteCodec.isPresent(pte)) {
+            return Rejection.NOT_PRESENT;
+        }
+        if (PteCodec.prot(pte) != Prot.RO) {
+            return Rejection.NOT_ACCESSIBLE;
+        }
+        @PfnNo int pfn = PteCodec.pfn(pte);
+        return k.frames.anonExclusive(pfn) || hasSingleOwner(pfn) ? null : Rejection.SHARED;
+    }
+
+    /** Whether the PMD mapping is the only reference, apart from removable swap cache references. */
+    protected boolean hasSingleOwner(@PfnNo int pfn) {
+        boolean cached = k.frames.cached(pfn);
+        return k.frames.refcount(pfn) == 1 + (cached ? pages() : 0) && (!cached || k.release.canFreeSwap(pfn));
+    }
+}

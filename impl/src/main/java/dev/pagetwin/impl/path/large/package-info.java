@@ -1,0 +1,2 @@
+/** Chapter 6: large folios, PMD mappings, PTE batches, split and collapse. */
+package dev.pagetwin.impl.path.large;

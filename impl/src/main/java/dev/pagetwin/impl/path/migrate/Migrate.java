@@ -1,0 +1,404 @@
+package dev.pagetwin.impl.path.migrate;
+
+import dev.pagetwin.impl.path.shared.Core;
+import dev.pagetwin.impl.path.shared.FailNth;
+import dev.pagetwin.impl.path.shared.KernelPath;
+import dev.pagetwin.impl.Ids;
+import dev.pagetwin.impl.ResultCode;
+import dev.pagetwin.impl.mm.PteCodec;
+import dev.pagetwin.impl.mm.VmaFlags;
+import dev.pagetwin.spec.id.Errno;
+import dev.pagetwin.spec.id.FolioLock;
+import dev.pagetwin.spec.id.PfnNo;
+import dev.pagetwin.spec.id.Prot;
+import dev.pagetwin.spec.id.Rejection;
+import dev.pagetwin.spec.id.SlotNo;
+import dev.pagetwin.spec.id.VpnNo;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * {@code migrate_pages_batch}: unmap, copy, move the mapping, remap. As in Linux 6.12, the copy precedes the move,
+ * which can still fail.
+ */
+public class Migrate extends KernelPath {
+    public Migrate(Core k) {
+        super(k);
+    }
+
+    private @Nullable Rejection isolated(@PfnNo int pfn) {
+        return k.guards.isolated(pfn, FolioLock.MIGRATION);
+    }
+
+    /** Requires an isolated page whose destination has not replaced it. */
+    private @Nullable Rejection uncommitted(@PfnNo int pfn) {
+        Rejection rejection = isolated(pfn);
+        if (rejection != null) {
+            return rejection;
+        }
+        if (k.frames.moved(pfn)) {
+            return Rejection.MOVED;
+        }
+        return copyUncommitted(pfn) ? null : Rejection.NOT_COPIED;
+    }
+
+    /** Whether there is a destination that has not replaced the page. */
+    private boolean copyUncommitted(@PfnNo int pfn) {
+        return k.frames.migrationTo(pfn) != Ids.NO_PFN && !k.frames.moved(pfn);
+    }
+
+    /** How many references the page cache and the swap cache hold. */
+    private int cacheReferences(@PfnNo int pfn) {
+        return (k.frames.cached(pfn) ? k.frames.pages(pfn) : 0) + (k.cache.holds(pfn) ? 1 : 0);
+    }
+
+    // ---- isolation
+
+    /** {@code isolate_folio_to_list}: isolates a folio that is mapped, or in the page cache or swap cache. */
+    public long isolate(@PfnNo int page) {
+        @PfnNo int pfn = k.frames.head(page);
+        Rejection rejection = isolateGuard(pfn);
+        if (rejection != null) {
+            return ResultCode.rejected(rejection);
+        }
+        k.frames.get(pfn);
+        k.frames.setLock(pfn, FolioLock.MIGRATION);
+        return ResultCode.OK;
+    }
+
+    private @Nullable Rejection isolateGuard(@PfnNo int pfn) {
+        if (k.frames.free(pfn)) {
+            return Rejection.PAGE_FREE;
+        }
+        if (k.frames.locked(pfn)) {
+            return Rejection.FOLIO_LOCKED;
+        }
+        if (k.frames.writeback(pfn)) {
+            return Rejection.UNDER_WRITEBACK;
+        }
+        return k.frames.folioMapcount(pfn) == 0 && cacheReferences(pfn) == 0 ? Rejection.NOT_MAPPED : null;
+    }
+
+    // ---- unmap
+
+    /**
+     * {@code try_to_migrate_one}: replaces a PTE with a migration entry. Fails with ENOMEM if saving tags fails, or
+     * EBUSY if pinned.
+     */
+    public long unmap(int mm, @VpnNo int va) {
+        Rejection rejection = k.guards.canUnmapPte(mm, va);
+        if (rejection != null) {
+            return ResultCode.rejected(rejection);
+        }
+        long pte = k.mms.pte(mm, va);
+        @PfnNo int pfn = PteCodec.pfn(pte);
+        rejection = isolated(pfn);
+        if (rejection != null) {
+            return ResultCode.rejected(rejection);
+        }
+        k.tagAccess.beginAllocations(FailNth.NEVER);
+        boolean saved = k.arch.migrateOne(mm, va, pte, pfn);
+        k.tagAccess.endAllocations();
+        if (!saved) {
+            return ResultCode.failed(Errno.ENOMEM);
+        }
+        boolean exclusive = k.frames.anonExclusive(pfn);
+        if (!tryShare(pfn)) {
+            k.mapping.clearAndRestore(mm, va);
+            k.arch.remapOne(mm, va, pte, pfn);
+            return ResultCode.failed(Errno.EBUSY);
+        }
+        long cleared = k.mms.clearPte(mm, va);
+        keepDirty(cleared, pfn);
+        k.mms.setPte(mm, va, PteCodec.migration(pfn, migrationType(pte, exclusive), PteCodec.isDirty(cleared)));
+        k.frames.removeRmap(pfn);
+        putMapping(pfn);
+        return ResultCode.OK;
+    }
+
+    protected void keepDirty(long pte, @PfnNo int pfn) {
+        k.release.keepDirty(pte, pfn);
+    }
+
+    /** {@code page_try_share_anon_rmap}. Called last because it cannot be undone. */
+    protected boolean tryShare(@PfnNo int pfn) {
+        return k.mapping.tryShare(pfn);
+    }
+
+    /** The migration entry type, which encodes writability and exclusivity. */
+    protected int migrationType(long pte, boolean exclusive) {
+        if (PteCodec.prot(pte).writable()) {
+            return PteCodec.MIGRATION_WRITE;
+        }
+        return exclusive ? PteCodec.MIGRATION_READ_EXCLUSIVE : PteCodec.MIGRATION_READ;
+    }
+
+    /** Drops the reference of a removed mapping. */
+    protected void putMapping(@PfnNo int pfn) {
+        k.release.put(pfn);
+    }
+
+    // ---- copy
+
+    /** {@code folio_mc_copy} to a new folio, or to the destination that the page has. Can fail with ENOMEM. */
+    public long copy(@PfnNo int page, @PfnNo int to) {
+        @PfnNo int pfn = k.frames.head(page);
+        Rejection rejection = copyGuard(pfn, to);
+        if (rejection != null) {
+            return ResultCode.rejected(rejection);
+        }
+        if (to == Ids.NO_PFN) {
+            return ResultCode.failed(Errno.ENOMEM);
+        }
+        if (k.frames.migrationTo(pfn) == Ids.NO_PFN) {
+            allocDestination(pfn, to);
+        }
+        k.frames.setEmpty(to, false);
+        copyPages(to, pfn);
+        return ResultCode.OK;
+    }
+
+    /** {@code get_new_folio}: allocates and locks an empty destination. */
+    void allocDestination(@PfnNo int pfn, @PfnNo int to) {
+        k.pages.alloc(to, k.frames.order(pfn), /* zero= */ false, needsTaggableDestination(pfn));
+        k.frames.setLock(to, FolioLock.DESTINATION);
+        k.frames.setMigrationTo(pfn, to, /* moved= */ false);
+        k.frames.setEmpty(to, true);
+    }
+
+    private @Nullable Rejection copyGuard(@PfnNo int pfn, @PfnNo int to) {
+        Rejection rejection = isolated(pfn);
+        if (rejection != null) {
+            return rejection;
+        }
+        if (k.frames.moved(pfn)) {
+            return Rejection.MOVED;
+        }
+        if (k.frames.folioMapcount(pfn) > 0) {
+            return Rejection.STILL_MAPPED;
+        }
+        if (k.cache.holds(pfn) && k.frames.pincount(pfn) > 0) {
+            return Rejection.PINNED;
+        }
+        if (copyUncommitted(pfn)) {
+            return k.frames.migrationTo(pfn) == to ? null : Rejection.COPIED;
+        }
+        return k.guards.canAllocate(to, k.frames.order(pfn), needsTaggableDestination(pfn));
+    }
+
+    /**
+     * Whether the destination must support tags, given the folio's state and the VMAs of its PTEs and migration
+     * entries.
+     */
+    protected boolean needsTaggableDestination(@PfnNo int pfn) {
+        return k.storage.needsTaggableDestination(pfn) || (k.storage.managed() && inTaggedVma(pfn));
+    }
+
+    private boolean inTaggedVma(@PfnNo int pfn) {
+        for (int mm = 0; mm < k.geometry.mms(); mm++) {
+            for (int i = 0; k.mms.alive(mm) && i < k.geometry.vas(); i++) {
+                @VpnNo int va = Ids.vpn(i);
+                long pte = k.mms.pte(mm, va);
+                boolean migratesThisFolio =
+                        PteCodec.isMigration(pte) && k.frames.head(PteCodec.migrationPfn(pte)) == k.frames.head(pfn);
+                boolean maps = PteCodec.isPresent(pte) && k.frames.head(PteCodec.pfn(pte)) == k.frames.head(pfn);
+                if ((migratesThisFolio || maps) && VmaFlags.mte(k.mms.vma(mm, va))) {
+                    return true;
+                }
+            }
+        }
+        return false;
+    }
+
+    /** {@code folio_copy}: page by page. */
+    protected void copyPages(@PfnNo int to, @PfnNo int from) {
+        for (int i = 0; i < k.frames.pages(from); i++) {
+            copyPage(Ids.pfn(to + i), Ids.pfn(from + i));
+        }
+    }
+
+    /** {@code copy_highpage}: copies the data, then the tags. */
+    protected void copyPage(@PfnNo int to, @PfnNo int from) {
+        k.frames.setData(to, k.frames.data(from));
+        copyTags(to, from);
+    }
+
+    protected void copyTags(@PfnNo int to, @PfnNo int from) {
+        k.arch.copyHighpage(to, from);
+    }
+
+    // ---- move
+
+    /**
+     * {@code folio_migrate_mapping}: replaces the folio with its copy. Fails with EAGAIN on an extra reference.
+     *
+     * @param busy whether there is a transient extra reference
+     */
+    public long move(@PfnNo int page, boolean busy) {
+        @PfnNo int pfn = k.frames.head(page);
+        Rejection rejection = uncommitted(pfn);
+        if (rejection != null) {
+            return ResultCode.rejected(rejection);
+        }
+        if (k.frames.awaitsCopy(pfn)) {
+            return ResultCode.rejected(Rejection.NOT_COPIED);
+        }
+        if (hasExtraReference(pfn, busy)) {
+            return ResultCode.failed(Errno.EAGAIN);
+        }
+        @PfnNo int to = k.frames.migrationTo(pfn);
+        moveDirty(to, pfn);
+        k.frames.setLazyFree(to, k.frames.lazyFree(pfn));
+        k.frames.setKsm(to, k.frames.ksm(pfn));
+        if (k.frames.cached(pfn)) {
+            moveSlot(to, pfn, k.frames.slot(pfn));
+        }
+        if (k.cache.holds(pfn)) {
+            moveInFile(to, pfn);
+        }
+        k.frames.setMigrationTo(pfn, to, /* moved= */ true);
+        return ResultCode.OK;
+    }
+
+    /** Whether the page has references other than page cache, swap cache and isolation. */
+    protected boolean hasExtraReference(@PfnNo int pfn, boolean busy) {
+        return busy || k.frames.refcount(pfn) != 1 + cacheReferences(pfn);
+    }
+
+    protected void moveDirty(@PfnNo int to, @PfnNo int from) {
+        k.frames.setDirty(to, k.frames.dirty(from));
+        k.frames.setDirty(from, false);
+    }
+
+    /** Transfers the swap cache slots and references to the destination. */
+    protected void moveSlot(@PfnNo int to, @PfnNo int from, @SlotNo int slot) {
+        k.release.addToSwapCache(to, slot);
+        k.frames.setSlot(from, Ids.NO_SLOT);
+        for (int i = 0; i < k.frames.pages(from); i++) {
+            k.release.put(from);
+        }
+    }
+
+    /** Transfers the page cache entry and reference to the destination. */
+    protected void moveInFile(@PfnNo int to, @PfnNo int from) {
+        k.frames.get(to);
+        k.cache.replace(from, to);
+        k.release.put(from);
+    }
+
+    // ---- undo
+
+    /** {@code migrate_folio_undo_dst}: frees the destination, so that the source is remapped. */
+    public long undo(@PfnNo int page) {
+        @PfnNo int pfn = k.frames.head(page);
+        Rejection rejection = uncommitted(pfn);
+        if (rejection != null) {
+            return ResultCode.rejected(rejection);
+        }
+        @PfnNo int to = k.frames.migrationTo(pfn);
+        k.frames.setMigrationTo(pfn, Ids.NO_PFN, /* moved= */ false);
+        k.frames.setEmpty(to, false);
+        putDestination(to);
+        return ResultCode.OK;
+    }
+
+    protected void putDestination(@PfnNo int to) {
+        k.release.unlock(to);
+    }
+
+    // ---- remap
+
+    /**
+     * {@code remove_migration_pte}: replaces a migration entry with a present PTE, using the VMA's current protection.
+     */
+    public long remap(int mm, @VpnNo int va) {
+        Rejection rejection = canBeginRemap(mm, va);
+        if (rejection != null) {
+            return ResultCode.rejected(rejection);
+        }
+        long entry = k.mms.pte(mm, va);
+        @PfnNo int pfn = migrationTarget(PteCodec.migrationPfn(entry));
+        k.frames.get(pfn);
+        k.mapping.prepareRemap(pfn, exclusive(entry) && !k.cache.holds(pfn));
+        k.mapping.map(mm, va, remapped(entry, pfn, k.mms.vma(mm, va)));
+        return ResultCode.OK;
+    }
+
+    /** Checks the preconditions of {@link #remap}. */
+    public @Nullable
+    Rejection canBeginRemap(int mm, @VpnNo int va) {
+        if (!k.mms.alive(mm)) {
+            return Rejection.NO_SUCH_MM;
+        }
+        long entry = k.mms.pte(mm, va);
+        if (!PteCodec.isMigration(entry)) {
+            return Rejection.NOT_MIGRATING;
+        }
+        if (k.mms.leaf(mm, va)) {
+            return Rejection.PMD_MAPPED;
+        }
+        byte vma = k.mms.vma(mm, va);
+        if (!VmaFlags.mapped(vma)) {
+            return Rejection.NOT_MAPPED;
+        }
+        @PfnNo int pfn = PteCodec.migrationPfn(entry);
+        if (copyUncommitted(pfn)) {
+            return Rejection.NOT_MOVED;
+        }
+        boolean waits = k.mapping.waitsForTags(remapped(entry, migrationTarget(pfn), vma));
+        return waits ? Rejection.TAGS_LOCKED : null;
+    }
+
+    /** The page to remap: the destination after a successful move, otherwise the source. */
+    protected @PfnNo int migrationTarget(@PfnNo int pfn) {
+        return k.frames.moved(pfn) ? k.frames.migrationTo(pfn) : pfn;
+    }
+
+    /** The PTE to install: with the VMA's protection, and writable only if the migration entry was. */
+    protected long remapped(long entry, @PfnNo int pfn, byte vma) {
+        Prot prot = VmaFlags.prot(vma).min(VmaFlags.shared(vma) ? Prot.RW : maxProt(entry));
+        return PteCodec.present(pfn, prot, needsTaggableDestination(pfn, vma), PteCodec.migrationDirty(entry));
+    }
+
+    protected Prot maxProt(long entry) {
+        return PteCodec.migrationWritable(entry) ? Prot.RW : Prot.RO;
+    }
+
+    protected boolean needsTaggableDestination(@PfnNo int pfn, byte vma) {
+        return VmaFlags.mte(vma);
+    }
+
+    protected boolean exclusive(long entry) {
+        return PteCodec.migrationExclusive(entry);
+    }
+
+    // ---- finish
+
+    /** {@code migrate_folio_done} and {@code migrate_folio_undo_src}: no migration entry is left. */
+    public long finish(@PfnNo int page) {
+        @PfnNo int pfn = k.frames.head(page);
+        Rejection rejection = isolated(pfn);
+        if (rejection != null) {
+            return ResultCode.rejected(rejection);
+        }
+        if (copyUncommitted(pfn)) {
+            return ResultCode.rejected(Rejection.NOT_MOVED);
+        }
+        for (int i = 0; i < k.frames.pages(pfn); i++) {
+            if (hasMigrationEntries(Ids.pfn(pfn + i))) {
+                return ResultCode.rejected(Rejection.STILL_MIGRATING);
+            }
+        }
+        @PfnNo int to = k.frames.migrationTo(pfn);
+        k.frames.setMigrationTo(pfn, Ids.NO_PFN, /* moved= */ false);
+        k.release.unlock(pfn);
+        if (to != Ids.NO_PFN) {
+            k.release.unlock(to);
+        }
+        return ResultCode.OK;
+    }
+
+    /** Whether {@code rmap_walk} finds a remaining migration entry. */
+    protected boolean hasMigrationEntries(@PfnNo int pfn) {
+        return k.mms.anyMigration(pfn);
+    }
+}

@@ -1,0 +1,2 @@
+/** Chapter 5: page migration and soft offline. */
+package dev.pagetwin.impl.path.migrate;

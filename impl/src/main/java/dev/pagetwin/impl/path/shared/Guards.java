@@ -1,0 +1,301 @@
+package dev.pagetwin.impl.path.shared;
+
+import dev.pagetwin.impl.Geometry;
+import dev.pagetwin.impl.Ids;
+import dev.pagetwin.impl.mm.CallKind;
+import dev.pagetwin.impl.mm.PteCodec;
+import dev.pagetwin.impl.mm.VmaFlags;
+import dev.pagetwin.spec.id.FolioLock;
+import dev.pagetwin.spec.id.PfnNo;
+import dev.pagetwin.spec.id.Prot;
+import dev.pagetwin.spec.id.Rejection;
+import dev.pagetwin.spec.id.SlotNo;
+import dev.pagetwin.spec.id.SwapDeviceState;
+import dev.pagetwin.spec.id.VpnNo;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/** Shared precondition checks, without side effects. Each returns the reason for rejection, or null if it holds. */
+public final class Guards {
+    private final Core k;
+
+    Guards(Core k) {
+        this.k = k;
+    }
+
+    /** Requires that the address space exists and its {@code mmap_lock} is free. */
+    public @Nullable Rejection canBeginCall(int mm) {
+        if (!k.mms.alive(mm)) {
+            return Rejection.NO_SUCH_MM;
+        }
+        return k.calls.mmapLocked(mm) ? Rejection.MMAP_LOCKED : null;
+    }
+
+    /** Requires an address space with a call of this kind in progress. */
+    public @Nullable Rejection inCall(int mm, CallKind kind) {
+        if (!k.mms.alive(mm)) {
+            return Rejection.NO_SUCH_MM;
+        }
+        return k.calls.is(mm, kind) ? null : Rejection.NO_SUCH_CALL;
+    }
+
+    /** Requires a present PTE, not a PMD mapping, whose page table lock is free. */
+    public @Nullable Rejection canUnmapPte(int mm, @VpnNo int va) {
+        Rejection rejection = canUnmapPteOrPmd(mm, va);
+        return rejection == null && k.mms.leaf(mm, va) ? Rejection.PMD_MAPPED : rejection;
+    }
+
+    /** Like {@link #canUnmapPte}, but also accepts a PMD mapping. */
+    public @Nullable Rejection canUnmapPteOrPmd(int mm, @VpnNo int va) {
+        if (!k.mms.alive(mm)) {
+            return Rejection.NO_SUCH_MM;
+        }
+        if (!PteCodec.isPresent(k.mms.pte(mm, va))) {
+            return Rejection.NOT_PRESENT;
+        }
+        return k.calls.pteLocked(mm, va) ? Rejection.PTE_LOCKED : null;
+    }
+
+    /** Requires a folio locked by {@code owner}. */
+    public @Nullable Rejection isolated(@PfnNo int pfn, FolioLock owner) {
+        if (k.frames.free(pfn)) {
+            return Rejection.PAGE_FREE;
+        }
+        return k.frames.lock(pfn) == owner ? null : Rejection.NOT_ISOLATED;
+    }
+
+    /** Whether a range is not empty and ends within the address space. */
+    public boolean inRange(@VpnNo int va, int len) {
+        return len >= 1 && len <= k.geometry.vas() - va;
+    }
+
+    /** Requires {@link #canBeginCall} and a range fully covered by VMAs. */
+    public @Nullable Rejection canBeginRangeCall(int mm, @VpnNo int va, int len) {
+        Rejection rejection = canBeginCall(mm);
+        if (rejection != null) {
+            return rejection;
+        }
+        if (!inRange(va, len)) {
+            return Rejection.OUT_OF_RANGE;
+        }
+        for (int i = 0; i < len; i += k.mms.vmaRunLength(mm, Ids.vpn(va + i), len - i)) {
+            if (!VmaFlags.mapped(k.mms.vma(mm, Ids.vpn(va + i)))) {
+                return Rejection.NOT_MAPPED;
+            }
+        }
+        return null;
+    }
+
+    /** Requires {@link #canBeginRangeCall} and a naturally aligned, private range with uniform VMA flags. */
+    public @Nullable Rejection alignedRange(int mm, @VpnNo int va, int order) {
+        Rejection rejection = canBeginRangeCall(mm, va, 1 << order);
+        if (rejection != null) {
+            return rejection;
+        }
+        if (!Geometry.aligned(va, order, k.geometry.vas())) {
+            return Rejection.NOT_ALIGNED;
+        }
+        if (VmaFlags.shared(k.mms.vma(mm, va))) {
+            return Rejection.FILE_BACKED;
+        }
+        for (int i = 1; i < 1 << order; i++) {
+            if (k.mms.vma(mm, Ids.vpn(va + i)) != k.mms.vma(mm, va)) {
+                return Rejection.SPANS_VMAS;
+            }
+        }
+        return null;
+    }
+
+    /** Requires that no VMA in the range has {@code VM_LOCKED}. */
+    public @Nullable Rejection notMlocked(int mm, @VpnNo int va, int len) {
+        for (int i = 0; i < len; i++) {
+            if (VmaFlags.locked(k.mms.vma(mm, Ids.vpn(va + i)))) {
+                return Rejection.MLOCKED;
+            }
+        }
+        return null;
+    }
+
+    /** Requires a writable {@link #alignedRange} with empty PTEs, and free frames for the folio. */
+    public @Nullable Rejection largeFault(int mm, @VpnNo int va, int order, @PfnNo int pfn) {
+        Rejection rejection = alignedRange(mm, va, order);
+        if (rejection != null) {
+            return rejection;
+        }
+        if (!VmaFlags.prot(k.mms.vma(mm, va)).writable()) {
+            return Rejection.NOT_PERMITTED;
+        }
+        for (int i = 0; i < 1 << order; i++) {
+            if (k.mms.pte(mm, Ids.vpn(va + i)) != PteCodec.NONE) {
+                return Rejection.POPULATED;
+            }
+        }
+        return canAllocate(pfn, order, VmaFlags.mte(k.mms.vma(mm, va)));
+    }
+
+    /** Requires {@link #canBeginCall} and a range without VMAs. */
+    public @Nullable Rejection canBeginMmap(int mm, @VpnNo int va, int len) {
+        Rejection rejection = canBeginCall(mm);
+        if (rejection != null) {
+            return rejection;
+        }
+        if (!inRange(va, len)) {
+            return Rejection.OUT_OF_RANGE;
+        }
+        boolean unmapped = !VmaFlags.mapped(k.mms.vma(mm, va)) && k.mms.vmaRunLength(mm, va, len) == len;
+        return unmapped ? null : Rejection.ALREADY_MAPPED;
+    }
+
+    /** Whether a range of offsets is not empty and ends within the shmem file. */
+    public boolean inFile(int off, int len) {
+        return len >= 1 && len <= k.geometry.offsets() - off;
+    }
+
+    /** Requires {@link #canBeginCall} and a VMA at the page. */
+    public @Nullable Rejection canBeginFault(int mm, @VpnNo int va) {
+        return canBeginRangeCall(mm, va, 1);
+    }
+
+    /** Requires {@link #canBeginFault} and a private VMA. */
+    public @Nullable Rejection canBeginPrivateFault(int mm, @VpnNo int va) {
+        Rejection rejection = canBeginFault(mm, va);
+        if (rejection != null) {
+            return rejection;
+        }
+        return VmaFlags.shared(k.mms.vma(mm, va)) ? Rejection.FILE_BACKED : null;
+    }
+
+    /** Requires a free frame, or {@link Ids#NO_PFN} for an allocation failure. */
+    public @Nullable Rejection canAllocate(@PfnNo int pfn, boolean tagged) {
+        return canAllocate(pfn, 0, tagged);
+    }
+
+    /**
+     * Requires aligned, free frames for a folio, or {@link Ids#NO_PFN} for an allocation failure.
+     *
+     * @param tagged whether the allocation is tagged, which excludes tag storage frames (no {@code ALLOC_CMA})
+     */
+    public @Nullable Rejection canAllocate(@PfnNo int pfn, int order, boolean tagged) {
+        if (pfn != Ids.NO_PFN && !Geometry.aligned(pfn, order, k.geometry.frames())) {
+            return Rejection.NOT_ALIGNED;
+        }
+        for (int i = 0; pfn != Ids.NO_PFN && tagged && i < 1 << order; i++) {
+            if (!k.pages.allowsTaggedAlloc(Ids.pfn(pfn + i))) {
+                return Rejection.NOT_TAGGABLE;
+            }
+        }
+        for (int i = 0; pfn != Ids.NO_PFN && i < 1 << order; i++) {
+            if (!k.frames.free(Ids.pfn(pfn + i))) {
+                return Rejection.PAGE_IN_USE;
+            }
+        }
+        for (int i = 0; pfn != Ids.NO_PFN && i < 1 << order; i++) {
+            if (k.pages.unavailableForData(Ids.pfn(pfn + i))) {
+                return Rejection.HOLDS_TAGS;
+            }
+        }
+        return null;
+    }
+
+    /** Requires aligned, free slots for a folio, or {@link Ids#NO_SLOT} for an allocation failure. */
+    public @Nullable Rejection slotsAreFree(@SlotNo int slot, int order) {
+        if (slot != Ids.NO_SLOT && !Geometry.aligned(slot, order, k.geometry.slots())) {
+            return Rejection.NOT_ALIGNED;
+        }
+        for (int i = 0; slot != Ids.NO_SLOT && i < 1 << order; i++) {
+            if (!k.swap.free(Ids.slot(slot + i))) {
+                return Rejection.SLOT_IN_USE;
+            }
+        }
+        return null;
+    }
+
+    /**
+     * {@code get_swap_pages}: requires {@link #slotsAreFree} on an enabled swap device, and no space at a higher
+     * priority.
+     */
+    public @Nullable Rejection canAllocSlots(@SlotNo int slot, int order) {
+        boolean on =
+                slot == Ids.NO_SLOT ? k.swap.any(SwapDeviceState.ON) : k.swap.deviceStateOf(slot) == SwapDeviceState.ON;
+        if (!on) {
+            return Rejection.SWAP_NOT_ON;
+        }
+        Rejection rejection = slotsAreFree(slot, order);
+        if (rejection != null) {
+            return rejection;
+        }
+        return slot != Ids.NO_SLOT && higherPriorityHasRoom(slot, order)
+                ? Rejection.HIGHER_PRIORITY_DEVICE_HAS_ROOM
+                : null;
+    }
+
+    private boolean higherPriorityHasRoom(@SlotNo int slot, int order) {
+        int end = k.geometry.swapDeviceOf(slot);
+        for (int device = 0; device < end; device++) {
+            if (k.swap.deviceState(device) == SwapDeviceState.ON
+                    && !k.swap.full(device)
+                    && deviceHasRoom(device, order)) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    private boolean deviceHasRoom(int device, int order) {
+        for (int i = 0; i < k.geometry.slotsPerDevice(); i += 1 << order) {
+            if (slotsAreFree(k.geometry.slot(device, i), order) == null) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    /** Requires an unlocked swap cache page that is not under writeback. */
+    public @Nullable Rejection cachedAndIdle(@PfnNo int pfn) {
+        if (k.frames.free(pfn)) {
+            return Rejection.PAGE_FREE;
+        }
+        if (k.frames.locked(pfn)) {
+            return Rejection.FOLIO_LOCKED;
+        }
+        if (!k.frames.cached(pfn)) {
+            return Rejection.NOT_CACHED;
+        }
+        return k.frames.writeback(pfn) ? Rejection.UNDER_WRITEBACK : null;
+    }
+
+    /** Requires a PTE that permits the hardware access. */
+    public @Nullable Rejection canAccess(int mm, @VpnNo int va, boolean write) {
+        if (!k.mms.alive(mm)) {
+            return Rejection.NO_SUCH_MM;
+        }
+        long pte = k.mms.pte(mm, va);
+        if (!PteCodec.isMapped(pte)) {
+            return Rejection.NOT_PRESENT;
+        }
+        if (k.calls.pteLocked(mm, va)) {
+            return Rejection.PTE_LOCKED;
+        }
+        Prot prot = PteCodec.prot(pte);
+        return (write ? prot.writable() : prot.readable()) ? null : Rejection.NOT_ACCESSIBLE;
+    }
+
+    /** Requires {@link #canAccess} and a tagged PTE. */
+    public @Nullable Rejection canAccessTags(int mm, @VpnNo int va, boolean write) {
+        Rejection rejection = canAccess(mm, va, write);
+        if (rejection != null) {
+            return rejection;
+        }
+        return PteCodec.isTagged(k.mms.pte(mm, va)) ? null : Rejection.NOT_TAGGED;
+    }
+
+    /** Requires a readable slot: a non-zero swap count and no {@code SWAP_HAS_CACHE}. */
+    public @Nullable Rejection canReadSlot(@SlotNo int slot) {
+        if (k.swap.count(slot) == 0) {
+            return Rejection.SLOT_UNUSED;
+        }
+        if (k.swap.cachedAt(slot) != Ids.NO_PFN) {
+            return Rejection.CACHED;
+        }
+        return k.swap.claimed(slot) ? Rejection.SLOT_CLAIMED : null;
+    }
+}

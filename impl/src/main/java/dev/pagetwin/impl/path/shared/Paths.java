@@ -1,0 +1,56 @@
+package dev.pagetwin.impl.path.shared;
+
+import java.util.HashMap;
+import java.util.Map;
+import java.util.function.Function;
+
+/**
+ * A factory for a kernel's code paths, with optional replacements. A seeded bug overrides one protected method of one
+ * path:
+ *
+ * <pre>{@code
+ * Paths.REFERENCE.with(Unuse.class, k -> new Unuse(k) {
+ *     @Override
+ *     protected void restore(long pte, @SlotNo int slot, @PfnNo int pfn) {}
+ * })
+ * }</pre>
+ */
+public final class Paths {
+    /** The reference implementation, without replacements. */
+    public static final Paths REFERENCE = new Paths(Map.of());
+
+    private final Map<Class<?>, Function<Core, ? extends Object>> others;
+
+    private Paths(Map<Class<?>, Function<Core, ? extends Object>> others) {
+        this.others = others;
+    }
+
+    /**
+     * A copy with one component replaced.
+     *
+     * @param part a path class, {@code TagStorage} or {@code PageTables}
+     * @param other creates the replacement during kernel construction; it may store the {@link Core} but not use its
+     *     paths yet
+     */
+    public <P extends Object> Paths with(Class<P> part, Function<Core, ? extends P> other) {
+        Map<Class<?>, Function<Core, ? extends Object>> more = new HashMap<>(others);
+        more.put(part, other);
+        return new Paths(more);
+    }
+
+    /** Creates the component of this type: its replacement if there is one, otherwise the reference. */
+    public <P extends Object> P make(Class<P> part, Core k, Function<Core, ? extends P> reference) {
+        Function<Core, ? extends Object> other = others.get(part);
+        return other == null ? reference.apply(k) : part.cast(other.apply(k));
+    }
+
+    /** Whether this component is replaced. */
+    public boolean replaces(Class<?> part) {
+        return others.containsKey(part);
+    }
+
+    /** Whether no part is replaced. */
+    public boolean isReference() {
+        return others.isEmpty();
+    }
+}

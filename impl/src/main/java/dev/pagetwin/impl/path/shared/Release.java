@@ -1,0 +1,175 @@
+package dev.pagetwin.impl.path.shared;
+
+import dev.pagetwin.impl.Ids;
+import dev.pagetwin.impl.mm.PteCodec;
+import dev.pagetwin.spec.id.FolioLock;
+import dev.pagetwin.spec.id.PfnNo;
+import dev.pagetwin.spec.id.SlotNo;
+import dev.pagetwin.spec.id.SwapDeviceState;
+import dev.pagetwin.spec.id.VpnNo;
+
+/** Drops references to pages and swap slots, and frees them when unused. */
+public class Release extends KernelPath {
+    public Release(Core k) {
+        super(k);
+    }
+
+    // ---- pages
+
+    /** {@code folio_unlock}, then drops the isolation reference. */
+    public void unlock(@PfnNo int pfn) {
+        k.frames.setLock(pfn, FolioLock.NONE);
+        put(pfn);
+    }
+
+    /** {@code folio_put}: drops a reference and frees the folio at zero. */
+    public void put(@PfnNo int pfn) {
+        if (k.frames.putTestZero(pfn)) {
+            k.pages.free(pfn);
+        }
+    }
+
+    /** Transfers the PTE's dirty bit to the folio ({@code folio_mark_dirty}). */
+    public void keepDirty(long pte, @PfnNo int pfn) {
+        if (PteCodec.isDirty(pte)) {
+            k.frames.setDirty(pfn, true);
+        }
+    }
+
+    /** Drops a mapping and its reference. The last mapping also frees unused swap cache. */
+    public void unmap(@PfnNo int pfn) {
+        k.frames.removeRmap(pfn);
+        freeSwapCache(pfn);
+        put(pfn);
+    }
+
+    /** {@code unpin_user_page}: drops a pin and its reference. */
+    public void unpin(int mm, @VpnNo int va) {
+        @PfnNo int pfn = k.mms.pin(mm, va);
+        k.mms.removePin(mm, va);
+        k.frames.addPin(pfn, -1);
+        put(pfn);
+    }
+
+    // ---- slots
+
+    /** {@code swap_free}: decrements the swap count. Frees the slot at zero, unless it has {@code SWAP_HAS_CACHE}. */
+    public void swapFree(@SlotNo int slot) {
+        if (k.swap.decrementCount(slot)) {
+            freeIfUnused(slot);
+        }
+    }
+
+    /** {@code put_swap_folio}, {@code swapcache_clear}: clears {@code SWAP_HAS_CACHE} and frees the slot if unused. */
+    public void swapcacheClear(@SlotNo int slot) {
+        k.swap.clearHasCache(slot);
+        freeIfUnused(slot);
+    }
+
+    private void freeIfUnused(@SlotNo int slot) {
+        if (k.swap.count(slot) == 0 && !k.swap.hasCache(slot)) {
+            freeSwapSlot(slot);
+        }
+    }
+
+    /**
+     * {@code free_swap_slot}: queues the slot in the swap slot cache, or frees it if that is disabled or swapoff is
+     * running.
+     */
+    protected void freeSwapSlot(@SlotNo int slot) {
+        if (k.tuning.slotCache() && !k.swap.any(SwapDeviceState.IN_SWAPOFF)) {
+            k.swap.setInSlotCache(slot);
+        } else {
+            swapRangeFree(slot);
+        }
+    }
+
+    /** {@code swap_range_free}: frees the saved tags, then the slot. */
+    public void swapRangeFree(@SlotNo int slot) {
+        invalidate(slot);
+        k.swap.setFree(slot);
+    }
+
+    protected void invalidate(@SlotNo int slot) {
+        k.arch.swapInvalidatePage(slot);
+    }
+
+    // ---- the swap cache
+
+    /** {@code add_to_swap_cache}: uses one slot and takes one reference per page. */
+    public void addToSwapCache(@PfnNo int pfn, @SlotNo int slot) {
+        @PfnNo int head = k.frames.head(pfn);
+        k.frames.setSlot(pfn, slot);
+        for (int i = 0; i < k.frames.pages(pfn); i++) {
+            k.frames.get(pfn);
+            k.swap.insertCache(Ids.slot(slot + i), Ids.pfn(head + i));
+        }
+    }
+
+    /**
+     * {@code delete_from_swap_cache}: releases the slots, then the folio. As in {@code put_swap_folio}, a large folio's
+     * slots skip the swap slot cache if all are unused.
+     */
+    public void deleteFromSwapCache(@PfnNo int pfn) {
+        @PfnNo int head = k.frames.head(pfn);
+        @SlotNo int slot = k.frames.slot(head);
+        int pages = k.frames.pages(pfn);
+        boolean together = pages > 1 && !swapped(pfn);
+        k.frames.setSlot(pfn, Ids.NO_SLOT);
+        for (int i = 0; i < pages; i++) {
+            k.swap.deleteCache(Ids.slot(slot + i), Ids.pfn(head + i));
+            if (together) {
+                swapRangeFree(Ids.slot(slot + i));
+            } else {
+                freeIfUnused(Ids.slot(slot + i));
+            }
+        }
+        for (int i = 0; i < pages; i++) {
+            put(head);
+        }
+    }
+
+    /** As {@link #deleteFromSwapCache}, for a clean folio whose slots stay in use and are now its only copy. */
+    public void dropFromSwapCache(@PfnNo int head) {
+        k.tagAccess.beginAllocations(FailNth.NEVER);
+        k.arch.swapCacheDropped(head, k.frames.slot(head));
+        k.tagAccess.endAllocations();
+        deleteFromSwapCache(head);
+    }
+
+    /**
+     * Whether {@link #freeSwap} is allowed: the folio is in the swap cache, unlocked, not under writeback, and has swap
+     * count 0.
+     */
+    public boolean canFreeSwap(@PfnNo int pfn) {
+        return k.frames.cached(pfn) && !k.frames.locked(pfn) && !k.frames.writeback(pfn) && !swapped(pfn);
+    }
+
+    /** {@code folio_swapped}: whether any slot of a swap cache folio has a non-zero swap count. */
+    public boolean swapped(@PfnNo int pfn) {
+        @SlotNo int slot = k.frames.slot(k.frames.head(pfn));
+        for (int i = 0; i < k.frames.pages(pfn); i++) {
+            if (hasUsers(Ids.slot(slot + i))) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    protected boolean hasUsers(@SlotNo int slot) {
+        return k.swap.count(slot) > 0;
+    }
+
+    /** {@code folio_free_swap}. Dirties the folio, which is now the only copy. */
+    public void freeSwap(@PfnNo int pfn) {
+        k.frames.setDirty(pfn, true);
+        deleteFromSwapCache(pfn);
+    }
+
+    /** {@code free_swap_cache}: an unmapped page leaves the swap cache if it can. */
+    public void freeSwapCache(@PfnNo int pfn) {
+        if (k.frames.folioMapcount(pfn) == 0 && canFreeSwap(pfn)) {
+            freeSwap(pfn);
+        }
+    }
+}

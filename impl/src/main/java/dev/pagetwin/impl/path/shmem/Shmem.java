@@ -1,0 +1,230 @@
+package dev.pagetwin.impl.path.shmem;
+
+import dev.pagetwin.impl.path.shared.Core;
+import dev.pagetwin.impl.path.shared.KernelPath;
+import dev.pagetwin.impl.Ids;
+import dev.pagetwin.impl.ResultCode;
+import dev.pagetwin.impl.mm.CallKind;
+import dev.pagetwin.impl.mm.PteCodec;
+import dev.pagetwin.impl.mm.VmaFlags;
+import dev.pagetwin.spec.id.Errno;
+import dev.pagetwin.spec.id.PfnNo;
+import dev.pagetwin.spec.id.Prot;
+import dev.pagetwin.spec.id.Rejection;
+import dev.pagetwin.spec.id.SlotNo;
+import dev.pagetwin.spec.id.SwapDeviceState;
+import dev.pagetwin.spec.id.VpnNo;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/** {@code mm/shmem.c}: shared VMAs, their faults, and swap-in to the page cache. File offsets are in pages. */
+public class Shmem extends KernelPath {
+    public Shmem(Core k) {
+        super(k);
+    }
+
+    // ---- mmap
+
+    /** {@code mmap_region} and {@code shmem_mmap}: the pages of the VMA map the shmem file from {@code off} on. */
+    public long mmap(int mm, @VpnNo int va, int len, int off, Prot prot, boolean mte) {
+        Rejection rejection = k.guards.canBeginMmap(mm, va, len);
+        if (rejection != null) {
+            return ResultCode.rejected(rejection);
+        }
+        if (!k.guards.inFile(off, len)) {
+            return ResultCode.rejected(Rejection.OUT_OF_RANGE);
+        }
+        for (int i = 0; i < len; i++) {
+            k.mms.setVma(mm, Ids.vpn(va + i), VmaFlags.shared(prot, mte));
+            k.mms.setOffset(mm, Ids.vpn(va + i), off + i);
+        }
+        return ResultCode.OK;
+    }
+
+    // ---- a hole is filled
+
+    /**
+     * {@code shmem_alloc_and_add_folio}: adds a zeroed page, whose tags are initialised when it is mapped. Can fail
+     * with ENOMEM.
+     */
+    public long add(int off, @PfnNo int pfn) {
+        Rejection rejection = k.cache.hole(off) ? k.guards.canAllocate(pfn, /* tagged= */ false) : Rejection.POPULATED;
+        if (rejection != null) {
+            return ResultCode.rejected(rejection);
+        }
+        if (pfn == Ids.NO_PFN) {
+            return ResultCode.failed(Errno.ENOMEM);
+        }
+        k.pages.alloc(pfn, /* zero= */ true, /* tagged= */ false);
+        k.cache.insert(off, pfn);
+        return ResultCode.OK;
+    }
+
+    // ---- faults
+
+    private @Nullable Rejection canBeginFault(int mm, @VpnNo int va) {
+        Rejection rejection = k.guards.canBeginFault(mm, va);
+        if (rejection != null) {
+            return rejection;
+        }
+        byte vma = k.mms.vma(mm, va);
+        if (!VmaFlags.shared(vma)) {
+            return Rejection.NOT_FILE_BACKED;
+        }
+        return VmaFlags.prot(vma).readable() ? null : Rejection.NOT_PERMITTED;
+    }
+
+    /** {@code shmem_fault} and {@code finish_fault}: a page of the page cache is mapped as the VMA permits. */
+    public long fault(int mm, @VpnNo int va, boolean write) {
+        Rejection rejection = faultGuard(mm, va, write);
+        if (rejection != null) {
+            return ResultCode.rejected(rejection);
+        }
+        @PfnNo int pfn = k.cache.page(k.mms.offset(mm, va));
+        k.frames.get(pfn);
+        k.mapping.map(mm, va, entry(mm, va, pfn, write));
+        if (write) {
+            // fault_dirty_shared_page.
+            k.frames.setDirty(pfn, true);
+        }
+        return ResultCode.OK;
+    }
+
+    private @Nullable Rejection faultGuard(int mm, @VpnNo int va, boolean write) {
+        Rejection rejection = canBeginFault(mm, va);
+        if (rejection != null) {
+            return rejection;
+        }
+        if (write && !VmaFlags.prot(k.mms.vma(mm, va)).writable()) {
+            return Rejection.NOT_PERMITTED;
+        }
+        if (k.mms.pte(mm, va) != PteCodec.NONE) {
+            return Rejection.POPULATED;
+        }
+        @PfnNo int pfn = k.cache.page(k.mms.offset(mm, va));
+        if (pfn == Ids.NO_PFN) {
+            return Rejection.NOT_RESIDENT;
+        }
+        if (k.frames.locked(pfn)) {
+            return Rejection.FOLIO_LOCKED;
+        }
+        return k.mapping.waitsForTags(entry(mm, va, pfn, write)) ? Rejection.TAGS_LOCKED : null;
+    }
+
+    protected long entry(int mm, @VpnNo int va, @PfnNo int pfn, boolean write) {
+        byte vma = k.mms.vma(mm, va);
+        return PteCodec.present(pfn, VmaFlags.prot(vma), VmaFlags.mte(vma), write);
+    }
+
+    // ---- from swap
+
+    /** {@code shmem_swapin_folio}: looks up the swap cache and takes a reference on a hit. */
+    public long lookup(int mm, @VpnNo int va) {
+        Rejection rejection = canBeginFault(mm, va);
+        if (rejection != null) {
+            return ResultCode.rejected(rejection);
+        }
+        @SlotNo int slot = k.cache.slot(k.mms.offset(mm, va));
+        if (slot == Ids.NO_SLOT) {
+            return ResultCode.rejected(Rejection.NOT_SWAPPED);
+        }
+        @PfnNo int found = k.swap.cachedAt(slot);
+        if (found != Ids.NO_PFN) {
+            k.frames.get(found);
+        }
+        k.calls.swapIn(mm, va, slot, found, /* bypass= */ false);
+        return ResultCode.OK;
+    }
+
+    /**
+     * {@code shmem_swapin_folio}: moves the page to the page cache. Fails with EAGAIN if the file or swap cache
+     * changed.
+     */
+    public long swapIn(int mm) {
+        Rejection rejection = swapInGuard(mm);
+        if (rejection != null) {
+            return ResultCode.rejected(rejection);
+        }
+        @PfnNo int pfn = k.calls.page(mm);
+        @SlotNo int slot = k.calls.slot(mm);
+        int off = k.mms.offset(mm, k.calls.va(mm));
+        k.calls.end(mm);
+        boolean unchanged = unchanged(off, slot, pfn);
+        if (unchanged) {
+            moveToPageCache(off, slot, pfn);
+        }
+        k.release.put(pfn);
+        return unchanged ? ResultCode.OK : ResultCode.failed(Errno.EAGAIN);
+    }
+
+    private @Nullable Rejection swapInGuard(int mm) {
+        if (!k.mms.alive(mm)) {
+            return Rejection.NO_SUCH_MM;
+        }
+        if (!k.calls.is(mm, CallKind.SWAPPING_IN) || k.mms.offset(mm, k.calls.va(mm)) < 0) {
+            return Rejection.NO_SUCH_CALL;
+        }
+        return takes(k.calls.page(mm));
+    }
+
+    private @Nullable Rejection takes(@PfnNo int pfn) {
+        if (pfn == Ids.NO_PFN) {
+            return Rejection.NOT_CACHED;
+        }
+        if (k.frames.locked(pfn)) {
+            return Rejection.FOLIO_LOCKED;
+        }
+        return k.frames.writeback(pfn) ? Rejection.UNDER_WRITEBACK : null;
+    }
+
+    /** {@code shmem_confirm_swap}, and whether the page is still in the swap cache for the slot. */
+    protected boolean unchanged(int off, @SlotNo int slot, @PfnNo int pfn) {
+        return k.cache.slot(off) == slot && k.frames.slot(pfn) == slot;
+    }
+
+    /** Restores the tags, moves the page to the page cache, then frees the slot. */
+    protected void moveToPageCache(int off, @SlotNo int slot, @PfnNo int pfn) {
+        restore(off, slot, pfn);
+        addToPageCache(off, pfn);
+        k.release.swapFree(slot);
+        k.release.freeSwap(pfn);
+    }
+
+    protected void restore(int off, @SlotNo int slot, @PfnNo int pfn) {
+        k.arch.swapRestore(slot, pfn);
+        k.arch.shmemSwapIn(off, slot, pfn);
+    }
+
+    /** {@code shmem_add_to_page_cache}: the page cache holds the page. */
+    protected void addToPageCache(int off, @PfnNo int pfn) {
+        k.frames.get(pfn);
+        k.cache.insert(off, pfn);
+    }
+
+    // ---- swapoff
+
+    /** {@code shmem_unuse}: swapoff moves a page from the swap cache to the page cache. */
+    public long unuse(int off) {
+        @SlotNo int slot = k.cache.slot(off);
+        boolean onOtherDevice = slot != Ids.NO_SLOT && k.swap.deviceStateOf(slot) != SwapDeviceState.IN_SWAPOFF;
+        if (!k.swap.any(SwapDeviceState.IN_SWAPOFF) || onOtherDevice) {
+            return ResultCode.rejected(Rejection.NO_SWAPOFF_RUNNING);
+        }
+        if (slot == Ids.NO_SLOT) {
+            return ResultCode.rejected(Rejection.NOT_SWAPPED);
+        }
+        @PfnNo int pfn = k.swap.cachedAt(slot);
+        Rejection rejection = takes(pfn);
+        if (rejection != null) {
+            return ResultCode.rejected(rejection);
+        }
+        if (!unchanged(off, slot, pfn)) {
+            return ResultCode.failed(Errno.EAGAIN);
+        }
+        unuseEntry(off, slot, pfn);
+        return ResultCode.OK;
+    }
+
+    protected void unuseEntry(int off, @SlotNo int slot, @PfnNo int pfn) {
+        moveToPageCache(off, slot, pfn);
+    }
+}

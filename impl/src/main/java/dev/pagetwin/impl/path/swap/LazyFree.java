@@ -1,0 +1,172 @@
+package dev.pagetwin.impl.path.swap;
+
+import dev.pagetwin.impl.path.shared.Core;
+import dev.pagetwin.impl.path.shared.KernelPath;
+import dev.pagetwin.impl.Ids;
+import dev.pagetwin.impl.ResultCode;
+import dev.pagetwin.impl.mm.PteCodec;
+import dev.pagetwin.spec.id.Errno;
+import dev.pagetwin.spec.id.PfnNo;
+import dev.pagetwin.spec.id.Rejection;
+import dev.pagetwin.spec.id.SlotNo;
+import dev.pagetwin.spec.id.VpnNo;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/** {@code MADV_FREE}: marks pages lazyfree, and discards them in reclaim unless they were redirtied. */
+public class LazyFree extends KernelPath {
+    public LazyFree(Core k) {
+        super(k);
+    }
+
+    // ---- mark
+
+    /** {@code madvise_free_pte_range}, for one page. */
+    public long mark(int mm, @VpnNo int va) {
+        Rejection rejection = k.guards.canBeginPrivateFault(mm, va);
+        if (rejection == null) {
+            rejection = k.guards.notMlocked(mm, va, 1);
+        }
+        if (rejection != null) {
+            return ResultCode.rejected(rejection);
+        }
+        if (k.mms.leaf(mm, va)) {
+            return ResultCode.rejected(Rejection.PMD_MAPPED);
+        }
+        long pte = k.mms.pte(mm, va);
+        if (PteCodec.isSwap(pte)) {
+            k.arch.zapPte(mm, va, pte);
+            k.mms.setPte(mm, va, PteCodec.NONE);
+            freeSwapAndCache(k.swap.slot(pte));
+        } else if (PteCodec.isPresent(pte) && markable(mm, PteCodec.pfn(pte))) {
+            markPage(mm, va, PteCodec.pfn(pte));
+        }
+        return ResultCode.OK;
+    }
+
+    /** {@code free_swap_and_cache}, after the swap entry was cleared. */
+    protected void freeSwapAndCache(@SlotNo int slot) {
+        k.zap.freeSwapAndCache(slot);
+    }
+
+    private boolean markable(int mm, @PfnNo int pfn) {
+        boolean cached = k.frames.cached(pfn);
+        boolean needsLock = cached || k.frames.dirty(pfn);
+        return !k.frames.large(pfn)
+                && !isKsm(pfn)
+                && (mappedOnce(pfn) || sparesOtherProcesses(mm, pfn))
+                && !(needsLock && k.frames.locked(pfn))
+                && (!cached || k.release.canFreeSwap(pfn));
+    }
+
+    /** {@code PageKsm}: whether another page may be merged into this one at any time. */
+    protected boolean isKsm(@PfnNo int pfn) {
+        return k.frames.ksm(pfn);
+    }
+
+    /** Whether the page has no other mapping that would lose its content. */
+    protected boolean mappedOnce(@PfnNo int pfn) {
+        return k.frames.mapcount(pfn) == 1;
+    }
+
+    /** Whether a shared folio is clean, and each other process has either a dirty PTE or has given up the content. */
+    public boolean sparesOtherProcesses(int mm, @PfnNo int pfn) {
+        if (k.frames.dirty(pfn) || k.frames.cached(pfn) || k.frames.locked(pfn)) {
+            return false;
+        }
+        for (int other = 0; other < k.geometry.mms() && !k.frames.lazyFree(pfn); other++) {
+            if (other != mm && k.mms.alive(other) && hasCleanPte(other, k.frames.head(pfn))) {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    private boolean hasCleanPte(int mm, @PfnNo int head) {
+        @VpnNo int va = k.mms.firstWithPage(mm, 0, k.mms.lastVa());
+        while (va != Ids.NO_VPN) {
+            long pte = k.mms.pte(mm, va);
+            if (PteCodec.isPresent(pte) && !PteCodec.isDirty(pte) && k.frames.head(PteCodec.pfn(pte)) == head) {
+                return true;
+            }
+            va = k.mms.firstWithPage(mm, va + 1, k.mms.lastVa());
+        }
+        return false;
+    }
+
+    private void markPage(int mm, @VpnNo int va, @PfnNo int pfn) {
+        if (k.frames.cached(pfn)) {
+            k.release.deleteFromSwapCache(pfn);
+        }
+        k.frames.setDirty(pfn, false);
+        k.frames.setLazyFree(pfn, true);
+        k.mms.setPte(mm, va, PteCodec.clean(k.mms.clearPte(mm, va)));
+    }
+
+    // ---- discard
+
+    /**
+     * {@code try_to_unmap_one} for a lazyfree page. Fails with EBUSY if it is dirty or has an extra reference.
+     *
+     * @param busy whether there is a transient extra reference
+     */
+    public long discard(int mm, @VpnNo int va, boolean busy) {
+        Rejection rejection = canDiscard(mm, va);
+        if (rejection == null && k.mms.leaf(mm, va)) {
+            rejection = Rejection.PMD_MAPPED;
+        }
+        if (rejection != null) {
+            return ResultCode.rejected(rejection);
+        }
+        long pte = k.mms.pte(mm, va);
+        @PfnNo int pfn = PteCodec.pfn(pte);
+        k.release.keepDirty(pte, pfn);
+        if (hasExtraReference(pfn, busy) || isRedirtied(pfn)) {
+            if (k.frames.large(pfn)) {
+                // Linux clears the PTE before it looks, and then puts it back. That unfolds a contpte block.
+                k.mms.setPte(mm, va, k.mms.clearPte(mm, va));
+            }
+            k.frames.setLazyFree(pfn, false);
+            return ResultCode.failed(Errno.EBUSY);
+        }
+        long cleared = k.mms.clearPte(mm, va);
+        if (PteCodec.isDirty(cleared) && !PteCodec.isDirty(pte)) {
+            k.mms.setPte(mm, va, cleared);
+            return keepRedirtied(pfn);
+        }
+        k.frames.removeRmap(pfn);
+        k.release.put(pfn);
+        return ResultCode.OK;
+    }
+
+    /** Keeps a folio to which another CPU stored between the check and the clearing of its PTEs. */
+    public long keepRedirtied(@PfnNo int pfn) {
+        k.frames.setDirty(pfn, true);
+        k.frames.setLazyFree(pfn, false);
+        return ResultCode.failed(Errno.EBUSY);
+    }
+
+    /** Checks the preconditions for discarding a lazyfree mapping. */
+    public @Nullable
+    Rejection canDiscard(int mm, @VpnNo int va) {
+        Rejection rejection = k.guards.canUnmapPteOrPmd(mm, va);
+        if (rejection != null) {
+            return rejection;
+        }
+        @PfnNo int pfn = PteCodec.pfn(k.mms.pte(mm, va));
+        if (k.frames.locked(pfn)) {
+            return Rejection.FOLIO_LOCKED;
+        }
+        boolean marked = k.frames.lazyFree(pfn);
+        return marked ? k.guards.notMlocked(mm, va, 1) : Rejection.NOT_LAZY_FREE;
+    }
+
+    /** Whether the page has references other than its PTEs. */
+    protected boolean hasExtraReference(@PfnNo int pfn, boolean busy) {
+        return busy || k.frames.refcount(pfn) != k.pmd.mappings(pfn);
+    }
+
+    /** Whether a data or tag store dirtied the page after {@code MADV_FREE}. */
+    protected boolean isRedirtied(@PfnNo int pfn) {
+        return k.frames.dirty(pfn);
+    }
+}

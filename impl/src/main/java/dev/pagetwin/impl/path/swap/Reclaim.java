@@ -1,0 +1,347 @@
+package dev.pagetwin.impl.path.swap;
+
+import dev.pagetwin.impl.path.shared.Core;
+import dev.pagetwin.impl.path.shared.FailNth;
+import dev.pagetwin.impl.path.shared.KernelPath;
+import dev.pagetwin.impl.Ids;
+import dev.pagetwin.impl.ResultCode;
+import dev.pagetwin.impl.mm.PteCodec;
+import dev.pagetwin.spec.id.Errno;
+import dev.pagetwin.spec.id.FolioLock;
+import dev.pagetwin.spec.id.PfnNo;
+import dev.pagetwin.spec.id.Rejection;
+import dev.pagetwin.spec.id.SlotNo;
+import dev.pagetwin.spec.id.VpnNo;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * {@code shrink_folio_list}: allocate a slot, unmap, write back, free. An isolated folio is locked and has an extra
+ * reference.
+ */
+public class Reclaim extends KernelPath {
+    public Reclaim(Core k) {
+        super(k);
+    }
+
+    private @Nullable Rejection isolated(@PfnNo int pfn) {
+        return k.guards.isolated(pfn, FolioLock.RECLAIM);
+    }
+
+    private void lock(@PfnNo int pfn) {
+        k.frames.get(pfn);
+        k.frames.setLock(pfn, FolioLock.RECLAIM);
+    }
+
+    // ---- isolation
+
+    /** {@code add_to_swap}: isolates a mapped folio and allocates a slot per page. Can fail with ENOSPC. */
+    public long addToSwap(@PfnNo int page, @SlotNo int slot) {
+        @PfnNo int pfn = k.frames.head(page);
+        Rejection rejection = addToSwapGuard(pfn, slot);
+        if (rejection != null) {
+            return ResultCode.rejected(rejection);
+        }
+        if (slot == Ids.NO_SLOT) {
+            return ResultCode.failed(Errno.ENOSPC);
+        }
+        lock(pfn);
+        k.release.addToSwapCache(pfn, slot);
+        k.frames.setDirty(pfn, true);
+        return ResultCode.OK;
+    }
+
+    private @Nullable Rejection addToSwapGuard(@PfnNo int pfn, @SlotNo int slot) {
+        if (k.frames.free(pfn)) {
+            return Rejection.PAGE_FREE;
+        }
+        if (k.frames.locked(pfn)) {
+            return Rejection.FOLIO_LOCKED;
+        }
+        if (k.frames.cached(pfn)) {
+            return Rejection.CACHED;
+        }
+        if (k.frames.lazyFree(pfn)) {
+            return Rejection.LAZY_FREE;
+        }
+        if (k.cache.holds(pfn)) {
+            return Rejection.FILE_BACKED;
+        }
+        if (k.frames.folioMapcount(pfn) == 0) {
+            return Rejection.NOT_MAPPED;
+        }
+        if (k.frames.pincount(pfn) > 0) {
+            return Rejection.PINNED;
+        }
+        return canAllocSlots(slot, k.frames.order(pfn));
+    }
+
+    /** {@code folio_alloc_swap}. */
+    protected @Nullable Rejection canAllocSlots(@SlotNo int slot, int order) {
+        return k.guards.canAllocSlots(slot, order);
+    }
+
+    /** {@code isolate_lru_folios}: a page that is in the swap cache already. */
+    public long isolate(@PfnNo int page) {
+        @PfnNo int pfn = k.frames.head(page);
+        Rejection rejection = k.guards.cachedAndIdle(pfn);
+        if (rejection != null) {
+            return ResultCode.rejected(rejection);
+        }
+        lock(pfn);
+        return ResultCode.OK;
+    }
+
+    /** {@code putback_lru_folios}: reclaim gives up on the page. */
+    public long putback(@PfnNo int page) {
+        @PfnNo int pfn = k.frames.head(page);
+        Rejection rejection = isolated(pfn);
+        if (rejection != null) {
+            return ResultCode.rejected(rejection);
+        }
+        k.release.unlock(pfn);
+        return ResultCode.OK;
+    }
+
+    // ---- unmap
+
+    /**
+     * {@code try_to_unmap_one}: replaces a PTE with a swap entry. Fails with ENOMEM, or EBUSY if the page is pinned.
+     *
+     * @param dupFails whether {@code swap_duplicate} fails
+     * @param tagalloc the allocations that fail; only if tags are saved at unmap
+     */
+    public long unmap(int mm, @VpnNo int va, boolean dupFails, FailNth tagalloc) {
+        Rejection rejection = unmapGuard(mm, va, dupFails, tagalloc);
+        if (rejection != null) {
+            return ResultCode.rejected(rejection);
+        }
+        long pte = k.mms.pte(mm, va);
+        @PfnNo int pfn = PteCodec.pfn(pte);
+        @SlotNo int slot = k.frames.slot(pfn);
+        if (dupFails || !k.swap.duplicate(slot)) {
+            return ResultCode.failed(Errno.ENOMEM);
+        }
+        boolean exclusive = k.frames.anonExclusive(pfn);
+        Errno failed = saveAndShare(mm, va, pte, pfn, slot, tagalloc);
+        if (failed != null) {
+            return ResultCode.failed(failed);
+        }
+        unmapPte(mm, va, pfn, k.swap.entry(slot, exclusive));
+        return ResultCode.OK;
+    }
+
+    /**
+     * The fallible work after {@code swap_duplicate}, rolled back on error. Clears {@code PageAnonExclusive} last, so
+     * that this needs no rollback. Returns the errno, or null.
+     */
+    protected @Nullable Errno saveAndShare(
+            int mm, @VpnNo int va, long pte, @PfnNo int pfn, @SlotNo int slot, FailNth tagalloc) {
+        if (!save(mm, va, pte, pfn, slot, tagalloc)) {
+            undoSwapDuplicate(slot);
+            return Errno.ENOMEM;
+        }
+        if (!tryShare(pfn)) {
+            k.arch.remapOne(mm, va, pte, pfn);
+            undoSwapDuplicateForPin(slot);
+            k.mapping.clearAndRestore(mm, va);
+            return Errno.EBUSY;
+        }
+        return null;
+    }
+
+    protected boolean save(int mm, @VpnNo int va, long pte, @PfnNo int pfn, @SlotNo int slot, FailNth tagalloc) {
+        k.tagAccess.beginAllocations(tagalloc);
+        boolean saved = k.arch.unmapOne(mm, va, pte, pfn, slot);
+        k.tagAccess.endAllocations();
+        return saved;
+    }
+
+    /** {@code page_try_share_anon_rmap}. */
+    protected boolean tryShare(@PfnNo int pfn) {
+        return k.mapping.tryShare(pfn);
+    }
+
+    private @Nullable Rejection unmapGuard(int mm, @VpnNo int va, boolean dupFails, FailNth tagalloc) {
+        Rejection rejection = k.guards.canUnmapPte(mm, va);
+        if (rejection != null) {
+            return rejection;
+        }
+        long pte = k.mms.pte(mm, va);
+        @PfnNo int pfn = PteCodec.pfn(pte);
+        rejection = isolated(pfn);
+        if (rejection == null) {
+            rejection = notMlocked(mm, va);
+        }
+        if (rejection != null) {
+            return rejection;
+        }
+        boolean saves = k.arch.savesAtUnmap() && k.storage.tagged(pfn) && k.arch.savesForPte(pte, pfn) && !dupFails;
+        return tagalloc.injects() && !saves ? Rejection.CANNOT_FAIL : null;
+    }
+
+    /** Requires a VMA without {@code VM_LOCKED}. */
+    protected @Nullable Rejection notMlocked(int mm, @VpnNo int va) {
+        return k.guards.notMlocked(mm, va, 1);
+    }
+
+    /** Undoes {@code swap_duplicate} after saving tags failed. */
+    protected void undoSwapDuplicate(@SlotNo int slot) {
+        k.release.swapFree(slot);
+    }
+
+    /** Undoes {@code swap_duplicate} for a pinned page. */
+    protected void undoSwapDuplicateForPin(@SlotNo int slot) {
+        k.release.swapFree(slot);
+    }
+
+    protected void unmapPte(int mm, @VpnNo int va, @PfnNo int pfn, long nonPresent) {
+        keepDirty(k.mms.clearPte(mm, va), pfn);
+        k.mms.setPte(mm, va, nonPresent);
+        k.frames.removeRmap(pfn);
+        k.release.put(pfn);
+    }
+
+    protected void keepDirty(long pte, @PfnNo int pfn) {
+        k.release.keepDirty(pte, pfn);
+    }
+
+    // ---- writeback
+
+    /**
+     * {@code swap_writepage}: saves the tags and writes the data, or frees the swap cache if the swap count is 0. Fails
+     * with ENOMEM if saving tags fails.
+     *
+     * @param tagalloc the allocations that fail; only if tags are saved at writeback
+     */
+    public long writeback(@PfnNo int page, FailNth tagalloc) {
+        @PfnNo int pfn = k.frames.head(page);
+        Rejection rejection = writebackGuard(pfn, tagalloc);
+        if (rejection != null) {
+            return ResultCode.rejected(rejection);
+        }
+        if (hasNoSwapEntries(pfn)) {
+            k.frames.setLock(pfn, FolioLock.NONE);
+            k.release.freeSwap(pfn);
+            k.release.put(pfn);
+            return ResultCode.OK;
+        }
+        @SlotNo int slot = k.frames.slot(pfn);
+        k.tagAccess.beginAllocations(tagalloc);
+        boolean saved = prepareToSwap(pfn, slot);
+        k.tagAccess.endAllocations();
+        if (!saved) {
+            // Keeps the folio dirty, since it was not written.
+            k.frames.setDirty(pfn, true);
+            k.release.unlock(pfn);
+            return ResultCode.failed(Errno.ENOMEM);
+        }
+        // folio_clear_dirty_for_io.
+        k.frames.setDirty(pfn, false);
+        for (int i = 0; i < k.frames.pages(pfn); i++) {
+            store(Ids.slot(slot + i), k.frames.data(Ids.pfn(pfn + i)));
+        }
+        if (!k.tuning.syncDevice()) {
+            k.frames.setWriteback(pfn, true);
+            k.release.unlock(pfn);
+        }
+        return ResultCode.OK;
+    }
+
+    /** {@code arch_prepare_to_swap}. Runs before the check for zero-filled pages. */
+    protected boolean prepareToSwap(@PfnNo int pfn, @SlotNo int slot) {
+        return k.arch.prepareToSwapFolio(pfn, slot, k.frames.pages(pfn));
+    }
+
+    /** Stores the slot's data. Represents the swap device, zswap and the zeromap alike. */
+    protected void store(@SlotNo int slot, int data) {
+        k.swap.setData(slot, data);
+    }
+
+    private @Nullable Rejection writebackGuard(@PfnNo int pfn, FailNth tagalloc) {
+        Rejection rejection = isolated(pfn);
+        if (rejection != null) {
+            return rejection;
+        }
+        if (k.frames.folioMapcount(pfn) > 0) {
+            return Rejection.STILL_MAPPED;
+        }
+        if (!k.frames.dirty(pfn)) {
+            return Rejection.CLEAN;
+        }
+        boolean saves = !k.arch.savesAtUnmap() && anyTagged(pfn) && !hasNoSwapEntries(pfn);
+        return tagalloc.injects() && !saves ? Rejection.CANNOT_FAIL : null;
+    }
+
+    private boolean anyTagged(@PfnNo int pfn) {
+        for (int i = 0; i < k.frames.pages(pfn); i++) {
+            if (k.storage.tagged(Ids.pfn(pfn + i))) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    /** Whether no swap entry refers to a slot of the folio any more. */
+    protected boolean hasNoSwapEntries(@PfnNo int pfn) {
+        return k.frames.cached(pfn) && !k.release.swapped(pfn);
+    }
+
+    /** {@code folio_end_writeback}. A folio redirtied meanwhile stays dirty. */
+    public long endWriteback(@PfnNo int page) {
+        @PfnNo int pfn = k.frames.head(page);
+        if (k.frames.free(pfn)) {
+            return ResultCode.rejected(Rejection.PAGE_FREE);
+        }
+        if (!k.frames.writeback(pfn)) {
+            return ResultCode.rejected(Rejection.NOT_UNDER_WRITEBACK);
+        }
+        written(pfn);
+        return ResultCode.OK;
+    }
+
+    protected void written(@PfnNo int pfn) {
+        k.frames.setWriteback(pfn, false);
+    }
+
+    // ---- drop
+
+    /**
+     * {@code __remove_mapping}: frees a clean, unmapped folio. Fails with EBUSY on an extra reference.
+     *
+     * @param busy whether there is a transient extra reference
+     */
+    public long drop(@PfnNo int page, boolean busy) {
+        @PfnNo int pfn = k.frames.head(page);
+        Rejection rejection = isolated(pfn);
+        if (rejection != null) {
+            return ResultCode.rejected(rejection);
+        }
+        if (k.frames.folioMapcount(pfn) > 0) {
+            return ResultCode.rejected(Rejection.STILL_MAPPED);
+        }
+        if (needsWriteback(pfn)) {
+            return ResultCode.rejected(Rejection.DIRTY);
+        }
+        if (hasExtraReference(pfn, busy)) {
+            k.release.unlock(pfn);
+            return ResultCode.failed(Errno.EBUSY);
+        }
+        removeMapping(pfn);
+        return ResultCode.OK;
+    }
+
+    protected boolean needsWriteback(@PfnNo int pfn) {
+        return k.frames.dirty(pfn);
+    }
+
+    /** Whether the page has references other than the swap cache and the isolation. */
+    protected boolean hasExtraReference(@PfnNo int pfn, boolean busy) {
+        return busy || !k.frames.cached(pfn) || k.frames.refcount(pfn) != 1 + k.frames.pages(pfn);
+    }
+
+    /** Removes the folio from the swap cache, leaving its only copy in swap. */
+    protected void removeMapping(@PfnNo int pfn) {
+        k.release.dropFromSwapCache(pfn);
+        k.release.unlock(pfn);
+    }
+}

@@ -1,0 +1,235 @@
+package dev.pagetwin.impl.path.tagstorage;
+
+import dev.pagetwin.impl.path.shared.Core;
+import dev.pagetwin.impl.path.shared.KernelPath;
+import dev.pagetwin.impl.path.migrate.Migrate;
+import dev.pagetwin.impl.path.vma.Mprotect;
+import dev.pagetwin.impl.path.fork.Pin;
+import dev.pagetwin.impl.Ids;
+import dev.pagetwin.impl.ResultCode;
+import dev.pagetwin.impl.mm.CallKind;
+import dev.pagetwin.impl.mm.Calls;
+import dev.pagetwin.impl.mm.PteCodec;
+import dev.pagetwin.spec.id.Errno;
+import dev.pagetwin.spec.id.PfnNo;
+import dev.pagetwin.spec.id.Rejection;
+import dev.pagetwin.spec.id.VpnNo;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/** {@code arch_do_page_fault_on_access} and {@code reserve_tag_storage}: faults on pages that lack tag storage. */
+public class Storage extends KernelPath {
+    /** Reservation failure: the tag storage block contains an unmovable page. */
+    public static final int BUSY = 0;
+
+    /** Reservation failure: a fatal signal is pending. */
+    public static final int SIGNAL = 1;
+
+    /** Reservation failure: no memory to record the block as reserved. */
+    public static final int NOMEM = 2;
+
+    private final Mprotect mprotect;
+    private final Migrate migrate;
+    private final Pin pin;
+
+    public Storage(Core k) {
+        super(k);
+        mprotect = new Mprotect(k);
+        migrate = new Migrate(k);
+        pin = new Pin(k);
+    }
+
+    private @Nullable Rejection waits(int mm, @VpnNo int va) {
+        Rejection rejection = k.guards.canBeginFault(mm, va);
+        if (rejection != null) {
+            return rejection;
+        }
+        if (!PteCodec.isWaiting(k.mms.pte(mm, va))) {
+            return Rejection.NOT_WAITING;
+        }
+        return k.mms.leaf(mm, va) ? Rejection.PMD_MAPPED : null;
+    }
+
+    // ---- map
+
+    /** Restores the VMA's protection to the PTE once its page has tag storage. */
+    public long map(int mm, @VpnNo int va) {
+        Rejection rejection = waits(mm, va);
+        if (rejection != null) {
+            return ResultCode.rejected(rejection);
+        }
+        long target = mprotect.changed(k.mms.pte(mm, va), k.mms.vma(mm, va));
+        if (!hasTagStorage(PteCodec.pfn(target))) {
+            return ResultCode.rejected(Rejection.NO_STORAGE);
+        }
+        if (k.mapping.waitsForTags(target)) {
+            return ResultCode.rejected(Rejection.TAGS_LOCKED);
+        }
+        k.mapping.setPte(mm, va, target);
+        return ResultCode.OK;
+    }
+
+    protected boolean hasTagStorage(@PfnNo int pfn) {
+        return k.storage.hasStorage(pfn);
+    }
+
+    // ---- reserve
+
+    /** Takes the tag storage mutex and blocks data allocations from the folio's tag storage. */
+    public long reserve(int mm, @VpnNo int va) {
+        Rejection rejection = reserveGuard(mm, va);
+        if (rejection != null) {
+            return ResultCode.rejected(rejection);
+        }
+        @PfnNo int pfn = PteCodec.pfn(k.mms.pte(mm, va));
+        k.frames.get(pfn);
+        k.storage.claim(pfn);
+        k.calls.reserve(mm, va, pfn, k.storage.nextBlock(pfn, Ids.NO_PFN), /* allocating= */ false);
+        return ResultCode.OK;
+    }
+
+    private @Nullable Rejection reserveGuard(int mm, @VpnNo int va) {
+        Rejection rejection = k.guards.canBeginFault(mm, va);
+        if (rejection != null) {
+            return rejection;
+        }
+        long pte = k.mms.pte(mm, va);
+        if (!PteCodec.isPresent(pte)) {
+            return Rejection.NOT_PRESENT;
+        }
+        if (!PteCodec.isTagged(pte)) {
+            return Rejection.NOT_TAGGED;
+        }
+        if (k.mms.leaf(mm, va)) {
+            return Rejection.PMD_MAPPED;
+        }
+        @PfnNo int pfn = PteCodec.pfn(pte);
+        if (k.storage.hasStorage(pfn)) {
+            return Rejection.HAS_STORAGE;
+        }
+        if (!k.storage.folioTaggable(pfn)) {
+            return Rejection.NOT_TAGGABLE;
+        }
+        if (claimedByAnother()) {
+            return Rejection.STORAGE_LOCKED;
+        }
+        return k.frames.locked(pfn) && !k.frames.awaitsCopy(pfn) ? Rejection.FOLIO_LOCKED : null;
+    }
+
+    /** Whether the tag storage mutex is held. */
+    protected boolean claimedByAnother() {
+        return k.calls.anyReserving();
+    }
+
+    // ---- claim
+
+    /** {@code cma_alloc_range} for one tag storage block. The last block completes the reservation. */
+    public long claim(int mm) {
+        Rejection rejection = k.guards.inCall(mm, CallKind.RESERVING);
+        if (rejection != null) {
+            return ResultCode.rejected(rejection);
+        }
+        @PfnNo int block = k.calls.block(mm);
+        if (!k.storage.empty(block)) {
+            return ResultCode.rejected(Rejection.BLOCK_IN_USE);
+        }
+        @PfnNo int pfn = k.calls.page(mm);
+        @PfnNo int next = k.storage.nextBlock(pfn, block);
+        if (next != Ids.NO_PFN) {
+            k.calls.reserveNext(mm, next, 0);
+            return ResultCode.OK;
+        }
+        k.storage.finish(pfn);
+        if (k.calls.allocating(mm)) {
+            k.mapping.mapNewFolio(mm, k.calls.va(mm), pfn, /* mte= */ true);
+        } else {
+            k.release.put(pfn);
+        }
+        k.calls.end(mm);
+        return ResultCode.OK;
+    }
+
+    // ---- fail
+
+    /**
+     * Fails an attempt to reserve a tag storage block.
+     *
+     * @param why {@link #BUSY}, {@link #SIGNAL} or {@link #NOMEM}
+     */
+    public long fail(int mm, int why) {
+        Rejection rejection = k.guards.inCall(mm, CallKind.RESERVING);
+        if (rejection != null) {
+            return ResultCode.rejected(rejection);
+        }
+        @PfnNo int block = k.calls.block(mm);
+        if (why == BUSY && k.storage.empty(block)) {
+            return ResultCode.rejected(Rejection.CANNOT_FAIL);
+        }
+        @PfnNo int pfn = k.calls.page(mm);
+        if (why == BUSY && shouldRetry(k.calls.tries(mm) + 1)) {
+            k.calls.reserveNext(mm, block, Math.min(k.calls.tries(mm) + 1, Calls.MAX_TRIES - 1));
+            return ResultCode.failed(Errno.EAGAIN);
+        }
+        abort(pfn, why);
+        boolean allocating = k.calls.allocating(mm);
+        k.calls.end(mm);
+        if (allocating) {
+            freeNewFolio(pfn);
+            return ResultCode.failed(why == SIGNAL ? Errno.EINTR : Errno.ENOMEM);
+        }
+        boolean alive = k.frames.refcount(pfn) > 1;
+        k.release.put(pfn);
+        if (why != BUSY) {
+            return ResultCode.failed(why == SIGNAL ? Errno.EINTR : Errno.ENOMEM);
+        }
+        return alive ? isolateForMigration(pfn) : ResultCode.failed(Errno.EAGAIN);
+    }
+
+    /** Gives back the folio of a tagged allocation that has failed. */
+    protected void freeNewFolio(@PfnNo int pfn) {
+        k.release.put(pfn);
+    }
+
+    protected boolean shouldRetry(int tries) {
+        return tries < Calls.MAX_TRIES;
+    }
+
+    /** {@code out_error}: rolls back the reservation. */
+    protected void abort(@PfnNo int pfn, int why) {
+        k.storage.abort(pfn);
+    }
+
+    /**
+     * Starts {@code migrate_pages} for a folio that cannot get tag storage. Returns EBUSY once isolated, EAGAIN if
+     * isolation fails, or EFAULT (a signal) if pinned.
+     */
+    private long isolateForMigration(@PfnNo int pfn) {
+        if (isPinned(pfn)) {
+            return ResultCode.failed(Errno.EFAULT);
+        }
+        return ResultCode.failed(ResultCode.isRejected(migrate.isolate(pfn)) ? Errno.EAGAIN : Errno.EBUSY);
+    }
+
+    /** Whether the folio is pinned. */
+    protected boolean isPinned(@PfnNo int pfn) {
+        return k.frames.pincount(pfn) > 0;
+    }
+
+    // ---- evacuate
+
+    /** Starts migrating a page that cannot be tagged: it is tag storage, or outside all tag regions. */
+    public long evacuate(int mm, @VpnNo int va) {
+        Rejection rejection = waits(mm, va);
+        if (rejection != null) {
+            return ResultCode.rejected(rejection);
+        }
+        @PfnNo int pfn = PteCodec.pfn(k.mms.pte(mm, va));
+        return k.storage.folioTaggable(pfn) ? ResultCode.rejected(Rejection.TAGGABLE) : isolateForMigration(pfn);
+    }
+
+    // ---- pin
+
+    /** {@code pin_user_pages} without {@code FOLL_LONGTERM}. */
+    public long pin(int mm, @VpnNo int va, boolean write) {
+        return pin.pinShortTerm(mm, va, write);
+    }
+}

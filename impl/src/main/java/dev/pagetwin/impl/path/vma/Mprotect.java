@@ -1,0 +1,215 @@
+package dev.pagetwin.impl.path.vma;
+
+import dev.pagetwin.impl.path.shared.Core;
+import dev.pagetwin.impl.path.shared.KernelPath;
+import dev.pagetwin.impl.Ids;
+import dev.pagetwin.impl.ResultCode;
+import dev.pagetwin.impl.mm.CallKind;
+import dev.pagetwin.impl.mm.PteCodec;
+import dev.pagetwin.impl.mm.VmaFlags;
+import dev.pagetwin.spec.id.PfnNo;
+import dev.pagetwin.spec.id.Prot;
+import dev.pagetwin.spec.id.Rejection;
+import dev.pagetwin.spec.id.VpnNo;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * {@code mprotect_fixup} and {@code change_pte_range}: changes the VMAs atomically, then one PTE per step, skipping
+ * swap entries. Tag initialisation takes two steps, because no lock stops another address space from racing with it.
+ */
+public class Mprotect extends KernelPath {
+    public Mprotect(Core k) {
+        super(k);
+    }
+
+    public long mprotect(int mm, @VpnNo int va, int len, Prot prot, boolean mte) {
+        Rejection rejection = k.guards.canBeginRangeCall(mm, va, len);
+        if (rejection != null) {
+            return ResultCode.rejected(rejection);
+        }
+        k.pmd.splitAcross(mm, va, Ids.vpn(va + len - 1));
+        for (int i = va, n; i < va + len; i += n) {
+            n = changeVmas(mm, Ids.vpn(i), va + len - i, prot, mte);
+        }
+        proceed(mm, va, Ids.vpn(va + len - 1));
+        return ResultCode.OK;
+    }
+
+    /** Updates consecutive pages with equal VMA flags. Returns their number. */
+    private int changeVmas(int mm, @VpnNo int va, int most, Prot prot, boolean mte) {
+        int n = k.mms.vmaRunLength(mm, va, most);
+        k.mms.setVmas(mm, va, n, changed(k.mms.vma(mm, va), prot, mte));
+        return n;
+    }
+
+    /** The new attributes of a VMA; {@code VM_MTE} is sticky. */
+    protected byte changed(byte vma, Prot prot, boolean mte) {
+        return VmaFlags.changed(vma, prot, mte || VmaFlags.mte(vma));
+    }
+
+    /** Advances to the next present PTE or migration entry, or ends the call. */
+    public void proceed(int mm, int from, @VpnNo int last) {
+        @VpnNo int next = k.mms.firstWithPage(mm, from, last);
+        if (next == Ids.NO_VPN) {
+            k.calls.end(mm);
+        } else {
+            k.calls.protect(mm, next, last, /* clearing= */ false);
+        }
+    }
+
+    /** The new value of the next PTE, or {@code pte_none} if it is no longer present. */
+    private long newPte(int mm) {
+        return newPte(mm, k.calls.va(mm));
+    }
+
+    private long newPte(int mm, @VpnNo int va) {
+        long pte = k.mms.pte(mm, va);
+        return PteCodec.isPresent(pte) ? changed(pte, k.mms.vma(mm, va)) : PteCodec.NONE;
+    }
+
+    /** The PTE with the VMA's protection. */
+    public long changed(long pte, byte vma) {
+        return changed(pte, vma, VmaFlags.shared(vma) || isExclusive(PteCodec.pfn(pte)));
+    }
+
+    /** {@code can_change_private_pte_writable}: whether the page is exclusive and needs no write fault. */
+    protected boolean isExclusive(@PfnNo int pfn) {
+        return k.frames.anonExclusive(pfn);
+    }
+
+    /** The PTE with the VMA's protection, without write access unless {@code writable}. */
+    public long changed(long pte, byte vma, boolean writable) {
+        Prot prot = VmaFlags.prot(vma).min(writable ? Prot.RW : Prot.RO);
+        long changed = PteCodec.present(PteCodec.pfn(pte), prot, VmaFlags.mte(vma), PteCodec.isDirty(pte));
+        return PteCodec.isYoung(pte) ? changed : PteCodec.mkOld(changed);
+    }
+
+    /**
+     * Makes a migration entry read-only regardless of the VMA. {@code remove_migration_pte} applies the protection
+     * later.
+     */
+    private void changeMigration(int mm, @VpnNo int va) {
+        long pte = k.mms.pte(mm, va);
+        boolean shared = VmaFlags.shared(k.mms.vma(mm, va));
+        k.mms.setPte(mm, va, shared ? PteCodec.migrationShared(pte) : PteCodec.migrationReadOnly(pte));
+    }
+
+    /** The zero page's tags are valid for every PTE, so there is nothing to clear first. */
+    protected long changedZero(long pte, byte vma) {
+        return PteCodec.zero(VmaFlags.prot(vma).readable(), VmaFlags.mte(vma));
+    }
+
+    /** Whether the PTE would expose uninitialised tags. */
+    public boolean needsTagInit(long target) {
+        @PfnNo int pfn = PteCodec.pfn(target);
+        return PteCodec.exposesTags(target) && k.storage.hasStorage(pfn) && !k.storage.tagged(pfn);
+    }
+
+    // ---- tag initialisation
+
+    /** Checks the preconditions for initialising the tags of the next page. */
+    @Nullable
+    Rejection canClearTags(int mm) {
+        Rejection rejection = k.guards.inCall(mm, CallKind.PROTECTING);
+        if (rejection != null) {
+            return rejection;
+        }
+        long target = newPte(mm);
+        if (target == PteCodec.NONE) {
+            return Rejection.NOT_PRESENT;
+        }
+        if (k.mms.leaf(mm, k.calls.va(mm))) {
+            return Rejection.PMD_MAPPED;
+        }
+        if (k.calls.clearing(mm) || !needsTagInit(target)) {
+            return Rejection.TAGS_VALID;
+        }
+        return k.mapping.waitsForTags(target) ? Rejection.TAGS_LOCKED : null;
+    }
+
+    public long clearTags(int mm) {
+        Rejection rejection = canClearTags(mm);
+        if (rejection != null) {
+            return ResultCode.rejected(rejection);
+        }
+        // Takes PG_mte_lock and zeroes the tags.
+        k.arch.clearTags(PteCodec.pfn(newPte(mm)));
+        k.calls.protect(mm, k.calls.va(mm), k.calls.last(mm), /* clearing= */ true);
+        return ResultCode.OK;
+    }
+
+    // ---- PTE update
+
+    /** Checks the preconditions for changing the next PTE or PMD. */
+    public @Nullable
+    Rejection canChangePte(int mm) {
+        Rejection rejection = k.guards.inCall(mm, CallKind.PROTECTING);
+        if (rejection != null || k.calls.clearing(mm)) {
+            return rejection;
+        }
+        @VpnNo int va = k.calls.va(mm);
+        int pages = k.mms.pages(mm, va);
+        for (int i = 0; i < pages; i++) {
+            if (k.mapping.waitsForTags(newPte(mm, Ids.vpn(va + i)))) {
+                return Rejection.TAGS_LOCKED;
+            }
+        }
+        long target = newPte(mm);
+        boolean first = pages == 1 && target != PteCodec.NONE && needsTagInit(target);
+        return first ? Rejection.TAGS_NOT_CLEARED : null;
+    }
+
+    public long changePte(int mm) {
+        Rejection rejection = canChangePte(mm);
+        if (rejection != null) {
+            return ResultCode.rejected(rejection);
+        }
+        @VpnNo int va = k.calls.va(mm);
+        if (k.mms.leaf(mm, va)) {
+            changeHugePmd(mm, va);
+            return ResultCode.OK;
+        }
+        long target = newPte(mm);
+        long old = PteCodec.NONE;
+        if (target != PteCodec.NONE) {
+            // Hardware may have marked the PTE since it was read.
+            old = k.mms.tables().modifyProtStart(mm, va, 1);
+            target = PteCodec.withFlagsOf(target, old);
+        }
+        if (k.calls.sawUntagged(mm)) {
+            resumeTagInit(mm, va, old, target);
+        } else if (target != PteCodec.NONE) {
+            commit(mm, va, old, target);
+        } else if (PteCodec.isMigration(k.mms.pte(mm, va))) {
+            changeMigration(mm, va);
+        } else if (PteCodec.isZero(k.mms.pte(mm, va))) {
+            k.mms.setPte(mm, va, changedZero(k.mms.pte(mm, va), k.mms.vma(mm, va)));
+        }
+        proceed(mm, va + 1, k.calls.last(mm));
+        return ResultCode.OK;
+    }
+
+    /** Another task has initialised the tags since this one saw the page untagged. Only a lock tells the hooks so. */
+    private void resumeTagInit(int mm, @VpnNo int va, long old, long pte) {
+        @PfnNo int pfn = PteCodec.pfn(pte);
+        k.tagAccess.staleFlags().resume(pfn, () -> k.arch.clearTags(pfn), () -> commit(mm, va, old, pte));
+    }
+
+    /** {@code change_huge_pmd}: changes the PMD and initialises its pages' tags in one step. */
+    private void changeHugePmd(int mm, @VpnNo int va) {
+        int pages = k.mms.pages(mm, va);
+        if (PteCodec.isPresent(k.mms.pte(mm, va))) {
+            k.pmd.change(mm, va, newPte(mm, va));
+        } else {
+            k.mms.setPmd(mm, va, PteCodec.migrationReadOnly(k.mms.pte(mm, va)));
+        }
+        proceed(mm, va + pages, k.calls.last(mm));
+    }
+
+    /** Installs the PTE, setting {@code PG_mte_tagged} if needed. */
+    private void commit(int mm, @VpnNo int va, long old, long pte) {
+        long entry = k.mapping.withStorageCheck(pte);
+        k.mapping.syncTags(mm, va, entry);
+        k.mms.tables().modifyProtCommit(mm, va, old, entry, 1);
+    }
+}

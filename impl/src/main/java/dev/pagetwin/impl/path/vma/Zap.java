@@ -1,0 +1,129 @@
+package dev.pagetwin.impl.path.vma;
+
+import dev.pagetwin.impl.path.shared.Zapper;
+import dev.pagetwin.impl.path.shared.Core;
+import dev.pagetwin.impl.path.shared.KernelPath;
+import dev.pagetwin.impl.Ids;
+import dev.pagetwin.impl.ResultCode;
+import dev.pagetwin.impl.mm.CallKind;
+import dev.pagetwin.impl.mm.PteCodec;
+import dev.pagetwin.spec.id.PfnNo;
+import dev.pagetwin.spec.id.Rejection;
+import dev.pagetwin.spec.id.SlotNo;
+import dev.pagetwin.spec.id.VpnNo;
+import dev.pagetwin.spec.id.ZapReason;
+
+/** {@code zap_pte_range}: clears one PTE per step until the range is empty. */
+public class Zap extends KernelPath implements Zapper {
+    public Zap(Core k) {
+        super(k);
+    }
+
+    @Override
+    public long zap(int mm) {
+        Rejection rejection = k.guards.inCall(mm, CallKind.ZAPPING);
+        if (rejection != null) {
+            return ResultCode.rejected(rejection);
+        }
+        @VpnNo int va = k.mms.firstPopulated(mm, k.calls.va(mm), k.calls.last(mm));
+        if (va != Ids.NO_VPN) {
+            zapPteOrPmd(mm, va, k.calls.reason(mm));
+        }
+        finishIfDone(mm);
+        return ResultCode.OK;
+    }
+
+    @Override
+    public void zapPteOrPmd(int mm, @VpnNo int va, ZapReason reason) {
+        if (k.mms.leaf(mm, va)) {
+            k.pmd.zap(mm, va);
+        } else {
+            zapOnePte(mm, va, reason);
+        }
+    }
+
+    @Override
+    public void begin(int mm, @VpnNo int first, @VpnNo int last, ZapReason reason) {
+        k.pmd.splitAcross(mm, first, last);
+        if (reason != ZapReason.DONTNEED) {
+            k.mms.removeVmas(mm, first, last - first + 1);
+        }
+        k.calls.zap(mm, first, last, reason);
+        finishIfDone(mm);
+    }
+
+    @Override
+    public void finishIfDone(int mm) {
+        if (k.mms.firstPopulated(mm, k.calls.va(mm), k.calls.last(mm)) != Ids.NO_VPN) {
+            return;
+        }
+        if (k.calls.reason(mm) == ZapReason.EXIT) {
+            unpinAll(mm);
+            k.mms.remove(mm);
+            k.arch.destroyContext(mm);
+        }
+        k.calls.end(mm);
+    }
+
+    /** Releases the process's pins, as closing its files on exit does. */
+    protected void unpinAll(int mm) {
+        for (int va = 0; va <= k.mms.lastVa() && !k.mms.noPins(); va++) {
+            if (k.mms.pin(mm, Ids.vpn(va)) != Ids.NO_PFN) {
+                k.release.unpin(mm, Ids.vpn(va));
+            }
+        }
+    }
+
+    protected void zapOnePte(int mm, @VpnNo int va, ZapReason reason) {
+        k.arch.zapPte(mm, va, k.mms.pte(mm, va));
+        long pte = clear(mm, va, reason);
+        k.mms.displacePin(mm, va);
+        if (PteCodec.isPresent(pte)) {
+            zapPresent(pte, PteCodec.pfn(pte));
+        } else if (PteCodec.isSwap(pte)) {
+            freeSwapAndCache(k.swap.slot(pte));
+        } else if (PteCodec.isMigration(pte)) {
+            zapMigration(PteCodec.migrationPfn(pte));
+        }
+    }
+
+    /** {@code ptep_get_and_clear_full}. */
+    protected long clear(int mm, @VpnNo int va, ZapReason reason) {
+        return k.mms.clearPte(mm, va);
+    }
+
+    @Override
+    public void zapPresent(long pte, @PfnNo int pfn) {
+        if (k.cache.holds(pfn)) {
+            keepDirty(pte, pfn);
+        }
+        removeRmap(pfn);
+        k.release.freeSwapCache(pfn);
+        k.release.put(pfn);
+    }
+
+    /** Passes the dirty bit on to a shmem folio, whose content outlives the PTE. */
+    protected void keepDirty(long pte, @PfnNo int pfn) {
+        k.release.keepDirty(pte, pfn);
+    }
+
+    protected void removeRmap(@PfnNo int pfn) {
+        k.frames.removeRmap(pfn);
+    }
+
+    /** Does nothing: a migration entry holds no reference. */
+    protected void zapMigration(@PfnNo int pfn) {}
+
+    @Override
+    public void freeSwapAndCache(@SlotNo int slot) {
+        swapFree(slot);
+        @PfnNo int cached = k.swap.cachedAt(slot);
+        if (cached != Ids.NO_PFN) {
+            k.release.freeSwapCache(cached);
+        }
+    }
+
+    protected void swapFree(@SlotNo int slot) {
+        k.release.swapFree(slot);
+    }
+}
