@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.pagetwin.checker.common.host.Directories;
 import dev.pagetwin.checker.common.result.ExitCode;
 import dev.pagetwin.checker.jqwik.Jqwik;
-import dev.pagetwin.checker.model.design.CompiledDesigns;
+import dev.pagetwin.checker.design.CompiledDesigns;
 import dev.pagetwin.checker.model.fixture.Needs;
 import java.io.IOException;
 import java.lang.module.ModuleFinder;

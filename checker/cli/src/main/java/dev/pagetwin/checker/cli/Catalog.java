@@ -10,7 +10,7 @@ import dev.pagetwin.checker.model.bug.SeededBugs;
 import dev.pagetwin.checker.model.cex.Printer;
 import dev.pagetwin.checker.model.design.Designs;
 import dev.pagetwin.checker.model.twin.Design;
-import dev.pagetwin.checker.model.twin.ValueText;
+import dev.pagetwin.checker.model.twin.text.ValueText;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.KernelCheck;
 import dev.pagetwin.spec.Profile;

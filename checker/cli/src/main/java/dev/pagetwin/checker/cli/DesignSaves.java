@@ -2,7 +2,7 @@ package dev.pagetwin.checker.cli;
 
 import dev.pagetwin.checker.common.host.Directories;
 import dev.pagetwin.checker.common.stop.Stop;
-import dev.pagetwin.checker.model.design.DesignSource;
+import dev.pagetwin.checker.design.DesignSource;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.FileVisitOption;

@@ -10,7 +10,7 @@ import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.model.bug.input.CexFiles;
 import dev.pagetwin.checker.model.cex.Counterexample;
-import dev.pagetwin.checker.model.twin.Thrown;
+import dev.pagetwin.checker.model.guard.Thrown;
 import java.net.URLConnection;
 import java.nio.file.Path;
 import java.time.Duration;

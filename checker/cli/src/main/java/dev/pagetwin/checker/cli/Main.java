@@ -8,7 +8,7 @@ import dev.pagetwin.checker.common.result.ExitCode;
 import dev.pagetwin.checker.common.result.Output;
 import dev.pagetwin.checker.common.stop.Unsupported;
 import dev.pagetwin.checker.common.text.Wrap;
-import dev.pagetwin.checker.model.design.JavacError;
+import dev.pagetwin.checker.design.JavacError;
 import java.io.FileDescriptor;
 import java.io.FileOutputStream;
 import java.io.OutputStream;

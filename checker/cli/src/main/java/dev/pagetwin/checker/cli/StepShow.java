@@ -30,7 +30,7 @@ import dev.pagetwin.checker.model.report.html.CexPage;
 import dev.pagetwin.checker.model.script.steps.TakenSteps;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
-import dev.pagetwin.checker.model.twin.DesignOutput;
+import dev.pagetwin.checker.design.guard.DesignOutput;
 import dev.pagetwin.checker.model.twin.LiveRun;
 import dev.pagetwin.checker.model.twin.Run;
 import dev.pagetwin.checker.model.twin.cleanup.Cleanup;

@@ -42,7 +42,7 @@ public abstract class ArchitectureRules {
             List.of("common", "model", "jqwik", "reviews", "cli", "spark", "bench");
 
     private static final String KERNEL_VIEW = "dev.pagetwin.impl.KernelView";
-    private static final String ABSTRACTION = "dev.pagetwin.checker.model.twin.Abstraction";
+    private static final String ABSTRACTION = "dev.pagetwin.checker.model.twin.state.Abstraction";
     private static final String CONTPTE_ABSTRACTION = "dev.pagetwin.checker.model.explore.core.ContpteStates";
 
     /**

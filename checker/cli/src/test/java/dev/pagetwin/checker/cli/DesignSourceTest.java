@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.pagetwin.checker.common.host.Directories;
 import dev.pagetwin.checker.common.result.ExitCode;
-import dev.pagetwin.checker.model.design.DesignSource;
+import dev.pagetwin.checker.design.DesignSource;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -11,7 +11,7 @@ import dev.pagetwin.checker.model.report.FailureAdvice;
 import dev.pagetwin.checker.model.report.RecordedRun;
 import dev.pagetwin.checker.model.report.html.CexPage;
 import dev.pagetwin.checker.model.twin.Design;
-import dev.pagetwin.checker.model.twin.DesignOutput;
+import dev.pagetwin.checker.design.guard.DesignOutput;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;

@@ -3,7 +3,7 @@ package dev.pagetwin.checker.jqwik;
 import dev.pagetwin.checker.jqwik.MmArbitraries.Access;
 import dev.pagetwin.checker.model.cex.OpText;
 import dev.pagetwin.checker.model.random.generate.Weights;
-import dev.pagetwin.checker.model.twin.Goal;
+import dev.pagetwin.checker.model.twin.steps.Goal;
 import dev.pagetwin.checker.model.twin.LiveRun;
 import dev.pagetwin.checker.model.twin.Twin;
 import dev.pagetwin.checker.model.twin.cleanup.Cleanup;

@@ -2,7 +2,7 @@ package dev.pagetwin.checker.jqwik;
 
 import dev.pagetwin.checker.model.bug.SeededBugs;
 import dev.pagetwin.checker.model.twin.Twin;
-import dev.pagetwin.checker.model.twin.Watchdog;
+import dev.pagetwin.checker.model.guard.Watchdog;
 import net.jqwik.api.Arbitrary;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;

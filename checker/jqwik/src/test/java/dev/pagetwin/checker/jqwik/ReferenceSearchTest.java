@@ -15,7 +15,7 @@ import dev.pagetwin.checker.model.design.Designs;
 import dev.pagetwin.checker.model.random.suite.SuitePart;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Run;
-import dev.pagetwin.checker.model.twin.Watchdog;
+import dev.pagetwin.checker.model.guard.Watchdog;
 import dev.pagetwin.spec.op.catalog.OpKind;
 import java.nio.file.Path;
 import java.util.stream.Stream;

@@ -1,6 +1,6 @@
 package dev.pagetwin.checker.bench.fullsize;
 
-import dev.pagetwin.checker.model.twin.ReportedMachine;
+import dev.pagetwin.checker.model.twin.state.ReportedMachine;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.Outcome;

@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.csource;
 
 import dev.pagetwin.checker.csource.wasm.Trap;
-import dev.pagetwin.checker.model.twin.LostMemory;
+import dev.pagetwin.checker.model.guard.LostMemory;
 import java.util.Arrays;
 import run.endive.runtime.Memory;
 

@@ -1,9 +1,9 @@
 package dev.pagetwin.checker.csource;
 
 import dev.pagetwin.checker.csource.wasm.Trap;
-import dev.pagetwin.checker.model.twin.LockOrderWords;
-import dev.pagetwin.checker.model.twin.LockRules;
-import dev.pagetwin.checker.model.twin.LockRules.Taken;
+import dev.pagetwin.checker.model.guard.LockOrderWords;
+import dev.pagetwin.checker.model.guard.LockRules;
+import dev.pagetwin.checker.model.guard.LockRules.Taken;
 import java.util.function.IntFunction;
 
 /**

@@ -4,7 +4,7 @@ import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.model.design.DesignParameters;
 import dev.pagetwin.checker.model.design.Designs;
 import dev.pagetwin.checker.model.design.SuiteDesigns;
-import dev.pagetwin.checker.model.design.UserDesign;
+import dev.pagetwin.checker.design.UserDesign;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.impl.arch.DesignHooks;
 import org.checkerframework.checker.nullness.qual.Nullable;

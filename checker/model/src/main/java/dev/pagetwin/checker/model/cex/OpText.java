@@ -1,6 +1,6 @@
 package dev.pagetwin.checker.model.cex;
 
-import dev.pagetwin.checker.model.twin.ValueText;
+import dev.pagetwin.checker.model.twin.text.ValueText;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.catalog.OpKind;
 import dev.pagetwin.spec.op.catalog.Ops;

@@ -1,8 +1,8 @@
 package dev.pagetwin.checker.model.cex;
 
 import dev.pagetwin.checker.model.twin.Difference;
-import dev.pagetwin.checker.model.twin.Harm;
-import dev.pagetwin.checker.model.twin.ValueText;
+import dev.pagetwin.checker.model.twin.harm.Harm;
+import dev.pagetwin.checker.model.twin.text.ValueText;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Profile;
 import dev.pagetwin.spec.Profile.Claim;

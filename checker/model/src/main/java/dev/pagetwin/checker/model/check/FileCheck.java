@@ -8,7 +8,7 @@ import dev.pagetwin.checker.model.design.Designs;
 import dev.pagetwin.checker.model.report.Scope;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
-import dev.pagetwin.checker.model.twin.Watchdog;
+import dev.pagetwin.checker.model.guard.Watchdog;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;

@@ -20,7 +20,7 @@ import dev.pagetwin.checker.model.report.Locations;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Run;
 import dev.pagetwin.checker.model.twin.UnshrunkFailure;
-import dev.pagetwin.checker.model.twin.Watchdog;
+import dev.pagetwin.checker.model.guard.Watchdog;
 import dev.pagetwin.spec.preset.Preset;
 import java.nio.file.Path;
 import java.util.ArrayList;

@@ -12,7 +12,7 @@ import dev.pagetwin.checker.model.random.RandomSearch;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.Divergence;
-import dev.pagetwin.checker.model.twin.Watchdog;
+import dev.pagetwin.checker.model.guard.Watchdog;
 import dev.pagetwin.spec.preset.Preset;
 import java.util.List;
 import java.util.Set;

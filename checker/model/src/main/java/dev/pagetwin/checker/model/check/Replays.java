@@ -19,7 +19,7 @@ import dev.pagetwin.checker.model.report.Locations;
 import dev.pagetwin.checker.model.report.Replayed;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
-import dev.pagetwin.checker.model.twin.DesignOutput;
+import dev.pagetwin.checker.design.guard.DesignOutput;
 import dev.pagetwin.checker.model.twin.Divergence;
 import dev.pagetwin.checker.model.twin.Run;
 import dev.pagetwin.checker.model.verdict.ModelVerdicts;
@@ -38,7 +38,7 @@ import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** Replays counterexamples on the user's design or, without one, each on the design or seeded bug that it names. */
-final class Replays {
+public final class Replays {
     private final @Nullable Design target;
     private final Compare compare;
     private final Replay replay = new Replay(Run::of);
@@ -48,7 +48,7 @@ final class Replays {
     private final List<Counterexample> ranOnTarget = new ArrayList<>();
     private final Set<String> reproduced = new HashSet<>();
 
-    Replays(@Nullable Design target, Compare compare) {
+    public Replays(@Nullable Design target, Compare compare) {
         this.target = target;
         this.compare = compare;
     }
@@ -66,7 +66,7 @@ final class Replays {
         return replays;
     }
 
-    TestResult replay(Path file) {
+    public TestResult replay(Path file) {
         TestResult result = replayFile(file);
         tests.add(result);
         return result;

@@ -9,7 +9,7 @@ import dev.pagetwin.checker.common.result.Output;
 import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.model.design.ClassPath;
 import dev.pagetwin.checker.model.design.Designs;
-import dev.pagetwin.checker.model.design.UserDesign;
+import dev.pagetwin.checker.design.UserDesign;
 import dev.pagetwin.checker.model.explore.ExplorationResult;
 import dev.pagetwin.checker.model.explore.Question;
 import dev.pagetwin.checker.model.explore.engine.SearchResult;

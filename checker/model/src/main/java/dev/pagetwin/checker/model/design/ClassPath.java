@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.model.design;
 
+import dev.pagetwin.checker.design.DesignLoader;
 import dev.pagetwin.checker.common.host.Digest;
 import dev.pagetwin.checker.common.host.Directories;
 import dev.pagetwin.checker.common.result.BadInput;
@@ -76,7 +77,7 @@ public final class ClassPath {
     }
 
     /** The existing entries of a loader's class path, after those of its parents. */
-    static List<Path> of(@Nullable ClassLoader loader) {
+    public static List<Path> of(@Nullable ClassLoader loader) {
         if (loader == null) {
             return Stream.of(System.getProperty("java.class.path").split(File.pathSeparator))
                     .filter(entry -> !entry.isEmpty())
@@ -148,7 +149,7 @@ public final class ClassPath {
      *
      * @throws BadInput if the directory cannot be read
      */
-    static List<Path> filesIn(Path directory, String suffix) {
+    public static List<Path> filesIn(Path directory, String suffix) {
         try (Stream<Path> files = Files.walk(directory, FileVisitOption.FOLLOW_LINKS)) {
             return files.filter(file -> file.toString().endsWith(suffix) && Files.isRegularFile(file))
                     .sorted()

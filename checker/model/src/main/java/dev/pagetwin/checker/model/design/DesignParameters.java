@@ -39,7 +39,7 @@ public final class DesignParameters {
      *
      * @param text the arguments in their one spelling, such as {@code (8,true)}; empty if there are none
      */
-    record Call(Constructor<?> constructor, List<Object> arguments, String text) {}
+    public record Call(Constructor<?> constructor, List<Object> arguments, String text) {}
 
     private DesignParameters() {}
 
@@ -59,7 +59,7 @@ public final class DesignParameters {
         return name.substring(strip(name).length());
     }
 
-    static String format(Class<?> design, List<?> values) throws DesignException {
+    public static String format(Class<?> design, List<?> values) throws DesignException {
         StringJoiner list = new StringJoiner(",", "(", ")").setEmptyValue("");
         for (Object value : values) {
             String text = value instanceof Enum<?> constant ? constant.name() : String.valueOf(value);
@@ -74,7 +74,7 @@ public final class DesignParameters {
     }
 
     /** Finds the one public constructor that takes the parameters in the design's name. */
-    static Call bind(Class<?> design, String name) throws DesignException {
+    public static Call bind(Class<?> design, String name) throws DesignException {
         List<String> values = split(name);
         List<Call> calls = new ArrayList<>();
         for (Constructor<?> constructor : design.getConstructors()) {

@@ -86,7 +86,7 @@ public record Reference(String name, Function<Profile, ArchHooks> hooks, Paths p
         return new TagRegion(r.memStart(), r.memPages(), r.tagStart(), r.tagPages(), r.blockPages(), r.ratio());
     }
 
-    static Geometry geometry(Bounds bounds) {
+    public static Geometry geometry(Bounds bounds) {
         return new Geometry(
                 bounds.mms(),
                 bounds.vas(),

@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.model.design;
 
+import dev.pagetwin.checker.design.UserDesign;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.model.design.hooks.BufferHooks;
 import dev.pagetwin.checker.model.design.hooks.EagerBlockHooks;

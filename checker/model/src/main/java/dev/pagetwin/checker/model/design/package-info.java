@@ -1,2 +1,2 @@
-/** Tag management designs: the reference, its variants and user-supplied classes. */
+/** The built-in designs for tag management: the reference and its variants. */
 package dev.pagetwin.checker.model.design;

@@ -11,7 +11,7 @@ import dev.pagetwin.checker.model.random.generate.Generator;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.Divergence;
 import dev.pagetwin.checker.model.twin.FailureClass;
-import dev.pagetwin.checker.model.twin.ImpactRun;
+import dev.pagetwin.checker.model.twin.harm.ImpactRun;
 import dev.pagetwin.checker.model.twin.Run;
 import dev.pagetwin.spec.Result;
 import dev.pagetwin.spec.op.Op;

@@ -1,6 +1,6 @@
 package dev.pagetwin.checker.model.explore;
 
-import dev.pagetwin.checker.model.twin.HiddenState;
+import dev.pagetwin.checker.model.twin.state.HiddenState;
 import dev.pagetwin.spec.Bounds;
 import java.util.Arrays;
 import java.util.BitSet;

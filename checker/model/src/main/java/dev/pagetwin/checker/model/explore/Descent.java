@@ -2,7 +2,7 @@ package dev.pagetwin.checker.model.explore;
 
 import dev.pagetwin.checker.model.explore.engine.Sink;
 import dev.pagetwin.checker.model.twin.LivenessCheck;
-import dev.pagetwin.checker.model.twin.Remaining;
+import dev.pagetwin.checker.model.twin.steps.Remaining;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.invariant.Liveness;
 import dev.pagetwin.spec.op.catalog.Finishing;

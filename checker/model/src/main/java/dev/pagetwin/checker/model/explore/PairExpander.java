@@ -6,7 +6,7 @@ import dev.pagetwin.checker.model.explore.engine.Sink;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.Divergence;
-import dev.pagetwin.checker.model.twin.HiddenState;
+import dev.pagetwin.checker.model.twin.state.HiddenState;
 import dev.pagetwin.checker.model.twin.Implementation;
 import dev.pagetwin.checker.model.twin.JudgedStep;
 import dev.pagetwin.checker.model.twin.Observer;

@@ -1,9 +1,9 @@
 package dev.pagetwin.checker.model.report;
 
 import dev.pagetwin.checker.common.text.Phrases;
-import dev.pagetwin.checker.model.twin.ReportedMachine;
-import dev.pagetwin.checker.model.twin.RunLengths;
-import dev.pagetwin.checker.model.twin.ValueText;
+import dev.pagetwin.checker.model.twin.state.ReportedMachine;
+import dev.pagetwin.checker.model.twin.text.RunLengths;
+import dev.pagetwin.checker.model.twin.text.ValueText;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.id.FolioLock;
 import dev.pagetwin.spec.state.AccessFlag;

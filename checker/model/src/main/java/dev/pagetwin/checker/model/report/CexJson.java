@@ -4,7 +4,7 @@ import com.google.gson.annotations.SerializedName;
 import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.cex.OpText;
 import dev.pagetwin.checker.model.twin.Divergence;
-import dev.pagetwin.checker.model.twin.ValueText;
+import dev.pagetwin.checker.model.twin.text.ValueText;
 import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 

@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.model.report;
 
-import dev.pagetwin.checker.model.design.trace.FieldWrites;
-import dev.pagetwin.checker.model.design.trace.TracedCall;
+import dev.pagetwin.checker.design.trace.FieldWrites;
+import dev.pagetwin.checker.model.code.TracedCall;
 import dev.pagetwin.checker.model.twin.Difference;
 import dev.pagetwin.checker.model.twin.Divergence;
 import dev.pagetwin.spec.Checks;

@@ -1,10 +1,10 @@
 package dev.pagetwin.checker.model.report;
 
 import dev.pagetwin.checker.model.cex.OpText;
-import dev.pagetwin.checker.model.design.UserDesign;
-import dev.pagetwin.checker.model.design.trace.HookRecorder;
-import dev.pagetwin.checker.model.design.trace.TracedCall;
-import dev.pagetwin.checker.model.design.trace.TracedStep;
+import dev.pagetwin.checker.design.UserDesign;
+import dev.pagetwin.checker.design.trace.HookRecorder;
+import dev.pagetwin.checker.model.code.TracedCall;
+import dev.pagetwin.checker.model.code.TracedStep;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.Difference;

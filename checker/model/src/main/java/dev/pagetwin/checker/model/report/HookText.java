@@ -2,8 +2,8 @@ package dev.pagetwin.checker.model.report;
 
 import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.common.text.Wrap;
-import dev.pagetwin.checker.model.design.trace.TracedCall;
-import dev.pagetwin.checker.model.design.trace.TracedStep;
+import dev.pagetwin.checker.model.code.TracedCall;
+import dev.pagetwin.checker.model.code.TracedStep;
 import dev.pagetwin.checker.model.twin.Divergence;
 import java.util.ArrayList;
 import java.util.Comparator;

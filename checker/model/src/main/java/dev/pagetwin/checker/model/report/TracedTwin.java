@@ -1,17 +1,17 @@
 package dev.pagetwin.checker.model.report;
 
-import dev.pagetwin.checker.model.design.UserDesign;
-import dev.pagetwin.checker.model.design.trace.HookRecorder;
-import dev.pagetwin.checker.model.design.trace.TracedStep;
+import dev.pagetwin.checker.design.UserDesign;
+import dev.pagetwin.checker.design.trace.HookRecorder;
+import dev.pagetwin.checker.model.code.TracedStep;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.Divergence;
 import dev.pagetwin.checker.model.twin.FailureClass;
-import dev.pagetwin.checker.model.twin.HangDetector;
+import dev.pagetwin.checker.model.guard.HangDetector;
 import dev.pagetwin.checker.model.twin.LiveRun;
 import dev.pagetwin.checker.model.twin.Observer;
 import dev.pagetwin.checker.model.twin.Stall;
-import dev.pagetwin.checker.model.twin.Thrown;
+import dev.pagetwin.checker.model.guard.Thrown;
 import dev.pagetwin.checker.model.twin.Twin;
 import dev.pagetwin.impl.Geometry;
 import dev.pagetwin.impl.Kernel;

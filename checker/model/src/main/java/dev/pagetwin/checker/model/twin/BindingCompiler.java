@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.model.twin;
 
+import dev.pagetwin.checker.model.twin.state.Abstraction;
 import dev.pagetwin.impl.Kernel;
 import dev.pagetwin.impl.path.shared.FailNth;
 import dev.pagetwin.spec.Machine;

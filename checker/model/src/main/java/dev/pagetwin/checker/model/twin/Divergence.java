@@ -1,5 +1,7 @@
 package dev.pagetwin.checker.model.twin;
 
+import dev.pagetwin.checker.model.guard.LockRules;
+import dev.pagetwin.checker.model.guard.Thrown;
 import dev.pagetwin.impl.RepError;
 import java.util.ArrayList;
 import java.util.List;

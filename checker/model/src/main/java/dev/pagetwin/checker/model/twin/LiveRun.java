@@ -1,5 +1,8 @@
 package dev.pagetwin.checker.model.twin;
 
+import dev.pagetwin.checker.model.twin.steps.Goal;
+import dev.pagetwin.checker.model.guard.Thrown;
+import dev.pagetwin.checker.model.guard.Watchdog;
 import dev.pagetwin.checker.common.stop.Unsupported;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Machine;

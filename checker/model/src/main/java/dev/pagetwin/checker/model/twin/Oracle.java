@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.model.twin;
 
+import dev.pagetwin.checker.model.twin.state.ReferenceCounts;
 import dev.pagetwin.spec.Accounting;
 import dev.pagetwin.spec.Checks;
 import dev.pagetwin.spec.Machine;

@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.model.twin;
 
+import dev.pagetwin.checker.design.guard.JavaLocks;
 import dev.pagetwin.spec.Machine;
 import java.util.List;
 import java.util.Map;

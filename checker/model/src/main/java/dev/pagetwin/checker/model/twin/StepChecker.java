@@ -1,5 +1,9 @@
 package dev.pagetwin.checker.model.twin;
 
+import dev.pagetwin.checker.model.guard.HangDetector;
+import dev.pagetwin.checker.model.guard.LockRules;
+import dev.pagetwin.checker.model.guard.LostMemory;
+import dev.pagetwin.checker.model.guard.Thrown;
 import dev.pagetwin.checker.common.stop.Unsupported;
 import dev.pagetwin.checker.model.twin.Implementation.Observed;
 import dev.pagetwin.impl.Kernel;

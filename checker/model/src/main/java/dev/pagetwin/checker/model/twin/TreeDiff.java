@@ -1,5 +1,7 @@
 package dev.pagetwin.checker.model.twin;
 
+import dev.pagetwin.checker.model.twin.text.Records;
+import dev.pagetwin.checker.model.twin.text.ValueText;
 import dev.pagetwin.spec.state.Id;
 import dev.pagetwin.spec.state.IdMap;
 import java.lang.reflect.RecordComponent;

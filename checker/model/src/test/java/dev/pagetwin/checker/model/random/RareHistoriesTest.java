@@ -6,7 +6,7 @@ import dev.pagetwin.checker.common.result.Progress;
 import dev.pagetwin.checker.common.stop.Stop;
 import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.design.Designs;
-import dev.pagetwin.checker.model.design.UserDesign;
+import dev.pagetwin.checker.design.UserDesign;
 import dev.pagetwin.checker.model.explain.Hunt;
 import dev.pagetwin.checker.model.random.PlannedRun.Origin;
 import dev.pagetwin.checker.model.twin.Design;

@@ -1,11 +1,11 @@
 package dev.pagetwin.checker.model.report;
 
-import static dev.pagetwin.checker.model.design.CompiledDesigns.SWAP_OUT;
+import static dev.pagetwin.checker.design.CompiledDesigns.SWAP_OUT;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.pagetwin.checker.model.cex.Counterexample;
-import dev.pagetwin.checker.model.design.CompiledDesigns;
-import dev.pagetwin.checker.model.design.UserDesign;
+import dev.pagetwin.checker.design.CompiledDesigns;
+import dev.pagetwin.checker.design.UserDesign;
 import dev.pagetwin.checker.model.twin.Compare;
 import java.io.IOException;
 import java.nio.file.Path;

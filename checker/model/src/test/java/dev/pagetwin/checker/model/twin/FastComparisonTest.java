@@ -1,5 +1,7 @@
 package dev.pagetwin.checker.model.twin;
 
+import dev.pagetwin.checker.model.twin.state.Abstraction;
+import dev.pagetwin.checker.model.twin.state.ReferenceCounts;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.pagetwin.checker.model.bug.SeededBugs;

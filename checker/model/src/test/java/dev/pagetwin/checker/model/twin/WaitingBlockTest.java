@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.model.twin;
 
+import dev.pagetwin.checker.model.twin.state.Abstraction;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.pagetwin.checker.model.design.Designs;

@@ -20,7 +20,7 @@ import dev.pagetwin.checker.model.report.Scope;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.Divergence;
-import dev.pagetwin.checker.model.twin.Watchdog;
+import dev.pagetwin.checker.model.guard.Watchdog;
 import dev.pagetwin.checker.model.verdict.ModelVerdicts;
 import dev.pagetwin.checker.model.verdict.RunEvidence.Diverged;
 import java.util.ArrayList;

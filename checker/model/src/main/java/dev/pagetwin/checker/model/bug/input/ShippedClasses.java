@@ -4,7 +4,7 @@ import dev.pagetwin.checker.common.cluster.Cluster;
 import dev.pagetwin.checker.common.result.Output;
 import dev.pagetwin.checker.model.design.ClassPath;
 import dev.pagetwin.checker.model.design.DesignException;
-import dev.pagetwin.checker.model.design.UserDesign;
+import dev.pagetwin.checker.design.UserDesign;
 import dev.pagetwin.checker.model.twin.Design;
 import java.io.IOException;
 import java.io.Serializable;

@@ -1,6 +1,6 @@
 package dev.pagetwin.checker.model.cex.shrink;
 
-import dev.pagetwin.checker.model.twin.StepGroups;
+import dev.pagetwin.checker.model.twin.steps.StepGroups;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.catalog.OpKind;

@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.model.random.generate;
 
-import dev.pagetwin.checker.model.twin.Goal;
-import dev.pagetwin.checker.model.twin.ReportedMachine;
+import dev.pagetwin.checker.model.twin.steps.Goal;
+import dev.pagetwin.checker.model.twin.state.ReportedMachine;
 import dev.pagetwin.checker.model.twin.cleanup.KernelGoals;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Machine;

@@ -1,6 +1,6 @@
 package dev.pagetwin.checker.model.random.generate;
 
-import dev.pagetwin.checker.model.twin.BusyLock;
+import dev.pagetwin.checker.model.guard.BusyLock;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.LiveRun;
 import dev.pagetwin.checker.model.twin.ModelSize;

@@ -1,8 +1,8 @@
 package dev.pagetwin.checker.model.report.html;
 
 import dev.pagetwin.checker.common.result.Output;
-import dev.pagetwin.checker.model.design.DesignSource;
-import dev.pagetwin.checker.model.design.UserDesign;
+import dev.pagetwin.checker.design.DesignSource;
+import dev.pagetwin.checker.design.UserDesign;
 import dev.pagetwin.checker.model.twin.Design;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;

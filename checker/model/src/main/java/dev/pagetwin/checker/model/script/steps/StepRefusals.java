@@ -1,6 +1,6 @@
 package dev.pagetwin.checker.model.script.steps;
 
-import dev.pagetwin.checker.model.twin.Goal;
+import dev.pagetwin.checker.model.twin.steps.Goal;
 import dev.pagetwin.checker.model.twin.cleanup.KernelGoals;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.id.Rejection;

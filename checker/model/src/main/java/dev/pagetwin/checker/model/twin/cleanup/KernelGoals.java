@@ -2,7 +2,7 @@ package dev.pagetwin.checker.model.twin.cleanup;
 
 import static dev.pagetwin.spec.op.Op.Alloc.OK;
 
-import dev.pagetwin.checker.model.twin.Goal;
+import dev.pagetwin.checker.model.twin.steps.Goal;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.Result;

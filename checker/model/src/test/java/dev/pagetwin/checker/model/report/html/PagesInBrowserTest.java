@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.pagetwin.checker.common.report.RunPage;
 import dev.pagetwin.checker.model.cex.Counterexample;
-import dev.pagetwin.checker.model.design.CompiledDesigns;
-import dev.pagetwin.checker.model.design.UserDesign;
+import dev.pagetwin.checker.design.CompiledDesigns;
+import dev.pagetwin.checker.design.UserDesign;
 import dev.pagetwin.checker.model.report.RecordedRun;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;

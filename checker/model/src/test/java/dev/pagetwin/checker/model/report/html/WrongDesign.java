@@ -3,8 +3,8 @@ package dev.pagetwin.checker.model.report.html;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.pagetwin.checker.model.cex.Counterexample;
-import dev.pagetwin.checker.model.design.CompiledDesigns;
-import dev.pagetwin.checker.model.design.UserDesign;
+import dev.pagetwin.checker.design.CompiledDesigns;
+import dev.pagetwin.checker.design.UserDesign;
 import dev.pagetwin.checker.model.report.FailureAdvice;
 import dev.pagetwin.checker.model.report.RecordedRun;
 import dev.pagetwin.checker.model.twin.Compare;

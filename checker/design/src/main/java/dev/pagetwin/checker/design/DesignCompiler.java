@@ -1,0 +1,167 @@
+package dev.pagetwin.checker.design;
+
+import dev.pagetwin.checker.model.design.ClassPath;
+import com.sun.source.tree.CompilationUnitTree;
+import com.sun.source.tree.ExpressionTree;
+import com.sun.source.util.JavacTask;
+import dev.pagetwin.checker.common.result.BadInput;
+import dev.pagetwin.checker.common.result.Output;
+import java.io.IOException;
+import java.io.StringWriter;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.IdentityHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+import javax.tools.ForwardingJavaFileManager;
+import javax.tools.JavaCompiler;
+import javax.tools.JavaFileObject;
+import javax.tools.StandardJavaFileManager;
+import javax.tools.StandardLocation;
+import javax.tools.ToolProvider;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/** Runs javac in this process. Only this class needs a JDK. */
+final class DesignCompiler {
+    /** Reports need line numbers. A source wins over a class of the same name on the class path, which may be stale. */
+    private static final List<String> OPTIONS = List.of("-g", "-proc:none", "-nowarn", "-Xprefer:source");
+
+    private DesignCompiler() {}
+
+    /**
+     * Compiles a file into the directory {@code classes}, and returns the full name of its class. {@code directory} is
+     * where the file really is.
+     */
+    static String compile(Path file, Path directory, List<Path> libraries, Path classes, Consumer<Path> searched) {
+        JavaCompiler javac = Objects.requireNonNull(ToolProvider.getSystemJavaCompiler());
+        StringWriter messages = new StringWriter();
+        try (StandardJavaFileManager files = javac.getStandardFileManager(
+                problem -> messages.append(problem + System.lineSeparator()), null, StandardCharsets.UTF_8)) {
+            // The user's version of a library comes before the one in pagetwin's jar, as it does when the design runs.
+            List<Path> classpath = new ArrayList<>(libraries);
+            classpath.addAll(ClassPath.of(DesignCompiler.class.getClassLoader()));
+            files.setLocationFromPaths(StandardLocation.CLASS_PATH, classpath);
+            files.setLocationFromPaths(StandardLocation.SOURCE_PATH, List.of());
+            files.setLocationFromPaths(StandardLocation.CLASS_OUTPUT, List.of(classes));
+            Iterable<? extends JavaFileObject> design = files.getJavaFileObjects(file);
+
+            String packageName =
+                    packageOf((JavacTask) javac.getTask(new StringWriter(), files, null, OPTIONS, null, design));
+            String className = qualified(packageName, DesignSource.simpleNameOf(file));
+            if (DesignLoader.isShared(className)) {
+                throw new BadInput(file + ": found the package " + packageName
+                        + ", whose classes come from pagetwin's jar; give the design a package of its own");
+            }
+            SourceTree tree = new SourceTree(files, directory, packageName, searched);
+            if (!javac.getTask(messages, tree, null, OPTIONS, null, design).call()) {
+                throw new JavacError(messages.toString());
+            }
+            if (!Files.exists(classes.resolve(className.replace('.', '/') + ".class"))) {
+                throw new BadInput(file + ": declares no class " + DesignSource.simpleNameOf(file)
+                        + "; the design is the class that its file is named after");
+            }
+            return className;
+        } catch (IOException e) {
+            throw new BadInput(file + ": cannot be compiled, " + Output.reason(e));
+        } catch (IllegalStateException e) {
+            // javac wraps whatever ends it.
+            if (e.getCause() instanceof StackOverflowError) {
+                throw new BadInput(file + ": cannot be compiled, javac ran out of stack; split the longest expression");
+            }
+            throw e;
+        }
+    }
+
+    /** Syntax errors are left to the compilation that follows. */
+    private static String packageOf(JavacTask task) throws IOException {
+        for (CompilationUnitTree unit : task.parse()) {
+            ExpressionTree name = unit.getPackageName();
+            if (name != null) {
+                return name.toString();
+            }
+        }
+        return "";
+    }
+
+    private static String qualified(String packageName, String simpleName) {
+        return packageName.isEmpty() ? simpleName : packageName + "." + simpleName;
+    }
+
+    /**
+     * Gives javac the other sources. Those of the design's package lie beside its file. If the directories above are
+     * named after that package, as is usual, the other packages lie below the same root.
+     */
+    private static final class SourceTree extends ForwardingJavaFileManager<StandardJavaFileManager> {
+        private final Path directory;
+        private final String designPackage;
+        private final @Nullable Path root;
+        private final Consumer<Path> searched;
+        private final Map<JavaFileObject, String> classNames = new IdentityHashMap<>();
+
+        SourceTree(StandardJavaFileManager files, Path directory, String designPackage, Consumer<Path> searched) {
+            super(files);
+            this.directory = directory;
+            this.designPackage = designPackage;
+            this.root = rootAbove(directory, designPackage);
+            this.searched = searched;
+        }
+
+        private static @Nullable Path rootAbove(Path directory, String packageName) {
+            if (packageName.isEmpty()) {
+                return directory;
+            }
+            Path relative = Path.of("", packageName.split("\\."));
+            return directory.endsWith(relative)
+                    ? directory.resolve("../".repeat(relative.getNameCount())).normalize()
+                    : null;
+        }
+
+        private @Nullable Path directoryOf(String packageName) {
+            if (packageName.equals(designPackage)) {
+                return directory;
+            }
+            boolean isInTree = !DesignLoader.isShared(packageName + ".");
+            return root != null && isInTree ? root.resolve(packageName.replace('.', '/')) : null;
+        }
+
+        /** @throws IOException if a directory cannot be listed */
+        @Override
+        public Iterable<JavaFileObject> list(
+                Location location, String packageName, Set<JavaFileObject.Kind> kinds, boolean recurse)
+                throws IOException {
+            if (location != StandardLocation.SOURCE_PATH) {
+                return super.list(location, packageName, kinds, recurse);
+            }
+            Path ofPackage = directoryOf(packageName);
+            if (ofPackage == null) {
+                return List.of();
+            }
+            searched.accept(ofPackage);
+            if (!Files.isDirectory(ofPackage)) {
+                return List.of();
+            }
+            List<JavaFileObject> sources = new ArrayList<>();
+            try (Stream<Path> entries = Files.list(ofPackage)) {
+                for (Path file : entries.filter(DesignSource::isSourceOfClass).toList()) {
+                    JavaFileObject source =
+                            fileManager.getJavaFileObjects(file).iterator().next();
+                    classNames.put(source, qualified(packageName, DesignSource.simpleNameOf(file)));
+                    sources.add(source);
+                }
+            }
+            return sources;
+        }
+
+        @Override
+        public String inferBinaryName(Location location, JavaFileObject file) {
+            String className = classNames.get(file);
+            return className != null ? className : super.inferBinaryName(location, file);
+        }
+    }
+}

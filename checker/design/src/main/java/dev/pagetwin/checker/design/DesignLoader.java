@@ -1,0 +1,242 @@
+package dev.pagetwin.checker.design;
+
+import dev.pagetwin.checker.design.guard.GuardWriter;
+import dev.pagetwin.checker.design.inspect.Loggers;
+import dev.pagetwin.checker.design.lines.LineCoverage;
+import dev.pagetwin.checker.model.guard.Thrown;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.net.URL;
+import java.net.URLClassLoader;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentSkipListSet;
+import java.util.function.Consumer;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * Loads a design and all that it uses. Whether a class is on the design's class path or on the parent's makes no
+ * difference, so a test and the command line treat it alike:
+ *
+ * <ul>
+ *   <li>The JDK, pagetwin, logging frameworks and test tools run unchanged.
+ *   <li>Every other class is defined anew, with assertions on, and rewritten by {@link GuardWriter}.
+ *   <li>Among those, reports name and count only the lines of the design's {@linkplain #isOwn own} classes. The rest
+ *       are libraries.
+ * </ul>
+ */
+public final class DesignLoader extends URLClassLoader implements LineCoverage.Loader {
+    /** The packages whose objects pagetwin must recognise, even if the design's class path has them too. */
+    private static final List<String> SHARED = List.of("dev.pagetwin.", "org.eclipse.collections.");
+
+    /** Assertion libraries, and the runtimes of coverage agents. */
+    private static final List<String> TEST_TOOLS = List.of(
+            "org.junit.",
+            "org.opentest4j.",
+            "org.assertj.",
+            "org.hamcrest.",
+            "net.jqwik.",
+            "org.jacoco.",
+            "com.intellij.rt.");
+
+    static {
+        // This loader and that of the libraries call each other, so neither may lock itself as a whole.
+        registerAsParallelCapable();
+    }
+
+    /** The classes defined so far, with those of libraries. */
+    final Set<Class<?>> loaded = ConcurrentHashMap.newKeySet();
+
+    /** The lines of the design's own classes that may take an identity hash code. */
+    final Set<String> identityHashes = new ConcurrentSkipListSet<>();
+
+    private final String design;
+    private final ClassLoader parent;
+    private final URLClassLoader tools;
+    private final LibraryLoader libraries;
+    private final Map<String, Boolean> ownByPackage = new ConcurrentHashMap<>();
+    private final LineCoverage lineCoverage = new LineCoverage();
+    private volatile boolean usesJars;
+
+    @SuppressWarnings({"nullness:method.invocation", "nullness:argument", "nullness:assignment"
+    }) // the superclass is ready
+    DesignLoader(String design, URL[] classpath, ClassLoader parent) {
+        super(Thrown.DESIGN_LOADER, classpath, parent);
+        this.design = design;
+        this.parent = parent;
+        this.tools = new URLClassLoader(classpath, parent);
+        this.libraries = new LibraryLoader(this);
+        for (ClassLoader loader : List.<ClassLoader>of(this, libraries)) {
+            loader.clearAssertionStatus();
+            loader.setDefaultAssertionStatus(true);
+        }
+    }
+
+    /** A loader of the same classes, in which none has run yet. */
+    DesignLoader fresh() {
+        return new DesignLoader(design, getURLs(), parent);
+    }
+
+    @Override
+    public LineCoverage lineCoverage() {
+        return lineCoverage;
+    }
+
+    void closeJars() {
+        try (tools) {
+            close();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    /** Whether the design has needed a class from a jar, other than pagetwin's. */
+    boolean usesJars() {
+        return usesJars;
+    }
+
+    public static boolean isShared(String className) {
+        return SHARED.stream().anyMatch(className::startsWith);
+    }
+
+    private static boolean isTool(String className) {
+        return Loggers.isInFramework(className) || TEST_TOOLS.stream().anyMatch(className::startsWith);
+    }
+
+    /** The file of one of the design's own classes; null for any other class. */
+    @Nullable
+    URL ownClassFile(String name) {
+        URL file = isShared(name) || isTool(name) ? null : classFile(name);
+        return file != null && isOwn(name, file) ? file : null;
+    }
+
+    /**
+     * Whether a class is in a directory, has a package that begins like the design's, or uses pagetwin. A package
+     * cannot be split between loaders, so its first class decides.
+     */
+    private boolean isOwn(String name, URL file) {
+        return ownByPackage.computeIfAbsent(
+                name.substring(0, name.lastIndexOf('.') + 1),
+                packageName -> isInDirectory(file)
+                        || beginsLikeDesign(packageName)
+                        || new String(read(file), StandardCharsets.ISO_8859_1).contains("dev/pagetwin/"));
+    }
+
+    /** Compares the first two parts of the design's package, such as {@code com.arm.}. */
+    private boolean beginsLikeDesign(String packageName) {
+        String organisation = design.replaceFirst("^((?:[^.]+\\.){0,2}).*", "$1");
+        return organisation.isEmpty() ? packageName.isEmpty() : packageName.startsWith(organisation);
+    }
+
+    private static boolean isInDirectory(URL file) {
+        return file.getProtocol().equals("file");
+    }
+
+    /** The file of a class; null if the class is missing or the JDK's. */
+    @Nullable
+    URL classFile(String name) {
+        String path = name.replace('.', '/') + ".class";
+        URL inherited = parent.getResource(path);
+        if (inherited != null && inherited.getProtocol().equals("jrt")) {
+            return null;
+        }
+        URL given = findResource(path);
+        return given != null ? given : inherited;
+    }
+
+    /**
+     * @throws ClassNotFoundException if neither the design's class path nor the parent has the class
+     * @throws ClassFormatError if the class file cannot be rewritten
+     */
+    @Override
+    protected Class<?> loadClass(String name, boolean resolve) throws ClassNotFoundException {
+        URL file = isShared(name) ? null : classFile(name);
+        if (file == null) {
+            return super.loadClass(name, resolve);
+        }
+        if (!isInDirectory(file)) {
+            usesJars = true;
+        }
+        return isTool(name) ? tools.loadClass(name) : findClass(name);
+    }
+
+    /**
+     * @throws ClassNotFoundException if the class file is missing or unreadable
+     * @throws ClassFormatError if the class file cannot be rewritten
+     */
+    @Override
+    protected Class<?> findClass(String name) throws ClassNotFoundException {
+        URL file = classFile(name);
+        if (file == null) {
+            throw new ClassNotFoundException(name);
+        }
+        synchronized (getClassLoadingLock(name)) {
+            try {
+                Class<?> type = isOwn(name, file) ? define(name, file) : libraries.define(name, file);
+                loaded.add(type);
+                return type;
+            } catch (UncheckedIOException e) {
+                throw new ClassNotFoundException(name, e);
+            }
+        }
+    }
+
+    private Class<?> define(String name, URL file) {
+        Class<?> known = findLoadedClass(name);
+        if (known != null) {
+            return known;
+        }
+        byte[] code = guarded(name, lineCoverage.withProbes(name, read(file)), this, identityHashes::add);
+        return defineClass(name, code, 0, code.length);
+    }
+
+    private static byte[] read(URL file) {
+        try (InputStream in = file.openStream()) {
+            return in.readAllBytes();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    /** A class that cannot be guarded must not run. */
+    private static byte[] guarded(String name, byte[] code, ClassLoader loader, Consumer<String> identityHashes) {
+        try {
+            return GuardWriter.rewrite(code, loader, identityHashes);
+        } catch (RuntimeException e) {
+            throw new ClassFormatError(name + ": " + e.getMessage());
+        }
+    }
+
+    /** Defines the classes of libraries, so that its name marks their stack frames and objects. */
+    private static final class LibraryLoader extends ClassLoader {
+        static {
+            registerAsParallelCapable();
+        }
+
+        private final DesignLoader designLoader;
+
+        LibraryLoader(DesignLoader designLoader) {
+            super(Thrown.LIBRARY_LOADER, designLoader);
+            this.designLoader = designLoader;
+        }
+
+        /** @throws ClassNotFoundException if the design's loader, which does the locking, does not find the class */
+        @Override
+        protected Class<?> loadClass(String name, boolean resolve) throws ClassNotFoundException {
+            return designLoader.loadClass(name, resolve);
+        }
+
+        Class<?> define(String name, URL file) {
+            Class<?> known = findLoadedClass(name);
+            if (known != null) {
+                return known;
+            }
+            byte[] code = guarded(name, read(file), this, line -> {});
+            return defineClass(name, code, 0, code.length);
+        }
+    }
+}

@@ -1,0 +1,146 @@
+package dev.pagetwin.checker.design;
+
+import dev.pagetwin.checker.common.host.Directories;
+import dev.pagetwin.checker.common.result.BadInput;
+import dev.pagetwin.checker.common.result.Output;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
+import java.util.regex.Pattern;
+
+/**
+ * A design that was given as a Java file, and is compiled into a temporary directory. That is deleted when the JVM
+ * ends, if not before.
+ *
+ * @param file the absolute path of the Java file
+ * @param className the full name of the class that the file is named after
+ * @param classes the temporary directory
+ * @param libraries the user's class path
+ * @param directories where the compiler has looked for sources, beginning with the file's own directory
+ */
+public record DesignSource(Path file, String className, Path classes, List<Path> libraries, List<Path> directories) {
+    private static final Pattern WITH_PARAMETERS = Pattern.compile(".*\\.java(\\([^/]*)?", Pattern.DOTALL);
+    private static final Pattern FILE_OF_CLASS =
+            Pattern.compile("\\p{javaJavaIdentifierStart}\\p{javaJavaIdentifierPart}*\\.java");
+    private static final String SUFFIX = ".java";
+
+    private static final Set<Path> TEMPORARY = ConcurrentHashMap.newKeySet();
+
+    static {
+        Runtime.getRuntime().addShutdownHook(new Thread(() -> TEMPORARY.forEach(DesignSource::delete), "classes end"));
+    }
+
+    /** Whether the name of a design is a Java file, with or without parameters: {@code src/Pool.java(8,true)}. */
+    public static boolean isNamedBy(String design) {
+        return WITH_PARAMETERS.matcher(design).matches();
+    }
+
+    /** The file in the name of a design that {@link #isNamedBy} accepts. */
+    public static Path fileIn(String design) {
+        return Path.of(
+                design.substring(0, design.length() - parametersIn(design).length()));
+    }
+
+    /** The parameters after the file, with their parentheses; empty if there are none. */
+    public static String parametersIn(String design) {
+        return design.endsWith(SUFFIX) ? "" : design.substring(design.lastIndexOf(SUFFIX + "(") + SUFFIX.length());
+    }
+
+    /** Whether a file is named after a class, unlike an editor's lock file or backup. */
+    public static boolean isSourceOfClass(Path file) {
+        return FILE_OF_CLASS.matcher(Directories.name(file)).matches();
+    }
+
+    static String simpleNameOf(Path file) {
+        String name = Directories.name(file);
+        return name.substring(0, name.length() - SUFFIX.length());
+    }
+
+    /**
+     * Rejects what no edit of the file can mend.
+     *
+     * @throws BadInput if the file is missing, its name is not that of a class, or this Java has no compiler
+     */
+    public static void requireCompilable(Path file) {
+        if (!Files.isRegularFile(file) || !Files.isReadable(file)) {
+            throw new BadInput("--design " + file + ": no such readable file");
+        }
+        if (!isSourceOfClass(file)) {
+            throw new BadInput(
+                    "--design " + file + ": is not named after a class; give it the name of the design's class");
+        }
+        if (ModuleLayer.boot().findModule("jdk.compiler").isEmpty()) {
+            throw new BadInput(
+                    "--design " + file + ": needs a JDK, and this Java has no compiler; set JAVA_HOME to a JDK");
+        }
+    }
+
+    /**
+     * Compiles a file, with the sources that it needs from its own tree.
+     *
+     * @param searched gets each directory in which the compiler looks for sources, before any of its files is read
+     * @throws BadInput as {@link #requireCompilable} does, or if the file does not declare a class that can be a design
+     * @throws JavacError if javac finds an error
+     */
+    public static DesignSource compile(Path file, List<Path> libraries, Consumer<Path> searched) {
+        requireCompilable(file);
+        Set<Path> directories = new LinkedHashSet<>();
+        Consumer<Path> recorded = searched.andThen(directories::add);
+        Path directory = Directories.parent(realPath(file));
+        recorded.accept(directory);
+        Path classes = temporaryDirectory();
+        try {
+            String className = DesignCompiler.compile(file, directory, libraries, classes, recorded);
+            Path absolute = realPath(Directories.parent(file)).resolve(Directories.name(file));
+            return new DesignSource(absolute, className, classes, List.copyOf(libraries), List.copyOf(directories));
+        } catch (RuntimeException e) {
+            delete(classes);
+            throw e;
+        }
+    }
+
+    private static Path realPath(Path path) {
+        try {
+            return path.toRealPath();
+        } catch (IOException e) {
+            throw new BadInput("--design " + path + ": cannot be read, " + Output.reason(e));
+        }
+    }
+
+    private static Path temporaryDirectory() {
+        try {
+            Path directory = Files.createTempDirectory("pagetwin-classes");
+            TEMPORARY.add(directory);
+            return directory;
+        } catch (IOException e) {
+            throw Directories.failed(Path.of(System.getProperty("java.io.tmpdir")), e);
+        }
+    }
+
+    /** The class path on which the design runs. */
+    public List<Path> classpath() {
+        List<Path> entries = new ArrayList<>(List.of(classes));
+        entries.addAll(libraries);
+        return entries;
+    }
+
+    /** Deletes the classes. No design that was loaded from them may run afterwards. */
+    public void discard() {
+        delete(classes);
+    }
+
+    private static void delete(Path directory) {
+        try {
+            Directories.delete(directory);
+            TEMPORARY.remove(directory);
+        } catch (IOException e) {
+            System.err.println("pagetwin: " + directory + ": cannot be deleted, " + e.getMessage());
+        }
+    }
+}

@@ -1,0 +1,105 @@
+package dev.pagetwin.checker.design;
+
+import dev.pagetwin.checker.model.design.ClassPath;
+import dev.pagetwin.checker.common.host.Directories;
+import dev.pagetwin.checker.common.result.Output;
+import dev.pagetwin.checker.common.text.Suggestion;
+import java.io.File;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Stream;
+import java.util.zip.ZipEntry;
+import java.util.zip.ZipFile;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/** Says why a class path lacks the class that the user has named. */
+final class MissingClass {
+    private MissingClass() {}
+
+    /** The rest of the error line: a damaged jar, a source that is not compiled, or a class with a similar name. */
+    static String explain(String className, List<Path> classpath) {
+        List<String> classes = new ArrayList<>();
+        for (Path entry : classpath) {
+            try {
+                classes.addAll(classesIn(entry));
+            } catch (IOException e) {
+                return entry + " is no readable jar (" + Output.reason(e) + "); give a jar or a directory of classes";
+            }
+        }
+        String problem = "no such class on the class path " + classpath;
+        List<String> sameName = classes.stream()
+                .filter(name -> simpleName(name).equals(simpleName(className)) && !name.equals(className))
+                .toList();
+        for (Path entry : classpath) {
+            if (isInsidePackage(entry, className)) {
+                return entry + " is within its package; give the directory above that package";
+            }
+        }
+        if (!sameName.isEmpty()) {
+            return problem + "; did you mean " + quoted(sameName.get(0)) + "?";
+        }
+        Path source = sourceOf(className, classpath);
+        if (source != null) {
+            return "there is only the source " + source + "; give that file to --design";
+        }
+        String near = Suggestion.of(
+                simpleName(className),
+                classes.stream().map(MissingClass::simpleName).toList());
+        for (String name : classes) {
+            if (simpleName(name).equals(near)) {
+                return problem + "; did you mean " + quoted(name) + "?";
+            }
+        }
+        return classpath.isEmpty() ? problem + "; see --classpath" : problem;
+    }
+
+    private static boolean isInsidePackage(Path entry, String className) {
+        Path classFile = Path.of(className.replace('.', '/') + ".class");
+        return Files.isDirectory(entry)
+                && ClassPath.filesIn(entry, ".class").stream()
+                        .anyMatch(file -> file.toAbsolutePath().normalize().endsWith(classFile)
+                                && entry.relativize(file).getNameCount() < classFile.getNameCount());
+    }
+
+    private static List<String> classesIn(Path entry) throws IOException {
+        List<String> files;
+        if (Files.isDirectory(entry)) {
+            files = ClassPath.filesIn(entry, ".class").stream()
+                    .map(file -> entry.relativize(file).toString().replace(File.separatorChar, '/'))
+                    .toList();
+        } else {
+            try (ZipFile jar = new ZipFile(entry.toFile())) {
+                files = jar.stream().map(ZipEntry::getName).sorted().toList();
+            }
+        }
+        return files.stream()
+                .filter(file -> file.endsWith(".class"))
+                .map(file -> file.replaceFirst("\\.class$", "").replace('/', '.'))
+                .filter(name -> !DesignLoader.isShared(name))
+                .toList();
+    }
+
+    private static @Nullable Path sourceOf(String className, List<Path> classpath) {
+        // A nested class lies in the file of its outermost class.
+        List<String> fileNames =
+                Stream.of(className.split("[.$]")).map(part -> part + ".java").toList();
+        return classpath.stream()
+                .filter(Files::isDirectory)
+                .flatMap(directory -> ClassPath.filesIn(directory, ".java").stream())
+                .filter(file -> fileNames.contains(Directories.name(file)))
+                .findFirst()
+                .orElse(null);
+    }
+
+    private static String simpleName(String className) {
+        return className.replaceFirst(".*[.$]", "");
+    }
+
+    /** A shell would expand the dollar sign of a nested class. */
+    private static String quoted(String className) {
+        return className.contains("$") ? "'" + className + "'" : className;
+    }
+}

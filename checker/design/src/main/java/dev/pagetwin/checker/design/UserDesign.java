@@ -1,0 +1,503 @@
+package dev.pagetwin.checker.design;
+
+import dev.pagetwin.checker.model.design.ClassPath;
+import dev.pagetwin.checker.model.design.DesignException;
+import dev.pagetwin.checker.model.design.DesignParameters;
+import dev.pagetwin.checker.model.design.Reference;
+import dev.pagetwin.checker.common.result.BadInput;
+import dev.pagetwin.checker.common.stop.Unsupported;
+import dev.pagetwin.checker.common.text.Phrases;
+import dev.pagetwin.checker.design.inspect.Inspector;
+import dev.pagetwin.checker.design.inspect.TestStatics;
+import dev.pagetwin.checker.design.inspect.Wiring;
+import dev.pagetwin.checker.design.lines.LeakCheckCode;
+import dev.pagetwin.checker.design.lines.LineCoverage;
+import dev.pagetwin.checker.design.lines.StaticReads;
+import dev.pagetwin.checker.design.trace.HookRecorder;
+import dev.pagetwin.checker.model.twin.Design;
+import dev.pagetwin.checker.design.guard.DesignOutput;
+import dev.pagetwin.checker.model.guard.HangDetector;
+import dev.pagetwin.checker.model.guard.Thrown;
+import dev.pagetwin.impl.Kernel;
+import dev.pagetwin.impl.arch.ArchHooks;
+import dev.pagetwin.impl.arch.DesignHooks;
+import dev.pagetwin.impl.arch.PageTableHooks;
+import dev.pagetwin.impl.arch.Symmetric;
+import dev.pagetwin.impl.arch.TagStorageHooks;
+import dev.pagetwin.impl.path.shared.Paths;
+import dev.pagetwin.spec.Bounds;
+import dev.pagetwin.spec.Profile;
+import dev.pagetwin.spec.Profile.SaveAt;
+import dev.pagetwin.spec.id.Cpu;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Method;
+import java.lang.reflect.Modifier;
+import java.net.MalformedURLException;
+import java.net.URISyntaxException;
+import java.net.URL;
+import java.nio.file.FileSystemNotFoundException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.CodeSource;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/** A user-supplied {@link DesignHooks} class, run with the reference's core mm code. */
+public final class UserDesign implements Design {
+    private final DesignParameters.Call call;
+    private final DesignLoader loader;
+    private final TestStatics testStatics;
+    private final List<Path> classpath;
+    private final @Nullable DesignSource source;
+    private final Inspector inspector;
+    private final boolean savesAtUnmap;
+    private final boolean scrubs;
+    private final boolean triesLocks;
+    private final boolean asksForBbmLevel;
+    private final LineCoverage lineCoverage;
+
+    /** An instance that never runs. It says which hooks the design has, and how they are configured. */
+    private final DesignHooks sample;
+
+    private UserDesign(
+            DesignParameters.Call call,
+            List<Path> classpath,
+            @Nullable DesignSource source,
+            DesignLoader loader,
+            @Nullable ClassLoader test,
+            boolean learnsLeaks)
+            throws DesignException {
+        this.classpath = List.copyOf(classpath);
+        this.source = source;
+        this.call = call;
+        this.sample = make(call);
+        this.loader = loader;
+        this.savesAtUnmap = sample instanceof ArchHooks hooks && hooks.savesAtUnmap();
+        this.scrubs = sample instanceof ArchHooks hooks && hooks.scrubs();
+        this.triesLocks = loader.lineCoverage().mayCall("try(Read|Write)?Lock\\(.*");
+        this.asksForBbmLevel = loader.lineCoverage().mayCall("bbmLevel\\(\\)I");
+        this.inspector = new Inspector(
+                () -> makeAgain(call), loader.loaded, learnsLeaks, triesLocks, leakCheckOf(sample.getClass(), loader));
+        this.testStatics = test == null
+                ? TestStatics.NONE
+                : TestStatics.of(
+                        StaticReads.of(sample.getClass().getName(), loader::ownClassFile),
+                        test,
+                        loader.fresh(),
+                        loader.loaded);
+        testStatics.check();
+        this.lineCoverage = loader.lineCoverage();
+        // The inspector's workloads check no tags, so what they ran is not tested.
+        lineCoverage.reset();
+    }
+
+    /**
+     * Loads a design.
+     *
+     * @param name the full name of the class, and its parameters if it has any: {@code example.Pool(8,true)}
+     * @param classpath where to look besides pagetwin itself: jar files and directories
+     * @throws DesignException if there is no such class, or it is not a design
+     * @throws Unsupported if the design has static state, or is not deterministic
+     * @throws BadInput if one of its properties is malformed
+     */
+    public static UserDesign load(String name, List<Path> classpath) throws DesignException {
+        return load(name, classpath, /* source= */ null, /* test= */ null, /* learnsLeaks= */ true);
+    }
+
+    /**
+     * Loads a design that was compiled from its source.
+     *
+     * @param parameters such as {@code (8,true)}, or empty
+     * @throws DesignException as {@link #load(String, List)} does
+     */
+    public static UserDesign load(DesignSource source, String parameters) throws DesignException {
+        return load(
+                source.className() + parameters, source.classpath(), source, /* test= */ null, /* learnsLeaks= */ true);
+    }
+
+    /**
+     * Loads a design without calling its hooks. Leaks in its fields then go unnoticed, so it must not get a verdict.
+     *
+     * @param test the loader in which a test has the design's classes already, or null
+     * @throws DesignException as {@link #load} does
+     */
+    public static UserDesign uninspected(String name, List<Path> classpath, @Nullable ClassLoader test)
+            throws DesignException {
+        return load(name, classpath, /* source= */ null, test, /* learnsLeaks= */ false);
+    }
+
+    /**
+     * Reloads a class that a test has, without calling its hooks.
+     *
+     * @throws DesignException as {@link #of(Class, List)} does
+     */
+    public static UserDesign uninspected(Class<?> type, List<?> parameters) throws DesignException {
+        return uninspected(type.getName() + DesignParameters.format(type, parameters), placeOf(type), loaderOf(type));
+    }
+
+    /** @param test the loader in which a test has the design's classes already, or null */
+    private static UserDesign load(
+            String name,
+            List<Path> classpath,
+            @Nullable DesignSource source,
+            @Nullable ClassLoader test,
+            boolean learnsLeaks)
+            throws DesignException {
+        String className = DesignParameters.strip(name);
+        // The loader stays open: the design may load more of its classes at any step.
+        DesignLoader loader =
+                new DesignLoader(className, urls(classpath), test != null ? test : loaderOf(UserDesign.class));
+        loader.lineCoverage().prepare(className, loader::ownClassFile);
+        DesignOutput.intercept();
+        Class<?> type;
+        try {
+            HangDetector.begin();
+            type = Class.forName(className, true, loader);
+        } catch (ClassNotFoundException e) {
+            loader.closeJars();
+            throw new DesignException("design " + name + ": " + MissingClass.explain(className, classpath));
+        } catch (Error e) {
+            throw unloadable(name, e);
+        }
+        if (Stream.of(ArchHooks.class, PageTableHooks.class, TagStorageHooks.class)
+                .noneMatch(kind -> kind.isAssignableFrom(type))) {
+            throw new DesignException("design " + name + ": does not implement " + ArchHooks.class.getName()
+                    + ", PageTableHooks or TagStorageHooks");
+        }
+        try {
+            requireHooks(type);
+            return new UserDesign(DesignParameters.bind(type, name), classpath, source, loader, test, learnsLeaks);
+        } catch (DesignException | BadInput e) {
+            throw e;
+        } catch (Throwable e) {
+            throw unloadable(name, e);
+        }
+    }
+
+    /** A design may inherit its {@code leakedTags} from one of pagetwin's classes. */
+    private static LeakCheckCode leakCheckOf(Class<?> design, DesignLoader loader) {
+        Set<String> superclasses = new HashSet<>();
+        for (Class<?> type = design; type != null; type = type.getSuperclass()) {
+            superclasses.add(type.getName());
+        }
+        return LeakCheckCode.of(
+                design.getName(),
+                name -> superclasses.contains(name) ? loader.classFile(name) : loader.ownClassFile(name));
+    }
+
+    private static ClassLoader loaderOf(Class<?> type) {
+        return Objects.requireNonNullElse(type.getClassLoader(), ClassLoader.getSystemClassLoader());
+    }
+
+    /** A class that was compiled for an earlier version may lack a hook. */
+    private static void requireHooks(Class<?> type) throws DesignException {
+        for (Method hook : type.getMethods()) {
+            if (Modifier.isAbstract(hook.getModifiers()) && !Modifier.isAbstract(type.getModifiers())) {
+                throw new DesignException("design " + type.getName() + ": lacks the required hook " + hook.getName()
+                        + "(); compile it with this version");
+            }
+        }
+    }
+
+    private static DesignException unloadable(String name, Throwable e) {
+        Throwable failure = Thrown.caught(e);
+        if (Thrown.place(failure) == null && !(failure instanceof LinkageError)) {
+            // The design's code was not running, so the bug is pagetwin's.
+            throw Thrown.rethrow(failure);
+        }
+        return new DesignException("design " + name + ": cannot be loaded: " + Thrown.describe(failure));
+    }
+
+    /**
+     * Reloads a class that a test has, as {@link #load} would load it.
+     *
+     * @param parameters the arguments of its constructor
+     * @throws DesignException if the class does not come from a file, implements no hooks, or cannot be instantiated
+     *     with these parameters
+     * @throws BadInput if the test has set a static field that the design reads
+     */
+    public static UserDesign of(Class<?> type, List<?> parameters) throws DesignException {
+        String name = type.getName() + DesignParameters.format(type, parameters);
+        return load(name, placeOf(type), /* source= */ null, loaderOf(type), /* learnsLeaks= */ true);
+    }
+
+    /** The jar or directory that has a class, if that is known. */
+    private static List<Path> placeOf(Class<?> type) throws DesignException {
+        CodeSource source = type.getProtectionDomain().getCodeSource();
+        URL place = source == null ? null : source.getLocation();
+        try {
+            return place == null ? List.of() : List.of(Path.of(place.toURI()));
+        } catch (URISyntaxException | FileSystemNotFoundException e) {
+            throw new DesignException("design " + type.getName() + ": is at " + place + ", which is not a file");
+        }
+    }
+
+    /**
+     * Reloads a class without parameters.
+     *
+     * @throws DesignException as {@link #of(Class, List)} does
+     */
+    public static UserDesign of(Class<?> type) throws DesignException {
+        return of(type, List.of());
+    }
+
+    /** The full name of the class with its parameters, as {@link #load} takes it. */
+    public String fullName() {
+        return className() + call.text();
+    }
+
+    /**
+     * Closes the jars of the class path, which Java would else go on reading after they are replaced. The design must
+     * not run afterwards.
+     */
+    public void closeJars() {
+        loader.closeJars();
+    }
+
+    /** The Java file that pagetwin has compiled; null if the design was given as a class. */
+    public @Nullable DesignSource source() {
+        return source;
+    }
+
+    /** The design's class, as it was loaded for the run. */
+    public Class<? extends DesignHooks> type() {
+        return sample.getClass();
+    }
+
+    private String className() {
+        return type().getName();
+    }
+
+    /**
+     * The class path on which another process can repeat what has run. A test's many jars are left out if none was
+     * needed.
+     */
+    public List<Path> classpath() {
+        Stream<Path> inherited = ClassPath.of(loader.getParent()).stream()
+                .filter(entry -> loader.usesJars() || Files.isDirectory(entry));
+        return Stream.concat(classpath.stream(), inherited).toList();
+    }
+
+    /** The lines of the design that have run since it was loaded. */
+    public LineCoverage lineCoverage() {
+        return lineCoverage;
+    }
+
+    /** The names of the fields in which runs have left objects behind. A cluster's driver adds those of its workers. */
+    public Set<String> fieldsWithLeftovers() {
+        return inspector.fieldsWithLeftovers();
+    }
+
+    private static URL[] urls(List<Path> classpath) throws DesignException {
+        List<URL> urls = new ArrayList<>();
+        for (Path path : classpath) {
+            if (!Files.isReadable(path)) {
+                throw new DesignException("class path " + path + ": not a readable file or directory");
+            }
+            try {
+                urls.add(path.toUri().toURL());
+            } catch (MalformedURLException e) {
+                throw new DesignException("class path " + path + ": " + e.getMessage());
+            }
+        }
+        return urls.toArray(URL[]::new);
+    }
+
+    private static DesignHooks make(DesignParameters.Call call) throws DesignException {
+        String name = call.constructor().getName() + call.text();
+        try {
+            HangDetector.begin();
+            return (DesignHooks) call.constructor().newInstance(call.arguments().toArray());
+        } catch (InvocationTargetException e) {
+            throw new DesignException(
+                    "design " + name + ": its constructor fails, " + Thrown.describe(Thrown.caught(e)));
+        } catch (ReflectiveOperationException | LinkageError e) {
+            throw new DesignException("design " + name + ": cannot be instantiated: " + e);
+        }
+    }
+
+    @Override
+    public String name() {
+        return sample.getClass().getSimpleName() + call.text();
+    }
+
+    /** Adjusts the swap configuration to when this design saves and zeroes tags. */
+    @Override
+    public Profile profile(Profile profile) {
+        if (!(sample instanceof ArchHooks)) {
+            return profile;
+        }
+        SaveAt save = savesAtUnmap ? SaveAt.UNMAP : SaveAt.WRITEBACK;
+        return profile.withTagHandling(save, scrubs);
+    }
+
+    /** The design's internal state is unknown. */
+    @Override
+    public boolean savesTagsBySlot() {
+        return false;
+    }
+
+    @Override
+    public boolean declaresSymmetry() {
+        return sample.getClass().isAnnotationPresent(Symmetric.class);
+    }
+
+    @Override
+    public boolean hasOnlyHooks() {
+        return true;
+    }
+
+    @Override
+    public boolean isStore() {
+        return !(sample instanceof PageTableHooks || sample instanceof TagStorageHooks);
+    }
+
+    @Override
+    public @Nullable String skipReason(Bounds bounds) {
+        if (scrubs && !bounds.regions().isEmpty()) {
+            return "scrubs() needs tag storage for every page";
+        }
+        boolean dynamicStorage = !bounds.regions().isEmpty() && bounds.profile().claim() != Profile.Claim.ALWAYS;
+        if (sample instanceof ArchHooks
+                || sample instanceof PageTableHooks && bounds.cont() > 1
+                || sample instanceof TagStorageHooks && dynamicStorage) {
+            return null;
+        }
+        return sample instanceof PageTableHooks
+                ? "the design needs a machine with contpte blocks"
+                : "the design needs a machine with dynamic tag storage";
+    }
+
+    @Override
+    public boolean managesTagStorage() {
+        return sample instanceof TagStorageHooks;
+    }
+
+    @Override
+    public List<Cpu> cpus() {
+        if (!(sample instanceof PageTableHooks)) {
+            return Design.super.cpus();
+        }
+        return asksForBbmLevel ? Cpu.ALL : Cpu.STRICTEST;
+    }
+
+    @Override
+    public boolean triesLocks() {
+        return triesLocks;
+    }
+
+    @Override
+    public List<String> sometimes() {
+        return inspector.sometimes();
+    }
+
+    @Override
+    public List<String> notes() {
+        return inspector.notes();
+    }
+
+    @Override
+    public List<String> reservations() {
+        return inspector.reservations();
+    }
+
+    @Override
+    public List<String> untested() {
+        List<String> untested = new ArrayList<>(inspector.untested());
+        if (scrubs && managesTagStorage()) {
+            untested.add("the hooks for tag storage never run, since scrubs() needs tag storage for every page");
+        }
+        return untested;
+    }
+
+    @Override
+    public List<String> remedy() {
+        return inspector.remedy();
+    }
+
+    @Override
+    public List<String> knownBugs() {
+        return inspector.knownLeaks();
+    }
+
+    /**
+     * Random numbers, clocks and threads are refused where they are used, so identity hash codes are the likely cause.
+     */
+    @Override
+    public RuntimeException notRepeated() {
+        Set<String> identityHashes = loader.identityHashes;
+        String suspects = identityHashes.isEmpty() ? "" : " at " + Phrases.first(3, List.copyOf(identityHashes));
+        return new Unsupported(className() + ": the design is not deterministic: a failure does not repeat "
+                + "with the same steps; look for identity hash codes" + suspects
+                + ", the order of a hash table, or state that save and load miss");
+    }
+
+    /** @throws Unsupported if a field takes a new value after every swap-out */
+    @Override
+    public void checkFinite() {
+        String field = inspector.endlessField();
+        if (field != null) {
+            throw new Unsupported(className() + "." + field
+                    + ": has a new value after every swap-out, so the states never end; "
+                    + "explore with --depth, or leave the field out in save and load");
+        }
+    }
+
+    /**
+     * @throws BadInput if the design's constructor fails, or a hook does while the kernel boots
+     * @throws RuntimeException if pagetwin's own code fails
+     */
+    @Override
+    public Kernel boot(Bounds bounds) {
+        return boot(bounds, null);
+    }
+
+    /**
+     * Boots a kernel whose calls of the design go through the recorder, if there is one.
+     *
+     * @throws BadInput if the design's constructor fails, or a hook does while the kernel boots
+     * @throws RuntimeException if pagetwin's own code fails
+     */
+    public Kernel boot(Bounds bounds, @Nullable HookRecorder recorder) {
+        // A test may also set a field after the design was loaded.
+        testStatics.check();
+        DesignHooks design = makeAgain(call);
+        try {
+            HangDetector.begin(Reference.geometry(bounds));
+            return boot(bounds, design, recorder);
+        } catch (Throwable e) {
+            Throwable failure = Thrown.caught(e);
+            if (Thrown.place(failure) == null) {
+                throw Thrown.rethrow(failure);
+            }
+            BadInput bad = new BadInput("design " + name() + ": does not boot, " + Thrown.describe(failure));
+            bad.initCause(failure);
+            throw bad;
+        }
+    }
+
+    private Kernel boot(Bounds bounds, DesignHooks design, @Nullable HookRecorder recorder) {
+        List<Object> services = new ArrayList<>();
+        DesignHooks called = recorder == null ? design : recorder.wrap(design, services::add);
+        Paths paths = Wiring.paths(called, design.getClass(), services::add);
+        Kernel kernel = Reference.bootWithStaleTags(
+                bounds, called instanceof ArchHooks hooks ? hooks : Reference.hooks(bounds.profile()), paths);
+        services.add(kernel.tagAccess());
+        services.add(kernel.geometry());
+        inspector.attach(kernel, design, services);
+        return kernel;
+    }
+
+    private static DesignHooks makeAgain(DesignParameters.Call call) {
+        try {
+            return make(call);
+        } catch (DesignException e) {
+            throw new BadInput(String.valueOf(e.getMessage()));
+        }
+    }
+}

@@ -1,0 +1,97 @@
+package dev.pagetwin.checker.design.guard;
+
+import dev.pagetwin.checker.model.guard.HangDetector;
+import java.lang.invoke.CallSite;
+import java.lang.invoke.ConstantCallSite;
+import java.lang.invoke.MethodHandle;
+import java.lang.invoke.MethodHandleInfo;
+import java.lang.invoke.MethodHandles;
+import java.lang.invoke.MethodType;
+import java.lang.reflect.Method;
+import java.util.Arrays;
+import java.util.List;
+import java.util.stream.Stream;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/** All guards, and the methods that a design calls once {@link GuardWriter} has rewritten it. */
+public final class CallGuards {
+    private static final List<CallGuard> EXITS = List.of(
+            new CallGuard(System.class, "exit", call -> exit(call.name())),
+            new CallGuard(Runtime.class, "exit|halt", call -> exit(call.name())));
+
+    static final List<CallGuard> ALL = Stream.of(EXITS, Locks.GUARDS, Waits.GUARDS, Refusals.GUARDS)
+            .flatMap(List::stream)
+            .toList();
+
+    private CallGuards() {}
+
+    private static Object exit(String method) {
+        throw HangDetector.fail("calls " + method + " in");
+    }
+
+    /**
+     * Links a call to the guard with this index in {@link #ALL}.
+     *
+     * @param place the file and line of the call
+     * @throws ReflectiveOperationException if pagetwin's own classes are damaged
+     */
+    public static CallSite link(
+            MethodHandles.Lookup caller, String name, MethodType type, MethodHandle original, int guard, String place)
+            throws ReflectiveOperationException {
+        Site site = new Site(ALL.get(guard), caller.revealDirect(original), original.asFixedArity(), place);
+        MethodHandle guarded = MethodHandles.lookup()
+                .bind(site, "call", MethodType.methodType(Object.class, Object[].class))
+                .asCollector(Object[].class, type.parameterCount());
+        return new ConstantCallSite(MethodHandles.explicitCastArguments(guarded, type));
+    }
+
+    private record Site(CallGuard guard, MethodHandleInfo method, MethodHandle original, String place) {
+        @Nullable
+        Object call(Object[] arguments) throws Throwable {
+            GuardedCall call = new GuardedCall(method, original, Arrays.asList(arguments), place);
+            return call.isOverridden() ? call.proceed() : guard.replacement().run(call);
+        }
+    }
+
+    /**
+     * Called before a call by reflection, which must not end the process either.
+     *
+     * @throws RuntimeException or an error, if the method would exit
+     */
+    public static void beforeInvoke(Method method) {
+        for (CallGuard guard : EXITS) {
+            if (guard.type() == method.getDeclaringClass()
+                    && guard.methods().matcher(method.getName()).matches()) {
+                exit(guard.type().getSimpleName() + "." + method.getName());
+            }
+        }
+    }
+
+    /**
+     * Called before a constructor or a field that is not deterministic.
+     *
+     * @throws RuntimeException always, to end the test without a verdict
+     */
+    public static void refuse(String message) {
+        throw Refusals.refuse(message);
+    }
+
+    /**
+     * Called at the start of a catch block. A design may handle its own exceptions, but not what would be a kernel's
+     * oops.
+     *
+     * @throws RuntimeException or an error, if the design may not catch it
+     */
+    public static void beforeCatch(Throwable thrown) {
+        if (thrown instanceof AssertionError || thrown instanceof VirtualMachineError || isMisuseOfService(thrown)) {
+            throw HangDetector.abort(thrown);
+        }
+    }
+
+    private static boolean isMisuseOfService(Throwable thrown) {
+        return (thrown instanceof IllegalStateException || thrown instanceof IllegalArgumentException)
+                && Stream.of(thrown.getStackTrace())
+                        .limit(1)
+                        .anyMatch(frame -> frame.getClassName().startsWith("dev.pagetwin.impl."));
+    }
+}

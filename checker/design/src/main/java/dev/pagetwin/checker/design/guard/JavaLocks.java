@@ -1,0 +1,158 @@
+package dev.pagetwin.checker.design.guard;
+
+import dev.pagetwin.checker.model.guard.HangDetector;
+import dev.pagetwin.checker.model.guard.LockRules;
+import dev.pagetwin.checker.model.guard.Thrown;
+import dev.pagetwin.checker.model.guard.LockRules.Taken;
+import java.util.concurrent.locks.ReentrantReadWriteLock;
+import java.util.function.Function;
+import java.util.function.LongSupplier;
+import java.util.function.UnaryOperator;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * Applies the {@link LockRules} to one instance of a Java design. The design's rewritten classes call the static
+ * methods, which do nothing outside a step: the checker's own queries are no kernel code.
+ */
+public final class JavaLocks {
+    private static final ThreadLocal<@Nullable JavaLocks> IN_STEP = new ThreadLocal<>();
+
+    private final LockRules rules;
+    private final UnaryOperator<Object> wholeLock;
+
+    /**
+     * A lock, compared by identity.
+     *
+     * @param monitor whether this stands for the object's monitor, which is another lock than a {@code Lock} itself
+     */
+    public record Key(Object object, boolean monitor) {
+        @Override
+        public boolean equals(@Nullable Object other) {
+            return other instanceof Key key && key.object == object && key.monitor == monitor;
+        }
+
+        @Override
+        public int hashCode() {
+            return System.identityHashCode(object);
+        }
+    }
+
+    /**
+     * @param names names a lock as the design's author would
+     * @param wholeLock gives the same object for both halves of a read-write lock, and any other lock unchanged
+     */
+    public JavaLocks(Function<Key, String> names, UnaryOperator<Object> wholeLock) {
+        this.rules = new LockRules(taken -> names.apply((Key) taken.lock()) + " at " + taken.place());
+        this.wholeLock = wholeLock;
+    }
+
+    public LockRules rules() {
+        return rules;
+    }
+
+    /**
+     * Runs a step, in which the locks that this thread takes belong to this design. Returns its result.
+     *
+     * @throws LockRules.Violation if a lock is held afterwards. A hook of pagetwin's own base class can leave one,
+     *     through a method that the design overrides
+     */
+    public long inStep(LongSupplier step) {
+        rules.releaseIf(taken -> true);
+        IN_STEP.set(this);
+        try {
+            long result = step.getAsLong();
+            dropExitedMonitors();
+            rules.requireNoneHeld();
+            return result;
+        } finally {
+            IN_STEP.set(null);
+        }
+    }
+
+    /** A monitor is also left by an exception, and the JVM knows whether it is still held. */
+    private void dropExitedMonitors() {
+        rules.releaseIf(taken -> taken.lock() instanceof Key key && key.monitor() && !Thread.holdsLock(key.object()));
+    }
+
+    private void acquire(Taken taken, boolean waits) {
+        dropExitedMonitors();
+        try {
+            rules.acquire(taken, waits);
+        } catch (LockRules.Violation violation) {
+            throw HangDetector.abort(violation);
+        }
+    }
+
+    // ---- for the design's rewritten classes
+
+    /** Called before the design tries a lock of the JDK. Returns whether the try must fail. */
+    public static boolean isBusy(Object lock, String place) {
+        JavaLocks locks = IN_STEP.get();
+        if (locks == null) {
+            return false;
+        }
+        locks.dropExitedMonitors();
+        Key key = new Key(locks.wholeLock.apply(lock), /* monitor= */ false);
+        return locks.rules.isBusy(new Taken(key, place, /* shared= */ false));
+    }
+
+    /** Called when the design has taken a lock of the JDK. */
+    public static void locked(Object lock, String place, boolean shared, boolean waits) {
+        JavaLocks locks = IN_STEP.get();
+        if (locks != null) {
+            Key key = new Key(locks.wholeLock.apply(lock), /* monitor= */ false);
+            locks.acquire(new Taken(key, place, shared || lock instanceof ReentrantReadWriteLock.ReadLock), waits);
+        }
+    }
+
+    /** Called when the design has released a lock of the JDK. */
+    public static void unlocked(Object lock) {
+        JavaLocks locks = IN_STEP.get();
+        if (locks != null) {
+            locks.dropExitedMonitors();
+            locks.rules.release(new Key(locks.wholeLock.apply(lock), /* monitor= */ false));
+        }
+    }
+
+    /** Called before a {@code synchronized} block, and at the start of a {@code synchronized} method. */
+    public static void entersMonitor(@Nullable Object object, String place) {
+        JavaLocks locks = IN_STEP.get();
+        if (locks != null && object != null) {
+            Key key = new Key(object, /* monitor= */ true);
+            locks.dropExitedMonitors();
+            if (!locks.rules.holds(key)) {
+                locks.acquire(new Taken(key, place, /* shared= */ false), /* waits= */ true);
+            }
+        }
+    }
+
+    /**
+     * Called before a method returns that has the name of a hook. The JVM releases the monitors.
+     *
+     * @throws RuntimeException if the kernel has called the method, and a lock is held
+     */
+    public static void hookReturns() {
+        JavaLocks locks = IN_STEP.get();
+        if (locks == null || !locks.rules.holdsAny(JavaLocks::isExplicit) || isCalledByDesign()) {
+            return;
+        }
+        try {
+            locks.rules.releaseIf(taken -> !isExplicit(taken));
+            locks.rules.requireNoneHeld();
+        } catch (LockRules.Violation violation) {
+            throw HangDetector.abort(violation);
+        }
+    }
+
+    private static boolean isExplicit(Taken taken) {
+        return taken.lock() instanceof Key key && !key.monitor();
+    }
+
+    private static boolean isCalledByDesign() {
+        return StackWalker.getInstance(StackWalker.Option.RETAIN_CLASS_REFERENCE)
+                .walk(frames -> frames.filter(frame -> Thrown.isForeign(frame.getDeclaringClass()))
+                                .limit(2)
+                                .count()
+                        == 2);
+    }
+}

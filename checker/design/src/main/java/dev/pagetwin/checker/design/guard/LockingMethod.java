@@ -1,0 +1,84 @@
+package dev.pagetwin.checker.design.guard;
+
+import dev.pagetwin.impl.arch.ArchHooks;
+import dev.pagetwin.impl.arch.PageTableHooks;
+import dev.pagetwin.impl.arch.TagStorageHooks;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.objectweb.asm.Label;
+import org.objectweb.asm.MethodVisitor;
+import org.objectweb.asm.Opcodes;
+import org.objectweb.asm.Type;
+
+/** Reports to {@link JavaLocks} the monitors that a method enters, and the returns of a hook. */
+final class LockingMethod extends MethodVisitor {
+    /** The name and descriptor of each hook. */
+    private static final Set<String> HOOKS = Stream.of(ArchHooks.class, PageTableHooks.class, TagStorageHooks.class)
+            .flatMap(hooks -> Stream.of(hooks.getMethods()))
+            .map(hook -> hook.getName() + Type.getMethodDescriptor(hook))
+            .collect(Collectors.toUnmodifiableSet());
+
+    private final String className;
+    private final String sourceFile;
+    private final int access;
+    private final String name;
+    private final boolean isHook;
+    private int line;
+
+    LockingMethod(MethodVisitor to, String className, String sourceFile, int access, String name, String descriptor) {
+        super(Opcodes.ASM9, to);
+        this.className = className;
+        this.sourceFile = sourceFile;
+        this.access = access;
+        this.name = name;
+        this.isHook = HOOKS.contains(name + descriptor);
+    }
+
+    /** The method's first line is not known yet, and its name says as much. */
+    @Override
+    public void visitCode() {
+        super.visitCode();
+        if ((access & Opcodes.ACC_SYNCHRONIZED) == 0) {
+            return;
+        }
+        if ((access & Opcodes.ACC_STATIC) == 0) {
+            super.visitVarInsn(Opcodes.ALOAD, 0);
+        } else {
+            super.visitLdcInsn(Type.getObjectType(className));
+        }
+        reportMonitor(sourceFile + ":" + name + "()");
+    }
+
+    @Override
+    public void visitLineNumber(int number, Label start) {
+        line = number;
+        super.visitLineNumber(number, start);
+    }
+
+    @Override
+    public void visitInsn(int opcode) {
+        if (opcode == Opcodes.MONITORENTER) {
+            super.visitInsn(Opcodes.DUP);
+            reportMonitor(sourceFile + ":" + line);
+        } else if (isHook && opcode >= Opcodes.IRETURN && opcode <= Opcodes.RETURN) {
+            call("hookReturns", "()V");
+        }
+        super.visitInsn(opcode);
+    }
+
+    /** Reports the object on top of the stack. */
+    private void reportMonitor(String place) {
+        super.visitLdcInsn(place);
+        call("entersMonitor", "(Ljava/lang/Object;Ljava/lang/String;)V");
+    }
+
+    private void call(String method, String descriptor) {
+        super.visitMethodInsn(
+                Opcodes.INVOKESTATIC,
+                Type.getInternalName(JavaLocks.class),
+                method,
+                descriptor,
+                /* isInterface= */ false);
+    }
+}

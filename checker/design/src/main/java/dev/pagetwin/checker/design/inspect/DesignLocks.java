@@ -1,0 +1,109 @@
+package dev.pagetwin.checker.design.inspect;
+
+import dev.pagetwin.checker.design.guard.JavaLocks;
+import dev.pagetwin.checker.design.guard.JavaLocks.Key;
+import dev.pagetwin.checker.model.guard.LockOrderWords;
+import java.lang.reflect.Field;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.IdentityHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.locks.AbstractOwnableSynchronizer;
+
+/**
+ * Names the locks of one design by the fields that lead to them. A load replaces the lock objects, and only these names
+ * stay.
+ */
+final class DesignLocks {
+    private final Object design;
+    private final List<Class<?>> classes;
+    private final JavaLocks locks;
+    private final Map<Object, Object> synchronizers = new IdentityHashMap<>();
+
+    /** @param classes the user's classes, whose constants can be locks too */
+    @SuppressWarnings("nullness:methodref.receiver.bound") // neither is called before a step
+    DesignLocks(Object design, List<Class<?>> classes) {
+        this.design = design;
+        this.classes = classes;
+        this.locks = new JavaLocks(this::name, this::wholeLock);
+    }
+
+    JavaLocks locks() {
+        return locks;
+    }
+
+    /** The halves of a read-write lock do not tell their lock, but all three refer to one synchronizer. */
+    private Object wholeLock(Object lock) {
+        if (!ReadWriteLocks.covers(lock.getClass())) {
+            return lock;
+        }
+        return synchronizers.computeIfAbsent(lock, half -> {
+            List<Object> parts = new ArrayList<>();
+            ObjectGraph.serialize(half, parts::add);
+            return parts.stream()
+                    .filter(AbstractOwnableSynchronizer.class::isInstance)
+                    .findFirst()
+                    .orElse(half);
+        });
+    }
+
+    private String name(Key lock) {
+        String path = paths().get(lock);
+        return path == null ? "a lock of type " + lock.object().getClass().getSimpleName() : path;
+    }
+
+    /** The path of each object that the design refers to, as a lock and as a monitor. */
+    private Map<Key, String> paths() {
+        Map<Key, String> paths = new HashMap<>();
+        add(paths, "this", design);
+        List<Field> fields = new ArrayList<>(ObjectGraph.fields(design.getClass()));
+        for (Class<?> type : classes) {
+            add(paths, type.getSimpleName() + ".class", type);
+            fields.addAll(StaticState.fields(type));
+        }
+        fields.forEach(field -> FieldPaths.walk(design, field, (path, object) -> add(paths, path, object)));
+        return paths;
+    }
+
+    private boolean add(Map<Key, String> paths, String path, Object object) {
+        paths.putIfAbsent(new Key(wholeLock(object), /* monitor= */ false), path);
+        paths.putIfAbsent(new Key(object, /* monitor= */ true), path);
+        return true;
+    }
+
+    /**
+     * Appends the lock orders to the design's saved words. Those of a lock that nothing refers to any more are dropped.
+     */
+    long[] save(long[] words) {
+        Map<Key, String> paths = locks.rules().orders().isEmpty() ? Map.of() : paths();
+        return LockOrderWords.append(words, locks.rules(), lock -> {
+            String path = paths.get(lock);
+            return path == null ? null : Long.valueOf(id((Key) lock, path));
+        });
+    }
+
+    /** Loads the lock orders, after the design's fields. */
+    void load(long[] words) {
+        synchronizers.clear();
+        Map<Long, Key> byId = new HashMap<>();
+        LockOrderWords.load(words, locks.rules(), id -> lockOf(id, byId), "an earlier step");
+    }
+
+    /** @param byId a cache, filled on first use */
+    private Object lockOf(long id, Map<Long, Key> byId) {
+        if (byId.isEmpty()) {
+            paths().forEach((lock, path) -> byId.put(id(lock, path), lock));
+        }
+        // The design's own load may have left a lock out.
+        return byId.computeIfAbsent(id, unknown -> new Key(new Object(), /* monitor= */ false));
+    }
+
+    private static long id(Key lock, String path) {
+        long hash = Boolean.hashCode(lock.monitor());
+        for (char letter : path.toCharArray()) {
+            hash = hash * 1_000_003 + letter;
+        }
+        return hash & Long.MAX_VALUE >> 1;
+    }
+}

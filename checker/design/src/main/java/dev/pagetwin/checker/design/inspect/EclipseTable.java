@@ -1,0 +1,117 @@
+package dev.pagetwin.checker.design.inspect;
+
+import java.lang.reflect.Array;
+import java.lang.reflect.Field;
+import java.lang.reflect.Method;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.checkerframework.checker.nullness.qual.Nullable;
+import org.eclipse.collections.api.block.HashingStrategy;
+
+/**
+ * One class of hash table of Eclipse Collections. A copy of its fields would leave identity-hashed keys in the wrong
+ * buckets, and duplicate the constants that mark removed keys. So a table is rebuilt from its entries. Bags, multimaps,
+ * bimaps and immutable collections wrap these tables, and their fields can be copied.
+ *
+ * <p>The primitive tables share their methods' names but no interface, so they are used by reflection.
+ */
+final class EclipseTable {
+    private static final Pattern NAMES = Pattern.compile(
+            "org\\.eclipse\\.collections\\.impl\\.[a-z.]+"
+                    + "(Unified|ConcurrentHash|(Object|Boolean|Byte|Char|Short|Int|Long|Float|Double)+Hash)(Set|Map)(WithHashingStrategy|Unsafe)?");
+
+    private static final ClassValue<Optional<EclipseTable>> BY_CLASS = new ClassValue<>() {
+        @Override
+        protected Optional<EclipseTable> computeValue(Class<?> type) {
+            return NAMES.matcher(type.getName()).matches() ? Optional.of(new EclipseTable(type)) : Optional.empty();
+        }
+    };
+
+    private final Class<?> type;
+    private final boolean isMap;
+    private final Method insert;
+
+    private EclipseTable(Class<?> type) {
+        this.type = type;
+        this.isMap = type.getSimpleName().contains("Map");
+        String name = isMap ? "put" : "add";
+        this.insert = Stream.of(type.getMethods())
+                .filter(method -> method.getName().equals(name))
+                .findFirst()
+                .orElseThrow();
+    }
+
+    /** Null if the class is no such table. */
+    static @Nullable EclipseTable of(Class<?> type) {
+        return BY_CLASS.get(type).orElse(null);
+    }
+
+    /** Whether the class maps objects to primitive values. */
+    static boolean hasObjectKeys(Class<?> type) {
+        return of(type) != null && type.getSimpleName().startsWith("Object");
+    }
+
+    /** The entries of a table that is neither a {@code Map} nor a {@code Set}. */
+    List<TableEntry> primitiveEntries(Object table) {
+        List<TableEntry> entries = new ArrayList<>();
+        if (isMap) {
+            for (Object pair : (Iterable<?>) get(table, "keyValuesView")) {
+                entries.add(new TableEntry(get(pair, "getOne"), get(pair, "getTwo")));
+            }
+        } else {
+            Object elements = get(table, "toArray");
+            for (int i = 0; i < Array.getLength(elements); i++) {
+                entries.add(new TableEntry(Array.get(elements, i), null));
+            }
+        }
+        return entries;
+    }
+
+    /** Null if the table uses its keys' own hash codes. */
+    @Nullable
+    Object hashingStrategy(Object table) {
+        for (Field field : ObjectGraph.fields(type)) {
+            if (field.getType() == HashingStrategy.class) {
+                return ObjectGraph.read(field, table);
+            }
+        }
+        return null;
+    }
+
+    Object create(@Nullable Object hashingStrategy) {
+        try {
+            return hashingStrategy == null
+                    ? type.getConstructor().newInstance()
+                    : type.getConstructor(HashingStrategy.class).newInstance(hashingStrategy);
+        } catch (ReflectiveOperationException e) {
+            throw new IllegalStateException("a " + type.getName(), e);
+        }
+    }
+
+    @SuppressWarnings("nullness:argument") // the tables take null
+    void add(Object table, TableEntry entry) {
+        try {
+            if (isMap) {
+                insert.invoke(table, entry.key(), entry.value());
+            } else {
+                insert.invoke(table, entry.key());
+            }
+        } catch (ReflectiveOperationException e) {
+            throw new IllegalStateException("a key that cannot be hashed", e);
+        }
+    }
+
+    @SuppressWarnings("nullness") // only a key or value can be null, and TableEntry allows that
+    private static Object get(@Nullable Object owner, String getter) {
+        try {
+            Method method = owner.getClass().getMethod(getter);
+            method.setAccessible(true);
+            return method.invoke(owner);
+        } catch (ReflectiveOperationException e) {
+            throw new IllegalStateException(e);
+        }
+    }
+}

@@ -1,0 +1,145 @@
+package dev.pagetwin.checker.design.inspect;
+
+import com.esotericsoftware.kryo.kryo5.ReferenceResolver;
+import com.esotericsoftware.kryo.kryo5.io.Input;
+import com.esotericsoftware.kryo.kryo5.io.Output;
+import dev.pagetwin.checker.common.stop.Unsupported;
+import dev.pagetwin.checker.model.guard.Thrown;
+import dev.pagetwin.impl.arch.DesignHooks;
+import dev.pagetwin.impl.path.shared.TagAccess;
+import java.io.Serializable;
+import java.lang.reflect.Field;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/** Saves some fields of one design as words, and loads them in place. Not thread-safe. */
+final class FieldCopier {
+    private final DesignHooks design;
+    private final List<Field> fields;
+    private final ExactKryo kryo;
+    private final Output out = new Output(256, -1);
+
+    /**
+     * The objects that keep their identity and are not copied. Every instance of a design lists its own in the same
+     * order.
+     */
+    private final List<Object> shared = new ArrayList<>();
+
+    /**
+     * Creates the copier of a design that has just booted.
+     *
+     * @param services what the kernel has attached to the design
+     * @param classes the user's classes, whose constants the design may compare by identity
+     */
+    @SuppressWarnings("nullness:method.invocation") // the fields are set first
+    FieldCopier(
+            DesignHooks design, List<Field> fields, TagAccess buffers, List<Object> services, List<Class<?>> classes) {
+        this.design = design;
+        this.fields = fields;
+        this.kryo = new ExactKryo(design, buffers);
+        List<Object> initial = new ArrayList<>();
+        fields.forEach(field -> ObjectGraph.walk(design, field, (place, object) -> initial.add(object)));
+        share(design);
+        services.forEach(this::share);
+        Set<Class<?>> types = new LinkedHashSet<>(classes);
+        initial.forEach(object -> types.add(object.getClass()));
+        for (Class<?> type : types) {
+            kryo.register(type);
+            StaticState.fields(type)
+                    .forEach(field -> ObjectGraph.walk(design, field, (place, constant) -> share(constant)));
+        }
+        initial.stream().filter(this::isStatelessLambda).forEach(this::share);
+    }
+
+    private void share(@Nullable Object object) {
+        if (object != null && !isSharedOrValue(object)) {
+            shared.add(object);
+            kryo.register(object.getClass());
+        }
+    }
+
+    private boolean isSharedOrValue(@Nullable Object object) {
+        return object == null
+                || !kryo.getReferenceResolver().useReferences(object.getClass())
+                || shared.stream().anyMatch(other -> other == object);
+    }
+
+    /** A lambda that has captured a copied object would keep the original after a load. */
+    private boolean isStatelessLambda(Object object) {
+        Class<?> type = object.getClass();
+        if (ObjectGraph.isJdk(type)) {
+            return object instanceof Comparator && object instanceof Serializable && capturesNoState(object);
+        }
+        return type.isHidden()
+                && ObjectGraph.fields(type).stream()
+                        .allMatch(field -> isSharedOrValue(ObjectGraph.read(field, object)));
+    }
+
+    private boolean capturesNoState(Object comparator) {
+        List<Object> parts = new ArrayList<>();
+        ObjectGraph.serialize(comparator, parts::add);
+        parts.removeIf(StatelessFunctions::isStructure);
+        return parts.stream().allMatch(part -> isSharedOrValue(part) || isStatelessLambda(part));
+    }
+
+    /** @throws Unsupported if a field holds something that cannot be copied exactly */
+    long[] save() {
+        // Looking into a library's collection may make it cache a view. Equal states are saved alike once all views
+        // exist.
+        int known = 0;
+        for (int collections = write(); collections > known; collections = write()) {
+            known = collections;
+        }
+        long[] words = new long[(out.position() + Long.BYTES - 1) / Long.BYTES];
+        out.writeLong(0);
+        ByteBuffer.wrap(out.getBuffer()).asLongBuffer().get(words);
+        return words;
+    }
+
+    /** Writes the fields, and returns how many collections of libraries they hold. */
+    @SuppressWarnings("nullness:argument") // Kryo writes null too
+    private int write() {
+        kryo.reset();
+        out.reset();
+        shared.forEach(kryo.getReferenceResolver()::addWrittenObject);
+        int collections = 0;
+        for (Field field : fields) {
+            try {
+                kryo.writeClassAndObject(out, ObjectGraph.read(field, design));
+                collections += kryo.checkCollections();
+            } catch (RuntimeException | Error e) {
+                throw uncopyable(field, e);
+            }
+        }
+        return collections;
+    }
+
+    void load(long[] words) {
+        kryo.reset();
+        ReferenceResolver references = kryo.getReferenceResolver();
+        shared.forEach(object -> references.setReadObject(references.nextReadId(object.getClass()), object));
+        ByteBuffer bytes = ByteBuffer.allocate(words.length * Long.BYTES);
+        bytes.asLongBuffer().put(words);
+        Input in = new Input(bytes.array());
+        for (Field field : fields) {
+            try {
+                field.set(design, kryo.readClassAndObject(in));
+                kryo.checkCollections();
+            } catch (IllegalAccessException | RuntimeException | Error e) {
+                throw uncopyable(field, e);
+            }
+        }
+    }
+
+    private static Unsupported uncopyable(Field field, Throwable e) {
+        Throwable failure = Thrown.caught(e);
+        String found = failure instanceof Error ? Thrown.describe(failure) : String.valueOf(failure.getMessage());
+        return new Unsupported(field.getDeclaringClass().getName() + "." + field.getName() + ": cannot copy "
+                + found.lines().findFirst().orElse("") + "; implement canSave, save and load, or test at random");
+    }
+}

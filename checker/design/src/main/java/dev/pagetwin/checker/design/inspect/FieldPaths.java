@@ -1,0 +1,114 @@
+package dev.pagetwin.checker.design.inspect;
+
+import dev.pagetwin.checker.common.text.Phrases;
+import java.lang.reflect.Field;
+import java.util.ArrayDeque;
+import java.util.BitSet;
+import java.util.Comparator;
+import java.util.Deque;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.BiConsumer;
+import java.util.function.BiPredicate;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * Names the objects below a design's fields as its author would: {@code saved[3].tags}, or {@code taken{3}} in a set.
+ */
+final class FieldPaths {
+    /** Puts {@code saved[9]} before {@code saved[10]}. */
+    static final Comparator<String> ORDER =
+            Comparator.comparingInt(String::length).thenComparing(Comparator.naturalOrder());
+
+    /** Deeper objects, such as the nodes of a long list, are numbered instead. */
+    private static final int MAX_PATH = 100;
+
+    private static final int ENTRIES_NAMED = 4;
+
+    private record Named(String path, Object object) {}
+
+    private FieldPaths() {}
+
+    /** Visits each reference below a field, outermost first. The visitor returns whether to look inside the object. */
+    static void walk(Object design, Field field, BiPredicate<String, Object> visitor) {
+        Set<Object> seen = ObjectGraph.identitySet();
+        Deque<Named> queue = new ArrayDeque<>();
+        BiConsumer<String, @Nullable Object> enqueue = (path, object) -> {
+            if (object != null && !ObjectGraph.isOutside(object, design)) {
+                queue.add(new Named(path, object));
+            }
+        };
+        enqueue.accept(field.getName(), ObjectGraph.read(field, design));
+        while (!queue.isEmpty()) {
+            Named next = queue.remove();
+            if (visitor.test(next.path(), next.object()) && seen.add(next.object())) {
+                String path = next.path().length() > MAX_PATH ? field.getName() + "...#" + seen.size() : next.path();
+                children(next.object(), (suffix, child) -> enqueue.accept(path + suffix, child));
+            }
+        }
+    }
+
+    /** Names the first few entries at these places of a field, such as {@code saved[3], saved[7]}. */
+    static String entriesAt(Object design, Field field, List<ObjectGraph.Place> places) {
+        Set<Object> objects = ObjectGraph.identitySet();
+        ObjectGraph.walk(design, field, (place, object) -> {
+            if (places.contains(place) && !ObjectGraph.holdsNothing(object)) {
+                objects.add(object);
+            }
+        });
+        Map<String, String> entries = new TreeMap<>(ORDER);
+        walk(design, field, (path, object) -> {
+            if (!objects.contains(object)) {
+                for (TableEntry entry : isTable(object) ? TableEntry.of(object) : List.<TableEntry>of()) {
+                    Object key = entry.key();
+                    if (key != null && objects.contains(key)) {
+                        entries.put(path + suffix(entry), "");
+                    }
+                }
+                return true;
+            }
+            // An index in a list says little, but the entry may know its slot.
+            boolean describe = !path.endsWith("}") && ObjectText.hasFields(object);
+            entries.putIfAbsent(path, describe ? " = " + ObjectText.of(object) : "");
+            return false;
+        });
+        List<String> names = entries.entrySet().stream()
+                .map(entry -> entry.getKey() + entry.getValue())
+                .toList();
+        return names.isEmpty() ? "entries of the field " + field.getName() : Phrases.first(ENTRIES_NAMED, names);
+    }
+
+    /** Visits the parts of an object, each with the suffix that leads to it. */
+    private static void children(Object object, BiConsumer<String, @Nullable Object> visitor) {
+        if (ObjectText.hasFields(object)) {
+            ObjectGraph.fields(object.getClass())
+                    .forEach(field -> visitor.accept("." + field.getName(), ObjectGraph.read(field, object)));
+        } else if (isTable(object)) {
+            TableEntry.of(object)
+                    .forEach(entry ->
+                            visitor.accept(suffix(entry), entry.value() == null ? entry.key() : entry.value()));
+            ObjectGraph.addedFields(object)
+                    .forEach(field -> visitor.accept("." + field.getName(), ObjectGraph.read(field, object)));
+        } else if (object instanceof BitSet bits) {
+            bits.stream().forEach(bit -> visitor.accept("{" + bit + "}", bit));
+        } else {
+            int[] index = {0};
+            ObjectGraph.children(
+                    object,
+                    (label, child) ->
+                            visitor.accept(label.equals("element") ? "[" + index[0]++ + "]" : "." + label, child));
+        }
+    }
+
+    private static boolean isTable(Object object) {
+        return !ObjectText.hasFields(object)
+                && (object instanceof Map || object instanceof Set || EclipseTable.of(object.getClass()) != null);
+    }
+
+    private static String suffix(TableEntry entry) {
+        String key = ObjectText.of(entry.key());
+        return entry.value() == null ? "{" + key + "}" : "[" + key + "]";
+    }
+}

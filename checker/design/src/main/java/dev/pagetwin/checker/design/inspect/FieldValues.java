@@ -1,0 +1,103 @@
+package dev.pagetwin.checker.design.inspect;
+
+import java.lang.reflect.Array;
+import java.lang.reflect.Field;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/** A copy of the values in a design's fields, to tell what a hook has changed. */
+public final class FieldValues {
+    /** More changed elements of an array than this are shown as one range. */
+    private static final int SINGLE_ELEMENTS = 4;
+
+    /** The text of each value or the copy of each array of primitives, by path. */
+    private final Map<String, Object> values = new HashMap<>();
+
+    private FieldValues() {}
+
+    /** Copies the current values. */
+    public static FieldValues of(Object design) {
+        FieldValues copy = new FieldValues();
+        for (Field field : ObjectGraph.fields(design.getClass())) {
+            try {
+                FieldPaths.walk(design, field, copy::add);
+            } catch (RuntimeException | AssertionError e) {
+                // A library's collection may call the design's code, and the report must not change the run.
+                copy.values.put(field.getName(), "unreadable (" + e.getClass().getSimpleName() + ")");
+            }
+        }
+        return copy;
+    }
+
+    /** Returns whether the object has parts that need adding too. */
+    private boolean add(String path, Object object) {
+        if (path.endsWith("}")) {
+            values.put(path, "present");
+        } else if (ObjectText.isPrimitiveArray(object)) {
+            int length = Array.getLength(object);
+            Class<?> element = Objects.requireNonNullElse(object.getClass().getComponentType(), byte.class);
+            Object copy = Array.newInstance(element, length);
+            System.arraycopy(object, 0, copy, 0, length);
+            values.put(path, copy);
+        } else if (ObjectText.isValue(object)) {
+            values.put(path, ObjectText.of(object));
+        } else {
+            values.put(path, ObjectText.typeName(object));
+            return true;
+        }
+        return false;
+    }
+
+    /** A line for each value that differs from the earlier copy, such as {@code users[4]: 1 -> 0}. */
+    public List<String> changesSince(FieldValues earlier) {
+        List<String> paths = Stream.<String>concat(earlier.values.keySet().stream(), values.keySet().stream())
+                .filter(path -> !Objects.deepEquals(earlier.values.get(path), values.get(path)))
+                .distinct()
+                .sorted(FieldPaths.ORDER)
+                .toList();
+        List<String> changes = new ArrayList<>();
+        for (String path : paths) {
+            Object before = earlier.values.get(path);
+            Object after = values.get(path);
+            if (before != null && after != null && areLikeArrays(before, after)) {
+                changes.addAll(changedElements(path, before, after));
+            } else {
+                changes.add(path + ": " + text(before) + " -> " + text(after));
+            }
+        }
+        return changes;
+    }
+
+    private static String text(@Nullable Object value) {
+        return value == null ? "none" : ObjectText.of(value);
+    }
+
+    private static boolean areLikeArrays(Object before, Object after) {
+        return before.getClass().isArray()
+                && before.getClass() == after.getClass()
+                && Array.getLength(before) == Array.getLength(after);
+    }
+
+    private static List<String> changedElements(String path, Object before, Object after) {
+        int[] changed = IntStream.range(0, Array.getLength(before))
+                .filter(i -> !Objects.equals(Array.get(before, i), Array.get(after, i)))
+                .toArray();
+        if (changed.length > SINGLE_ELEMENTS) {
+            return List.of(changedRange(path, before, after, changed[0], changed[changed.length - 1]));
+        }
+        return IntStream.of(changed)
+                .mapToObj(i -> changedRange(path, before, after, i, i))
+                .toList();
+    }
+
+    private static String changedRange(String path, Object before, Object after, int first, int last) {
+        return path + "[" + first + (first == last ? "" : ".." + last) + "]: "
+                + ObjectText.elements(before, first, last + 1) + " -> " + ObjectText.elements(after, first, last + 1);
+    }
+}

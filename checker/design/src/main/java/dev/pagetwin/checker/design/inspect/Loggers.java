@@ -1,0 +1,59 @@
+package dev.pagetwin.checker.design.inspect;
+
+import java.lang.reflect.Method;
+import java.util.List;
+
+/**
+ * Recognises logging. A logger reads the clock and leads to its back end's caches, but is no part of a design's state.
+ */
+public final class Loggers {
+    private static final List<String> PACKAGES = List.of(
+            "org.slf4j.",
+            "ch.qos.logback.",
+            "org.apache.logging.",
+            "org.apache.log4j.",
+            "org.apache.commons.logging.",
+            "org.jboss.logging.",
+            "org.tinylog.",
+            "com.google.common.flogger.");
+
+    private static final ClassValue<Boolean> IS_LOGGER = new ClassValue<>() {
+        @Override
+        protected Boolean computeValue(Class<?> type) {
+            if (ObjectGraph.isJdk(type)) {
+                return java.util.logging.Logger.class.isAssignableFrom(type)
+                        || System.Logger.class.isAssignableFrom(type);
+            }
+            return isInFramework(type.getName()) && type.getName().matches(".*(Log|Logger|LoggerAdapter|Marker)");
+        }
+    };
+
+    private Loggers() {}
+
+    /** Whether the class belongs to a logging framework. */
+    public static boolean isInFramework(String className) {
+        return PACKAGES.stream().anyMatch(className::startsWith);
+    }
+
+    /**
+     * Whether the class is a logger, or a marker for log messages. A subclass that the user wrote is not: it may have
+     * state.
+     */
+    static boolean isLogger(Class<?> type) {
+        return IS_LOGGER.get(type);
+    }
+
+    /** The logger's name; empty if it does not tell one. The frameworks have no common interface. */
+    static String name(Object logger) {
+        if (logger instanceof System.Logger system) {
+            return system.getName();
+        }
+        try {
+            Method getName = logger.getClass().getMethod("getName");
+            getName.trySetAccessible();
+            return String.valueOf(getName.invoke(logger));
+        } catch (ReflectiveOperationException e) {
+            return "";
+        }
+    }
+}

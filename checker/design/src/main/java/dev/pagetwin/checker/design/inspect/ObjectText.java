@@ -1,0 +1,122 @@
+package dev.pagetwin.checker.design.inspect;
+
+import dev.pagetwin.checker.common.report.Text;
+import dev.pagetwin.checker.common.text.Phrases;
+import dev.pagetwin.checker.model.twin.text.RunLengths;
+import dev.pagetwin.checker.model.guard.Thrown;
+import java.lang.reflect.Array;
+import java.lang.reflect.Modifier;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicIntegerArray;
+import java.util.concurrent.atomic.AtomicLongArray;
+import java.util.stream.IntStream;
+import org.checkerframework.checker.nullness.qual.Nullable;
+import org.eclipse.collections.api.PrimitiveIterable;
+import org.eclipse.collections.api.RichIterable;
+
+/** Prints a design's objects in a few words. The text has no addresses, and no {@code toString} of the design runs. */
+public final class ObjectText {
+    private static final int DEPTH = 2;
+    private static final int PARTS_SHOWN = 4;
+    private static final int MAX_LENGTH = 60;
+    private static final List<String> HEX_BYTES = IntStream.range(0, 256)
+            .mapToObj(i -> HexFormat.of().toHexDigits((byte) i))
+            .toList();
+
+    private ObjectText() {}
+
+    /** The object as text, such as {@code Key(mm=0, va=3)} or {@code bytes 0f 00*127}. */
+    public static String of(@Nullable Object object) {
+        return of(object, DEPTH);
+    }
+
+    private static String of(@Nullable Object object, int depth) {
+        if (object == null) {
+            return "null";
+        }
+        if (isPrimitiveArray(object)) {
+            return elements(object, 0, Array.getLength(object));
+        }
+        if (isValue(object)) {
+            return value(object);
+        }
+        List<String> parts = new ArrayList<>();
+        if (depth > 0 && hasFields(object)) {
+            ObjectGraph.fields(object.getClass())
+                    .forEach(
+                            field -> parts.add(field.getName() + "=" + of(ObjectGraph.read(field, object), depth - 1)));
+        } else if (depth > 0 && object instanceof List<?> list) {
+            list.forEach(element -> parts.add(of(element, depth - 1)));
+        }
+        return typeName(object) + (parts.isEmpty() ? "" : "(" + Phrases.first(PARTS_SHOWN, parts) + ")");
+    }
+
+    private static String value(Object value) {
+        if (value instanceof Enum<?> constant) {
+            return constant.name();
+        }
+        if (value instanceof Long word && word != word.intValue()) {
+            return "0x" + Long.toHexString(word);
+        }
+        String text = value.toString();
+        return Text.visible(text.length() <= MAX_LENGTH ? text : text.substring(0, MAX_LENGTH) + "...");
+    }
+
+    static String typeName(Object object) {
+        if (object instanceof List) {
+            return "List";
+        }
+        Class<?> type = object.getClass();
+        return type.isHidden() || type.isAnonymousClass() ? "object" : type.getSimpleName();
+    }
+
+    /** A range of an array of primitives. */
+    static String elements(Object array, int from, int to) {
+        if (from == to) {
+            return "empty";
+        }
+        return array instanceof byte[] bytes
+                ? "bytes " + RunLengths.of(to - from, i -> HEX_BYTES.get(bytes[from + i] & 0xff))
+                : RunLengths.of(to - from, i -> of(Array.get(array, from + i)));
+    }
+
+    static boolean isPrimitiveArray(Object object) {
+        return object.getClass().isArray() && !(object instanceof Object[]);
+    }
+
+    /** Whether the object is printed whole, as a number is. */
+    static boolean isValue(Object object) {
+        boolean printsValue = object instanceof Number
+                || object instanceof CharSequence
+                || object instanceof Boolean
+                || object instanceof Character
+                || object instanceof AtomicBoolean
+                || object instanceof AtomicIntegerArray
+                || object instanceof AtomicLongArray;
+        return object instanceof Enum || printsValue && ObjectGraph.isJdk(object.getClass());
+    }
+
+    /**
+     * Whether the object is described by its fields. A collection that the user wrote is, since its iterator may be
+     * wrong.
+     */
+    static boolean hasFields(Object object) {
+        Class<?> base = object.getClass();
+        while (base != null && Thrown.isForeign(base)) {
+            base = base.getSuperclass();
+        }
+        boolean userWritten = base == null || base == Object.class || Modifier.isAbstract(base.getModifiers());
+        boolean container = object instanceof Map
+                || object instanceof Collection
+                || object instanceof RichIterable
+                || object instanceof PrimitiveIterable;
+        return (userWritten || !container)
+                && !ObjectGraph.isOutside(object, null)
+                && !ObjectGraph.fields(object.getClass()).isEmpty();
+    }
+}

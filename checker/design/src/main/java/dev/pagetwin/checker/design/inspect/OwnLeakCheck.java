@@ -1,0 +1,48 @@
+package dev.pagetwin.checker.design.inspect;
+
+import dev.pagetwin.checker.design.lines.LeakCheckCode;
+import java.lang.reflect.Field;
+import java.util.List;
+import java.util.function.Consumer;
+
+/** A design's {@code leakedTags}, which judges the fields that {@link LeakRule} cannot. */
+final class OwnLeakCheck {
+    private final LeakCheckCode code;
+
+    OwnLeakCheck(LeakCheckCode code) {
+        this.code = code;
+    }
+
+    /**
+     * The given fields that the method does not judge. A pool spans several fields, of which the method may need only
+     * one. So it judges all that its class can know, if it reads any of them and can report something.
+     */
+    List<Field> uncovered(Class<?> design, List<Field> fields) {
+        if (!code.canReport() || fields.stream().map(Field::getName).noneMatch(code.fieldsRead()::contains)) {
+            return fields;
+        }
+        try {
+            Class<?> owner = design.getMethod("leakedTags", Consumer.class).getDeclaringClass();
+            return fields.stream()
+                    .filter(field -> !field.getDeclaringClass().isAssignableFrom(owner))
+                    .toList();
+        } catch (NoSuchMethodException e) {
+            throw new IllegalStateException(e);
+        }
+    }
+
+    /** The lines that tell the author how to judge these fields. */
+    static List<String> template(Class<?> design, String fields) {
+        return """
+                Here a leak looks like memory that is kept for reuse.
+                Add this to %1$s, and count the entries in the field itself:
+
+                    @Override
+                    public void leakedTags(java.util.function.Consumer<String> report) {
+                        int taken = ...;  // entries of %2$s that cannot be reused now
+                        int needed = ...; // entries that pages need: ask env().slotFree(slot) or env().pte(mm, va)
+                        if (taken > needed) report.accept((taken - needed) + " entries of %2$s");
+                    }
+                """.formatted(design.getSimpleName(), fields).lines().toList();
+    }
+}

@@ -1,0 +1,94 @@
+package dev.pagetwin.checker.design.inspect;
+
+import dev.pagetwin.checker.common.result.BadInput;
+import dev.pagetwin.checker.model.guard.Thrown;
+import dev.pagetwin.impl.arch.Always;
+import dev.pagetwin.impl.arch.Sometimes;
+import dev.pagetwin.spec.Machine;
+import dev.pagetwin.spec.invariant.Invariants;
+import dev.pagetwin.spec.monitor.Monitors;
+import java.lang.annotation.Annotation;
+import java.lang.reflect.Method;
+import java.lang.reflect.Modifier;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+
+/** The methods of a design's class that have one of the annotations {@link Always} and {@link Sometimes}. */
+final class PropertyMethods {
+    private final Map<String, Method> methods = new TreeMap<>();
+
+    /** @throws BadInput if a method has a wrong signature, or a name that is taken or unfit for a counterexample */
+    PropertyMethods(Class<?> design, Class<? extends Annotation> annotation) {
+        // getMethods adds the default methods of interfaces.
+        List<Method> candidates = new ArrayList<>(List.of(design.getMethods()));
+        for (Class<?> type = design; type != null; type = type.getSuperclass()) {
+            candidates.addAll(List.of(type.getDeclaredMethods()));
+        }
+        for (Method method : candidates.stream()
+                .distinct()
+                .filter(m -> m.isAnnotationPresent(annotation) && !m.isBridge())
+                .toList()) {
+            String name = Character.toUpperCase(method.getName().charAt(0))
+                    + method.getName().substring(1);
+            String where =
+                    design.getName() + "." + method.getName() + ": found @" + annotation.getSimpleName() + " on ";
+            List<Class<?>> parameters = List.of(method.getParameterTypes());
+            if (method.getReturnType() != boolean.class
+                    || !parameters.isEmpty() && !parameters.equals(List.of(Machine.class))) {
+                throw new BadInput(
+                        where + "another signature, expected a boolean method without arguments or with a Machine");
+            }
+            Method override = methods.putIfAbsent(name, method);
+            boolean overloaded = override != null
+                    && (override.getParameterCount() != parameters.size() || Modifier.isPrivate(method.getModifiers()));
+            if (!name.matches("[A-Z][A-Za-z0-9]{0,59}") || isBuiltIn(name) || overloaded) {
+                throw new BadInput(
+                        where + "this name, expected one of up to 60 letters and digits that no other property has");
+            }
+            method.setAccessible(true);
+        }
+    }
+
+    private static boolean isBuiltIn(String name) {
+        return Invariants.ALL.stream().anyMatch(invariant -> invariant.name().equals(name))
+                || Monitors.DECLARED.stream().anyMatch(monitor -> monitor.name().equals(name));
+    }
+
+    List<String> names() {
+        return List.copyOf(methods.keySet());
+    }
+
+    /** Whether each property holds, in the order of {@link #names}. Throws whatever a method throws. */
+    Map<String, Boolean> evaluate(Object design, Machine machine) {
+        if (methods.isEmpty()) {
+            return Map.of();
+        }
+        Map<String, Boolean> results = new LinkedHashMap<>();
+        methods.forEach((name, method) -> results.put(name, holds(method, design, machine)));
+        return results;
+    }
+
+    /** The names of the properties that do not hold. */
+    List<String> failing(Object design, Machine machine) {
+        List<String> names = new ArrayList<>();
+        methods.forEach((name, method) -> {
+            if (!holds(method, design, machine)) {
+                names.add(name);
+            }
+        });
+        return names;
+    }
+
+    private static boolean holds(Method method, Object design, Machine machine) {
+        try {
+            return Boolean.TRUE.equals(
+                    method.getParameterCount() == 0 ? method.invoke(design) : method.invoke(design, machine));
+        } catch (ReflectiveOperationException e) {
+            throw Thrown.rethrow(Objects.requireNonNullElse(e.getCause(), e));
+        }
+    }
+}

@@ -1,0 +1,59 @@
+package dev.pagetwin.checker.design.inspect;
+
+import com.esotericsoftware.kryo.kryo5.Kryo;
+import com.esotericsoftware.kryo.kryo5.KryoException;
+import com.esotericsoftware.kryo.kryo5.Serializer;
+import com.esotericsoftware.kryo.kryo5.io.Input;
+import com.esotericsoftware.kryo.kryo5.io.Output;
+import java.util.IdentityHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.locks.Lock;
+import java.util.concurrent.locks.ReentrantReadWriteLock;
+
+/** Copies a read-write lock by its hold counts, and each of its two halves as a reference to it. */
+final class ReadWriteLocks extends Serializer<Object> {
+    /** A half does not tell its lock, so it can be saved only after that. */
+    private final Map<Object, ReentrantReadWriteLock> byHalf = new IdentityHashMap<>();
+
+    static boolean covers(Class<?> type) {
+        return type.getNestHost() == ReentrantReadWriteLock.class;
+    }
+
+    /** Forgets the locks of the last save. */
+    void reset() {
+        byHalf.clear();
+    }
+
+    /** @throws KryoException for a half whose lock was not saved before it */
+    @Override
+    public void write(Kryo kryo, Output out, Object object) {
+        if (object instanceof ReentrantReadWriteLock lock) {
+            byHalf.put(lock.writeLock(), lock);
+            byHalf.put(lock.readLock(), lock);
+            out.writeInt(lock.getWriteHoldCount());
+            out.writeInt(lock.getReadHoldCount());
+            return;
+        }
+        ReentrantReadWriteLock whole = byHalf.get(object);
+        if (whole == null) {
+            throw new KryoException("a " + object.getClass().getName());
+        }
+        kryo.writeObject(out, whole);
+    }
+
+    @Override
+    public Object read(Kryo kryo, Input in, Class<?> type) {
+        if (type != ReentrantReadWriteLock.class) {
+            ReentrantReadWriteLock whole = kryo.readObject(in, ReentrantReadWriteLock.class);
+            return type == ReentrantReadWriteLock.ReadLock.class ? whole.readLock() : whole.writeLock();
+        }
+        ReentrantReadWriteLock lock = new ReentrantReadWriteLock();
+        for (Lock half : List.of(lock.writeLock(), lock.readLock())) {
+            for (int holds = in.readInt(); holds > 0; holds--) {
+                half.lock();
+            }
+        }
+        return lock;
+    }
+}

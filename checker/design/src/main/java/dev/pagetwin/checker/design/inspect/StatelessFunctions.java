@@ -1,0 +1,100 @@
+package dev.pagetwin.checker.design.inspect;
+
+import com.esotericsoftware.kryo.kryo5.Kryo;
+import com.esotericsoftware.kryo.kryo5.KryoException;
+import com.esotericsoftware.kryo.kryo5.Serializer;
+import com.esotericsoftware.kryo.kryo5.io.Input;
+import com.esotericsoftware.kryo.kryo5.io.Output;
+import com.esotericsoftware.kryo.kryo5.util.Util;
+import java.io.Serializable;
+import java.lang.invoke.SerializedLambda;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * Saves a logger, or a lambda or JDK comparator that captures only constants, by a name. This covers those that a
+ * design makes after boot or keeps deep inside a collection. The names are valid only in this process.
+ */
+final class StatelessFunctions extends Serializer<Object> {
+    private static final ClassValue<Map<String, Object>> BY_DESIGN = new ClassValue<>() {
+        @Override
+        protected Map<String, Object> computeValue(Class<?> design) {
+            return new ConcurrentHashMap<>();
+        }
+    };
+
+    private final Map<String, Object> byName;
+
+    StatelessFunctions(Class<?> design) {
+        this.byName = BY_DESIGN.get(design);
+    }
+
+    static boolean covers(Class<?> type) {
+        return type.isHidden()
+                || Loggers.isLogger(type)
+                || ObjectGraph.isJdk(type) && Comparator.class.isAssignableFrom(type) && !type.isEnum();
+    }
+
+    /** @throws KryoException if the function has state */
+    @Override
+    public void write(Kryo kryo, Output out, Object function) {
+        String name = name(function);
+        byName.putIfAbsent(name, function);
+        out.writeString(name);
+    }
+
+    /** @throws KryoException if another process has saved the function */
+    @Override
+    public Object read(Kryo kryo, Input in, Class<?> type) {
+        Object function = byName.get(in.readString());
+        if (function == null) {
+            throw new KryoException("a lambda or logger that another worker has made");
+        }
+        return function;
+    }
+
+    private static String name(@Nullable Object object) {
+        if (object == null) {
+            return "null";
+        }
+        Class<?> type = object.getClass();
+        if (object instanceof String
+                || object instanceof Enum
+                || object instanceof Class
+                || Util.isWrapperClass(type)) {
+            return type.getName() + " " + object;
+        }
+        List<String> parts = new ArrayList<>();
+        if (Loggers.isLogger(type)) {
+            parts.add(Loggers.name(object));
+        } else if (!ObjectGraph.isJdk(type)
+                && (type.isHidden() || ObjectGraph.fields(type).isEmpty() && ExactKryo.hasOnlyOwnFields(type))) {
+            ObjectGraph.fields(type).forEach(field -> parts.add(name(ObjectGraph.read(field, object))));
+        } else if (covers(type) && object instanceof Serializable) {
+            byte[] structure = ObjectGraph.serialize(object, part -> {
+                if (!isStructure(part)) {
+                    parts.add(name(part));
+                }
+            });
+            parts.add(Arrays.toString(structure));
+        } else {
+            throw new KryoException("a lambda with state");
+        }
+        return UUID.nameUUIDFromBytes((type.getName() + parts).getBytes(StandardCharsets.UTF_8))
+                .toString();
+    }
+
+    /** Whether a part of a serialised JDK comparator only links other parts. */
+    static boolean isStructure(Object part) {
+        return part instanceof SerializedLambda
+                || part.getClass() == Object[].class
+                || part instanceof Comparator && ObjectGraph.isJdk(part.getClass());
+    }
+}

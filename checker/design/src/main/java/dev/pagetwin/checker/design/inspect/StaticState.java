@@ -1,0 +1,80 @@
+package dev.pagetwin.checker.design.inspect;
+
+import dev.pagetwin.checker.common.stop.Unsupported;
+import java.lang.reflect.Field;
+import java.lang.reflect.Modifier;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.ConcurrentModificationException;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.locks.ReadWriteLock;
+import java.util.concurrent.locks.StampedLock;
+import java.util.stream.Stream;
+
+/** Refuses a design whose static fields change. Every run and every explored state would share them. Thread-safe. */
+final class StaticState {
+    private final Collection<Class<?>> loadedClasses;
+    private final Set<Class<?>> watchedClasses = new HashSet<>();
+    private final Map<Field, Long> initialHashes = new LinkedHashMap<>();
+
+    /** @param loadedClasses the user's classes; a live view, since any hook may load another */
+    StaticState(Collection<Class<?>> loadedClasses) {
+        this.loadedClasses = loadedClasses;
+    }
+
+    /**
+     * The static fields that the author of a class wrote. Those of the compiler and of coverage tools are synthetic.
+     */
+    static List<Field> fields(Class<?> type) {
+        return ObjectGraph.isJdk(type)
+                ? List.of()
+                : Stream.of(type.getDeclaredFields())
+                        .filter(field -> Modifier.isStatic(field.getModifiers())
+                                && !field.isSynthetic()
+                                && field.trySetAccessible())
+                        .sorted(Comparator.comparing(Field::getName))
+                        .toList();
+    }
+
+    /** @throws Unsupported if a static field has changed since its class was first seen */
+    synchronized void check() {
+        for (Class<?> type : loadedClasses) {
+            if (watchedClasses.add(type)) {
+                fields(type).forEach(StaticState::refuseSharedLocks);
+                fields(type).forEach(field -> initialHashes.put(field, hash(field)));
+            }
+        }
+        initialHashes.forEach((field, initial) -> {
+            if (hash(field) != initial) {
+                throw changed(field);
+            }
+        });
+    }
+
+    /** These locks do not tell their owner, so a wait for another thread of the search would look like a deadlock. */
+    private static void refuseSharedLocks(Field field) {
+        ObjectGraph.walk(field.getDeclaringClass(), field, (place, object) -> {
+            if (object instanceof Semaphore || object instanceof ReadWriteLock || object instanceof StampedLock) {
+                throw changed(field);
+            }
+        });
+    }
+
+    private static long hash(Field field) {
+        try {
+            return ObjectGraph.hash(ObjectGraph.read(field, field.getDeclaringClass()), null);
+        } catch (ConcurrentModificationException e) {
+            throw changed(field);
+        }
+    }
+
+    private static Unsupported changed(Field field) {
+        return new Unsupported(field.getDeclaringClass().getName() + "." + field.getName()
+                + ": this static field changes; keep all state in instance fields, since each run has its own design");
+    }
+}

@@ -1,0 +1,24 @@
+package dev.pagetwin.checker.design.inspect;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/** A key and its value in a map, or an element of a set with the value null. */
+record TableEntry(@Nullable Object key, @Nullable Object value) {
+    /** The entries of a map or set, in the order of iteration; none for any other object. */
+    static List<TableEntry> of(Object table) {
+        List<TableEntry> entries = new ArrayList<>();
+        EclipseTable eclipse = EclipseTable.of(table.getClass());
+        if (table instanceof Map<?, ?> map) {
+            map.forEach((key, value) -> entries.add(new TableEntry(key, value)));
+        } else if (table instanceof Set<?> set) {
+            set.forEach(element -> entries.add(new TableEntry(element, null)));
+        } else if (eclipse != null) {
+            entries.addAll(eclipse.primitiveEntries(table));
+        }
+        return entries;
+    }
+}

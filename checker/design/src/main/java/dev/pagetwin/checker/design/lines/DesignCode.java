@@ -1,0 +1,146 @@
+package dev.pagetwin.checker.design.lines;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.net.URL;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.Function;
+import java.util.stream.Stream;
+import org.checkerframework.checker.nullness.qual.Nullable;
+import org.objectweb.asm.ClassReader;
+import org.objectweb.asm.tree.ClassNode;
+
+/**
+ * The classes that a design's code refers to, directly or not, and whether they are ever loaded or not. Libraries are
+ * left out.
+ */
+final class DesignCode {
+    /** A class file, as it is on disk and parsed. */
+    record ClassFile(byte[] bytes, ClassNode type) {}
+
+    private final Function<String, @Nullable URL> classpath;
+
+    private final Map<String, Optional<ClassFile>> files = new TreeMap<>();
+    private final Set<DesignMethod> methods = new LinkedHashSet<>();
+    private final Set<String> instantiated = new HashSet<>();
+
+    private DesignCode(Function<String, @Nullable URL> classpath) {
+        this.classpath = classpath;
+    }
+
+    /**
+     * Reads the code of a design.
+     *
+     * @param design the internal name of its class, such as {@code example/BySlot}
+     * @param classpath finds the file of one of the user's classes, by its full name
+     */
+    static DesignCode read(String design, Function<String, @Nullable URL> classpath) {
+        DesignCode code = new DesignCode(classpath);
+        code.instantiate(design);
+        code.constructors(design).forEach(code::add);
+        return code;
+    }
+
+    /** The methods that are called somewhere, and the instance methods of each class that has instances. */
+    Set<DesignMethod> methods() {
+        return methods;
+    }
+
+    /** The public constructors of a class. */
+    List<DesignMethod> constructors(String type) {
+        return declaredIn(type).filter(DesignMethod::isPublicConstructor).toList();
+    }
+
+    /** The classes of {@link #methods}. */
+    List<ClassFile> classes() {
+        return methods.stream()
+                .map(method -> method.owner().name)
+                .distinct()
+                .flatMap(name -> file(name).stream())
+                .toList();
+    }
+
+    /** The methods that a class declares, followed by those of its supertypes. */
+    Stream<DesignMethod> withInherited(String type) {
+        return Stream.concat(declaredIn(type), supertypes(type).flatMap(this::withInherited));
+    }
+
+    /** The methods that a call may run. */
+    Stream<DesignMethod> targets(DesignMethod.Callee callee) {
+        if (!callee.virtual()) {
+            return resolve(callee.owner(), callee.signature());
+        }
+        Stream<DesignMethod> overriding = instantiated.stream()
+                .filter(type -> isSubtype(type, callee.owner()))
+                .flatMap(type -> resolve(type, callee.signature()));
+        return Stream.concat(resolve(callee.owner(), callee.signature()).filter(DesignMethod::isPrivate), overriding);
+    }
+
+    /** The method that a class has for a signature, if it is the user's. */
+    Stream<DesignMethod> resolve(String type, String signature) {
+        return withInherited(type)
+                .filter(method -> method.signature().equals(signature))
+                .limit(1);
+    }
+
+    private boolean isSubtype(String type, String supertype) {
+        return type.equals(supertype) || supertypes(type).anyMatch(parent -> isSubtype(parent, supertype));
+    }
+
+    private void instantiate(String type) {
+        if (instantiated.add(type)) {
+            withInherited(type)
+                    .filter(DesignMethod::isCallableOnInstance)
+                    .toList()
+                    .forEach(this::add);
+        }
+    }
+
+    private void add(DesignMethod method) {
+        if (!methods.add(method)) {
+            return;
+        }
+        for (DesignMethod.Callee callee : method.callees(method.instructions())) {
+            if (callee.signature().startsWith("<init>") && !method.isSuperConstructor(callee)) {
+                instantiate(callee.owner());
+            }
+            resolve(callee.owner(), callee.signature()).toList().forEach(this::add);
+        }
+    }
+
+    private Stream<DesignMethod> declaredIn(String type) {
+        return file(type).stream()
+                .flatMap(file -> file.type().methods.stream().map(method -> new DesignMethod(file.type(), method)));
+    }
+
+    private Stream<String> supertypes(String type) {
+        return file(type).stream()
+                .flatMap(file -> Stream.concat(Stream.of(file.type().superName), file.type().interfaces.stream()));
+    }
+
+    private Optional<ClassFile> file(String type) {
+        return files.computeIfAbsent(type, this::readFile);
+    }
+
+    private Optional<ClassFile> readFile(String name) {
+        URL url = classpath.apply(name.replace('/', '.'));
+        if (url == null) {
+            return Optional.empty();
+        }
+        try (InputStream in = url.openStream()) {
+            byte[] bytes = in.readAllBytes();
+            ClassNode type = new ClassNode();
+            new ClassReader(bytes).accept(type, ClassReader.SKIP_FRAMES);
+            return Optional.of(new ClassFile(bytes, type));
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+}

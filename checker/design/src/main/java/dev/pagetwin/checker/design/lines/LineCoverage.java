@@ -1,0 +1,161 @@
+package dev.pagetwin.checker.design.lines;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.net.URL;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.function.Function;
+import java.util.regex.Pattern;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.checkerframework.checker.nullness.qual.Nullable;
+import org.jacoco.core.data.ExecutionData;
+import org.jacoco.core.data.ExecutionDataStore;
+import org.jacoco.core.instr.Instrumenter;
+import org.objectweb.asm.MethodVisitor;
+import org.objectweb.asm.Opcodes;
+import org.objectweb.asm.Type;
+
+/** Puts JaCoCo's probes into the classes of one loaded design, and reports the lines that never ran. Thread-safe. */
+public final class LineCoverage {
+    /** The class loader of a design, through which its classes find their probes. */
+    public interface Loader {
+        /** The coverage of the classes that this loader defines. */
+        LineCoverage lineCoverage();
+    }
+
+    private final Map<Long, ExecutionData> probes = new HashMap<>();
+    private final Map<String, byte[]> instrumented = new HashMap<>();
+    private final List<DesignCode.ClassFile> classes = new ArrayList<>();
+    private final Set<DesignMethod> testable = new HashSet<>();
+    private final Set<String> called = new HashSet<>();
+    private final List<String> problems = new ArrayList<>();
+
+    /**
+     * Instruments a design and its helpers. Call it before any of them is loaded.
+     *
+     * @param className the full name of the design's class
+     * @param classpath finds the file of one of the user's classes, by its full name
+     */
+    public synchronized void prepare(String className, Function<String, @Nullable URL> classpath) {
+        String design = className.replace('.', '/');
+        DesignCode code;
+        try {
+            code = DesignCode.read(design, classpath);
+        } catch (UncheckedIOException | IllegalArgumentException | IndexOutOfBoundsException e) {
+            problems.add("cannot tell which lines ran: a class file cannot be read, " + e.getMessage());
+            return;
+        }
+        testable.addAll(TestableMethods.of(design, code));
+        code.methods()
+                .forEach(method ->
+                        method.callees(method.instructions()).forEach(callee -> called.add(callee.signature())));
+        code.classes().forEach(this::instrument);
+    }
+
+    private void instrument(DesignCode.ClassFile file) {
+        String name = file.type().name.replace('/', '.');
+        try {
+            instrumented.put(name, new Instrumenter(this::emitProbeLookup).instrument(file.bytes(), name));
+            classes.add(file);
+        } catch (IOException e) {
+            problems.add("cannot tell which lines of " + name + " ran: "
+                    + Objects.requireNonNullElse(e.getCause(), e).getMessage());
+        }
+    }
+
+    /** Allocates a class's probes, and writes the code by which the class gets them. Returns that code's stack size. */
+    private int emitProbeLookup(long classId, String className, int probeCount, MethodVisitor code) {
+        probes.putIfAbsent(classId, new ExecutionData(classId, className, probeCount));
+        code.visitLdcInsn(Type.getObjectType(className));
+        code.visitLdcInsn(classId);
+        code.visitMethodInsn(
+                Opcodes.INVOKESTATIC,
+                Type.getInternalName(LineCoverage.class),
+                "probesOf",
+                "(Ljava/lang/Class;J)[Z",
+                false);
+        return 3;
+    }
+
+    /**
+     * Called by each instrumented class, before its first line runs.
+     *
+     * @throws IllegalStateException if the class was not instrumented for its loader
+     */
+    public static boolean[] probesOf(Class<?> type, long classId) {
+        ExecutionData data = type.getClassLoader() instanceof Loader loader
+                ? loader.lineCoverage().dataOf(classId)
+                : null;
+        if (data == null) {
+            throw new IllegalStateException(type + " has no probes");
+        }
+        return data.getProbes();
+    }
+
+    private synchronized @Nullable ExecutionData dataOf(long classId) {
+        return probes.get(classId);
+    }
+
+    /** The class file to load: with probes if it is part of the design, else as given. */
+    public synchronized byte[] withProbes(String className, byte[] classFile) {
+        return instrumented.getOrDefault(className, classFile);
+    }
+
+    /**
+     * Whether the design's code calls a method whose name and descriptor match a regular expression, or could not be
+     * read.
+     */
+    public synchronized boolean mayCall(String signature) {
+        return called.stream().anyMatch(Pattern.compile(signature).asMatchPredicate()) || !problems.isEmpty();
+    }
+
+    /** Forgets what has run so far, because its results were not checked. */
+    public synchronized void reset() {
+        probes.values().forEach(ExecutionData::reset);
+    }
+
+    /** The probes that were hit so far. */
+    public synchronized LineHits hits() {
+        Map<Long, BitSet> hits = new HashMap<>();
+        probes.forEach((classId, data) -> {
+            BitSet hit = new BitSet();
+            IntStream.range(0, data.getProbes().length)
+                    .filter(probe -> data.getProbes()[probe])
+                    .forEach(hit::set);
+            hits.put(classId, hit);
+        });
+        return new LineHits(hits);
+    }
+
+    /**
+     * Adds the hits of another copy of the design.
+     *
+     * @throws IllegalArgumentException if that copy has other class files
+     */
+    public synchronized void merge(LineHits hits) {
+        for (Map.Entry<Long, BitSet> hit : hits.probes().entrySet()) {
+            ExecutionData data = probes.get(hit.getKey());
+            if (data == null) {
+                throw new IllegalArgumentException("the hits are from another build of the design");
+            }
+            hit.getValue().stream().forEach(probe -> data.getProbes()[probe] = true);
+        }
+    }
+
+    /** The notes of a PASS: how many lines ran, and which did not. Call it when no thread runs the design. */
+    public synchronized List<String> notes() {
+        ExecutionDataStore store = new ExecutionDataStore();
+        probes.values().forEach(store::put);
+        LineNotes lines = new LineNotes(testable, store);
+        classes.forEach(lines::add);
+        return Stream.concat(lines.notes().stream(), problems.stream()).toList();
+    }
+}

@@ -1,0 +1,118 @@
+package dev.pagetwin.checker.design.lines;
+
+import dev.pagetwin.checker.common.text.Phrases;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+import java.util.StringJoiner;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import org.jacoco.core.analysis.Analyzer;
+import org.jacoco.core.analysis.ICounter;
+import org.jacoco.core.analysis.IMethodCoverage;
+import org.jacoco.core.data.ExecutionDataStore;
+import org.objectweb.asm.tree.MethodNode;
+
+/** Words the line coverage of a design as the report on a patch does. A line has run if any part of it has. */
+final class LineNotes {
+    /** A method as the source has it, together with its lambdas. */
+    private record SourceMethod(String file, String owner, String name) {}
+
+    private record FileLine(String file, int number) {}
+
+    private final Set<DesignMethod> testable;
+    private final ExecutionDataStore probes;
+    private final Map<FileLine, SourceMethod> lines =
+            new TreeMap<>(Comparator.comparing(FileLine::file).thenComparingInt(FileLine::number));
+    private final Set<FileLine> ran = new HashSet<>();
+    private final Set<String> withoutLineNumbers = new TreeSet<>();
+
+    LineNotes(Set<DesignMethod> testable, ExecutionDataStore probes) {
+        this.testable = testable;
+        this.probes = probes;
+    }
+
+    void add(DesignCode.ClassFile file) {
+        Map<String, IMethodCoverage> bySignature = new HashMap<>();
+        try {
+            new Analyzer(
+                            probes,
+                            type -> type.getMethods()
+                                    .forEach(method -> bySignature.put(method.getName() + method.getDesc(), method)))
+                    .analyzeClass(file.bytes(), file.type().name);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+        for (MethodNode code : file.type().methods) {
+            DesignMethod method = new DesignMethod(file.type(), code);
+            // JaCoCo leaves out what the compiler has generated.
+            IMethodCoverage coverage = bySignature.get(method.signature());
+            if (coverage != null && testable.contains(method)) {
+                add(method, coverage);
+            }
+        }
+    }
+
+    private void add(DesignMethod method, IMethodCoverage coverage) {
+        if (coverage.getFirstLine() == IMethodCoverage.UNKNOWN_LINE) {
+            withoutLineNumbers.add(method.owner().name.replace('/', '.'));
+        }
+        for (int number : method.lines()) {
+            ICounter instructions = coverage.getLine(number).getInstructionCounter();
+            FileLine line = new FileLine(method.file(), number);
+            if (instructions.getTotalCount() > 0) {
+                lines.putIfAbsent(line, new SourceMethod(method.file(), method.owner().name, method.sourceName()));
+            }
+            if (instructions.getCoveredCount() > 0) {
+                ran.add(line);
+            }
+        }
+    }
+
+    List<String> notes() {
+        List<String> notes = new ArrayList<>();
+        if (!lines.isEmpty()) {
+            notes.add(String.format(
+                    Locale.ROOT, "%,d of %s of the design ran", ran.size(), Phrases.count(lines.size(), "line")));
+        }
+        Map<SourceMethod, List<FileLine>> byMethod = new LinkedHashMap<>();
+        lines.forEach((line, method) ->
+                byMethod.computeIfAbsent(method, key -> new ArrayList<>()).add(line));
+        byMethod.forEach((method, methodLines) -> {
+            List<Integer> missed = methodLines.stream()
+                    .filter(line -> !ran.contains(line))
+                    .map(FileLine::number)
+                    .toList();
+            if (!missed.isEmpty()) {
+                notes.add("never ran: " + method.file().replaceFirst(".*/", "") + ":" + ranges(missed)
+                        + (missed.size() == methodLines.size() ? ", all of " : " in ") + method.name() + "()");
+            }
+        });
+        if (!withoutLineNumbers.isEmpty()) {
+            notes.add("cannot tell which lines ran: no line numbers in "
+                    + Phrases.first(3, List.copyOf(withoutLineNumbers)) + "; compile with javac -g");
+        }
+        return notes;
+    }
+
+    /** Ascending numbers as in {@code 3-5,9}. */
+    private static String ranges(List<Integer> numbers) {
+        StringJoiner text = new StringJoiner(",");
+        int first = 0;
+        for (int i = 0; i < numbers.size(); i++) {
+            if (i == numbers.size() - 1 || numbers.get(i + 1) > numbers.get(i) + 1) {
+                text.add(numbers.get(first) + (first == i ? "" : "-" + numbers.get(i)));
+                first = i + 1;
+            }
+        }
+        return text.toString();
+    }
+}

@@ -1,0 +1,111 @@
+package dev.pagetwin.checker.design.trace;
+
+import dev.pagetwin.checker.design.inspect.ObjectText;
+import dev.pagetwin.checker.model.guard.HangDetector;
+import dev.pagetwin.checker.model.guard.LockRules;
+import dev.pagetwin.checker.model.twin.text.RunLengths;
+import dev.pagetwin.checker.model.twin.text.ValueText;
+import dev.pagetwin.impl.mm.PteCodec;
+import dev.pagetwin.spec.Bounds;
+import dev.pagetwin.spec.id.PfnNo;
+import dev.pagetwin.spec.id.SlotNo;
+import dev.pagetwin.spec.id.VpnNo;
+import dev.pagetwin.spec.state.MmId;
+import java.lang.reflect.AnnotatedType;
+import java.lang.reflect.Method;
+import java.lang.reflect.Parameter;
+import java.util.StringJoiner;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/** Prints a call of a hook or service with the names that steps use: {@code swapRestore(slot=s0, pfn=p1)}. */
+final class CallText {
+    private final Bounds bounds;
+
+    CallText(Bounds bounds) {
+        this.bounds = bounds;
+    }
+
+    /** The method, its arguments and its result. Buffers are printed as the call has left them. */
+    String of(Invocation call, Invocation.Completion completion) {
+        Method method = call.method();
+        StringJoiner text = new StringJoiner(", ", method.getName() + "(", ")");
+        Parameter[] parameters = method.getParameters();
+        for (int i = 0; i < parameters.length; i++) {
+            String name = parameters[i].getName();
+            // If a query finds no tags, its buffer still holds those of some other page.
+            if (!name.equals("tagsOut") || Boolean.TRUE.equals(completion.result())) {
+                text.add(name + "=" + value(name, parameters[i].getAnnotatedType(), call.arguments()[i]));
+            }
+        }
+        Throwable thrown = completion.thrown();
+        if (thrown != null) {
+            return text + " " + abortBy(thrown);
+        }
+        return text
+                + (method.getReturnType() == void.class
+                        ? ""
+                        : " = " + value("", method.getAnnotatedReturnType(), completion.result()));
+    }
+
+    private static String abortBy(Throwable thrown) {
+        if (LockRules.Violation.in(thrown) != null) {
+            return "is stopped for its locks";
+        }
+        return thrown instanceof HangDetector.Hang
+                ? "does not return"
+                : "throws " + thrown.getClass().getSimpleName();
+    }
+
+    private String value(String name, AnnotatedType type, @Nullable Object value) {
+        if (value instanceof Long pte) {
+            return pte == PteCodec.NONE ? "none" : "[" + pte(pte) + "]";
+        }
+        if (value instanceof Integer number && number >= 0) {
+            return id(name, type, number);
+        }
+        if (value instanceof byte[] tags && name.equals("tagsOut")) {
+            StringBuilder digits = new StringBuilder();
+            for (byte tag : tags) {
+                digits.append(tag == (tag & 0xf) ? Character.forDigit(tag, 16) : '?');
+            }
+            return RunLengths.ofTags(digits.toString());
+        }
+        return ObjectText.of(value);
+    }
+
+    private String id(String name, AnnotatedType type, int number) {
+        if (type.isAnnotationPresent(PfnNo.class)) {
+            return "p" + number;
+        }
+        if (type.isAnnotationPresent(SlotNo.class)) {
+            return "s" + number;
+        }
+        if (type.isAnnotationPresent(VpnNo.class) || name.equals("va")) {
+            return "v" + number;
+        }
+        if ((name.equals("mm") || name.equals("child")) && number < bounds.mms()) {
+            return MmId.of(number).symbol();
+        }
+        return (name.equals("offset") ? "o" : "") + number;
+    }
+
+    private String pte(long pte) {
+
+        if (PteCodec.isMigration(pte)) {
+            return "migrating p" + PteCodec.migrationPfn(pte);
+        }
+        if (PteCodec.isSwap(pte)) {
+            int slot = PteCodec.swapType(pte) * (bounds.slots() / bounds.devices()) + PteCodec.swapOffset(pte);
+            return "swap s" + slot + (PteCodec.swapExclusive(pte) ? " exclusive" : "");
+        }
+        if (!PteCodec.isMapped(pte)) {
+            return "0x" + Long.toHexString(pte);
+        }
+        return (PteCodec.isZero(pte) ? "zero page" : "p" + PteCodec.pfn(pte)) + " " + ValueText.text(PteCodec.prot(pte))
+                + (PteCodec.isTagged(pte) ? " tagged" : "")
+                + (PteCodec.isDirty(pte) ? " dirty" : "")
+                + (PteCodec.isYoung(pte) ? "" : " old")
+                + (PteCodec.isWaiting(pte) ? " waiting" : "")
+                + (PteCodec.isCont(pte) ? " PTE_CONT" : "");
+    }
+}

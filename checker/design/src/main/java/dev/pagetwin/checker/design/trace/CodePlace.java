@@ -1,0 +1,103 @@
+package dev.pagetwin.checker.design.trace;
+
+import dev.pagetwin.checker.model.guard.Thrown;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.lang.reflect.Method;
+import java.util.List;
+import org.checkerframework.checker.nullness.qual.Nullable;
+import org.objectweb.asm.ClassReader;
+import org.objectweb.asm.Type;
+import org.objectweb.asm.tree.AbstractInsnNode;
+import org.objectweb.asm.tree.ClassNode;
+import org.objectweb.asm.tree.LineNumberNode;
+import org.objectweb.asm.tree.MethodNode;
+
+/**
+ * Where a hook is implemented, or where it calls a service.
+ *
+ * @param text the file and line, or why there is none
+ * @param byUser whether the code is the user's, and not inherited from pagetwin
+ */
+public record CodePlace(String text, boolean byUser) {
+    public static final CodePlace NOT_IMPLEMENTED = new CodePlace("not implemented", false);
+
+    public static final String INHERITED = "inherited from ";
+
+    /** The place of a call that was recorded without details. */
+    static final CodePlace UNKNOWN = new CodePlace("", false);
+
+    private static final StackWalker STACK = StackWalker.getInstance(StackWalker.Option.RETAIN_CLASS_REFERENCE);
+
+    /** The first line of the design's implementation of a hook. */
+    static CodePlace ofHook(Class<?> design, Method hook) {
+        try {
+            Class<?> owner =
+                    design.getMethod(hook.getName(), hook.getParameterTypes()).getDeclaringClass();
+            if (owner == hook.getDeclaringClass()) {
+                return NOT_IMPLEMENTED;
+            }
+            return isUsers(owner, design)
+                    ? new CodePlace(firstLine(owner, hook), true)
+                    : new CodePlace(INHERITED + owner.getSimpleName(), false);
+        } catch (NoSuchMethodException e) {
+            throw new IllegalStateException(e);
+        }
+    }
+
+    /** The bytecode of a class. It has no methods if its loader does not give its file. */
+    static ClassNode codeOf(Class<?> owner) {
+        ClassNode type = new ClassNode();
+        try (InputStream in = owner.getResourceAsStream("/" + Type.getInternalName(owner) + ".class")) {
+            if (in != null) {
+                new ClassReader(in).accept(type, ClassReader.SKIP_FRAMES);
+            }
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+        return type;
+    }
+
+    private static String firstLine(Class<?> owner, Method hook) {
+        ClassNode type = codeOf(owner);
+        for (MethodNode method : type.methods) {
+            if (method.name.equals(hook.getName()) && method.desc.equals(Type.getMethodDescriptor(hook))) {
+                for (AbstractInsnNode instruction : method.instructions) {
+                    if (instruction instanceof LineNumberNode number) {
+                        return text(owner, type.sourceFile, number.line);
+                    }
+                }
+            }
+        }
+        return owner.getSimpleName();
+    }
+
+    /** The innermost line of the running hook that is the user's, or else its innermost line. */
+    static CodePlace ofCaller(Class<?> design) {
+        List<StackWalker.StackFrame> frames =
+                STACK.walk(stack -> stack.dropWhile(frame -> isRecorder(frame.getClassName()))
+                        .takeWhile(frame -> !isRecorder(frame.getClassName()))
+                        .filter(frame -> !frame.getDeclaringClass().getModule().isNamed())
+                        .toList());
+        List<CodePlace> places = frames.stream()
+                .map(frame -> new CodePlace(
+                        text(frame.getDeclaringClass(), frame.getFileName(), frame.getLineNumber()),
+                        isUsers(frame.getDeclaringClass(), design)))
+                .toList();
+        return places.stream().filter(CodePlace::byUser).findFirst().orElse(places.isEmpty() ? UNKNOWN : places.get(0));
+    }
+
+    /** Whether a stack frame of this class exists only because calls are recorded. */
+    private static boolean isRecorder(String className) {
+        return className.startsWith(CodePlace.class.getPackageName()) || className.startsWith("jdk.proxy");
+    }
+
+    static boolean isUsers(Class<?> type, Class<?> design) {
+        return type == design || Thrown.isForeign(type);
+    }
+
+    static String text(Class<?> type, @Nullable String file, int line) {
+        return (file == null ? type.getSimpleName() : file) + (line > 0 ? ":" + line : "");
+    }
+}

@@ -1,0 +1,136 @@
+package dev.pagetwin.checker.design.trace;
+
+import dev.pagetwin.checker.model.code.TracedCall;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.checkerframework.checker.nullness.qual.Nullable;
+import org.objectweb.asm.Opcodes;
+import org.objectweb.asm.Type;
+import org.objectweb.asm.tree.AbstractInsnNode;
+import org.objectweb.asm.tree.ClassNode;
+import org.objectweb.asm.tree.FieldInsnNode;
+import org.objectweb.asm.tree.LineNumberNode;
+import org.objectweb.asm.tree.MethodInsnNode;
+import org.objectweb.asm.tree.MethodNode;
+import org.objectweb.asm.tree.VarInsnNode;
+
+/**
+ * Finds the line at which a hook writes one of the design's fields. The recorder sees only the values before and after
+ * a hook.
+ */
+public final class FieldWrites {
+    private static final Pattern ADDS =
+            Pattern.compile("(put|add|push|offer|compute|merge|set|fill|arraycopy|increment|decrement).*");
+    private static final Pattern REMOVES = Pattern.compile("(remove|clear|poll|pop|retain).*");
+
+    /** A line that may write the field. */
+    private record Write(String place, boolean removes) {}
+
+    private final Class<?> design;
+    private final Set<String> fields;
+    private final Set<String> visited = new HashSet<>();
+    private final Set<Write> writes = new LinkedHashSet<>();
+
+    /** Whether the field is copied to a variable or passed to a helper, through which any line may write it. */
+    private boolean hasAlias;
+
+    private FieldWrites(Class<?> design, Set<String> fields) {
+        this.design = design;
+        this.fields = fields;
+    }
+
+    /**
+     * Reads the bytecode of a hook, and of the user's methods that it calls.
+     *
+     * @param change as in {@link TracedCall#changes}
+     * @return the file and line, or null unless exactly one line can have made the change
+     */
+    public static @Nullable String lineOf(Class<?> design, String hook, String change) {
+        String path = TracedCall.fieldOf(change);
+        FieldWrites search = new FieldWrites(
+                design, Set.copyOf(List.of(path.replaceAll("[\\[{].*?[]}]", "").split("\\."))));
+        search.visit(design, hook);
+        List<Write> candidates = List.copyOf(search.writes);
+        boolean isRemoval = change.endsWith("-> none");
+        // A line that stores may store null, but a line that removes adds nothing.
+        if (candidates.size() > 1 || !isRemoval) {
+            candidates = candidates.stream()
+                    .filter(write -> write.removes == isRemoval)
+                    .toList();
+        }
+        return candidates.size() == 1 && !search.hasAlias ? candidates.get(0).place : null;
+    }
+
+    /** Visits the methods of this name in a class and its superclasses, as far as they are the user's. */
+    private void visit(Class<?> start, String name) {
+        for (Class<?> type = start; type != null && CodePlace.isUsers(type, design); type = type.getSuperclass()) {
+            if (visited.add(type.getName() + "." + name)) {
+                ClassNode code = CodePlace.codeOf(type);
+                for (MethodNode method : code.methods) {
+                    if (method.name.equals(name) || method.name.startsWith("lambda$" + name + "$")) {
+                        scan(type, code, method);
+                    }
+                }
+            }
+        }
+    }
+
+    /**
+     * A line counts if it stores to the field, or if it loads the field and then stores to an array or changes a
+     * collection. A constructor does not count, since its object is not yet a part of the design.
+     */
+    private void scan(Class<?> type, ClassNode code, MethodNode method) {
+        String place = "";
+        boolean hasLoadedField = false;
+        Set<Type> loadedTypes = new HashSet<>();
+        for (AbstractInsnNode instruction : method.instructions) {
+            int opcode = instruction.getOpcode();
+            if (instruction instanceof LineNumberNode number) {
+                place = CodePlace.text(type, code.sourceFile, number.line);
+                hasLoadedField = false;
+                loadedTypes.clear();
+            } else if (instruction instanceof FieldInsnNode field && fields.contains(field.name)) {
+                hasLoadedField = true;
+                if (opcode == Opcodes.PUTFIELD) {
+                    writes.add(new Write(place, /* removes= */ false));
+                } else if (isContainer(field)) {
+                    loadedTypes.add(Type.getType(field.desc));
+                    hasAlias |= field.getNext() instanceof VarInsnNode store && store.getOpcode() == Opcodes.ASTORE;
+                }
+            } else if (hasLoadedField && opcode >= Opcodes.IASTORE && opcode <= Opcodes.SASTORE) {
+                writes.add(new Write(place, /* removes= */ false));
+            } else if (instruction instanceof MethodInsnNode call && !call.name.equals("<init>")) {
+                Class<?> callee = usersClass(call.owner);
+                boolean removes = REMOVES.matcher(call.name).matches();
+                if (callee != null) {
+                    hasAlias |= Stream.of(Type.getArgumentTypes(call.desc)).anyMatch(loadedTypes::contains);
+                    visit(callee.isAssignableFrom(design) ? design : callee, call.name);
+                } else if (hasLoadedField && (removes || ADDS.matcher(call.name).matches())) {
+                    writes.add(new Write(place, removes));
+                }
+            }
+        }
+    }
+
+    /** A write to an object of the user's names its field, so an alias of such an object hides nothing. */
+    private boolean isContainer(FieldInsnNode field) {
+        Type type = Type.getType(field.desc);
+        return type.getSort() == Type.ARRAY
+                || type.getSort() == Type.OBJECT && usersClass(type.getInternalName()) == null;
+    }
+
+    private @Nullable Class<?> usersClass(String internalName) {
+        try {
+            Class<?> type =
+                    Class.forName(internalName.replace('/', '.'), /* initialize= */ false, design.getClassLoader());
+            return CodePlace.isUsers(type, design) ? type : null;
+        } catch (ClassNotFoundException | LinkageError e) {
+            // A class that cannot be loaded has not run.
+            return null;
+        }
+    }
+}

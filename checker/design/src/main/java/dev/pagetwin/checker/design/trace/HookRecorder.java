@@ -1,0 +1,231 @@
+package dev.pagetwin.checker.design.trace;
+
+import dev.pagetwin.checker.model.code.TracedCall;
+import dev.pagetwin.checker.model.code.TracedStep;
+import dev.pagetwin.checker.design.inspect.FieldValues;
+import dev.pagetwin.checker.model.guard.StepListener;
+import dev.pagetwin.impl.arch.ArchHooks;
+import dev.pagetwin.impl.arch.DesignHooks;
+import dev.pagetwin.impl.arch.PageTableEnv;
+import dev.pagetwin.impl.arch.PageTableHooks;
+import dev.pagetwin.impl.arch.TagStorageHooks;
+import dev.pagetwin.spec.Bounds;
+import dev.pagetwin.spec.state.MmId;
+import dev.pagetwin.spec.state.Va;
+import java.lang.reflect.Method;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.function.IntSupplier;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+
+/**
+ * Records the calls between one kernel and its design, through proxies. Only the replay of a failure boots with a
+ * recorder, so a search pays nothing.
+ */
+public final class HookRecorder implements StepListener {
+    /** A hook in an endless loop may call a million services. */
+    private static final int MAX_SERVICES = 10_000;
+
+    /** The index of the argument {@code expected} of {@link PageTableEnv#compareAndExchange}. */
+    private static final int EXPECTED_PTE = 2;
+
+    private static final Set<String> QUERIES = Set.of("get", "expectedTags", "expectedFileTags");
+
+    /** These return constants. */
+    private static final Set<String> SETTINGS = Set.of("savesAtUnmap", "scrubs", "geometry", "contPtes");
+
+    /** How much of a step is recorded. Each level includes those before it. */
+    public enum Level {
+        NOTHING,
+        /** Hooks and services, with their arguments and results. */
+        CALLS,
+        /** The lines of service calls, and the fields that change. This copies the fields around each hook. */
+        DETAILS,
+        /** The checker's queries after the step. */
+        QUERIES
+    }
+
+    private final CallText text;
+    private final Map<Method, CodePlace> hookPlaces = new HashMap<>();
+    private final List<TracedCall> hooks = new ArrayList<>();
+    private final Set<TracedCall> queries = new LinkedHashSet<>();
+
+    /** The services that the running hook has called. */
+    private List<TracedCall> services = new ArrayList<>();
+
+    private IntSupplier loggedEvents = () -> 0;
+    private int unrecorded;
+    private Level level = Level.NOTHING;
+    private boolean inStep;
+    private boolean inHook;
+
+    /** Whether a service is running in which another CPU can call hooks. */
+    private boolean inService;
+
+    /** A recorder for a kernel of this size. */
+    public HookRecorder(Bounds bounds) {
+        this.text = new CallText(bounds);
+    }
+
+    /** Sets what counts the hardware events of the running step. */
+    public void countEventsBy(IntSupplier counter) {
+        loggedEvents = counter;
+    }
+
+    /** Starts to record the next step. */
+    public void start(Level wanted) {
+        level = wanted;
+        hooks.clear();
+        queries.clear();
+    }
+
+    /** Stops recording, and returns the calls since {@link #start}. */
+    public TracedStep stop() {
+        level = Level.NOTHING;
+        inStep = false;
+        return new TracedStep(List.copyOf(hooks), List.copyOf(queries));
+    }
+
+    @Override
+    public void stepBegins() {
+        inStep = true;
+        queries.clear();
+    }
+
+    @Override
+    public void stepEnds() {
+        inStep = false;
+    }
+
+    @Override
+    public void hardwareMarks(MmId mm, Va va, boolean dirty) {
+        if (level != Level.NOTHING) {
+            String event = "hardware makes " + mm + " " + va + (dirty ? " young and dirty" : " young");
+            (inHook ? services : hooks).add(TracedCall.ofOtherCpu(event));
+        }
+    }
+
+    @Override
+    public void lockIsBusy(Supplier<String> lock) {
+        if (level != Level.NOTHING) {
+            (inHook ? services : hooks).add(TracedCall.ofOtherCpu("holds " + lock.get()));
+        }
+    }
+
+    /**
+     * Returns the hooks that the kernel must call in place of the design's.
+     *
+     * @param attached gets each service object that the design receives
+     */
+    public DesignHooks wrap(DesignHooks design, Consumer<Object> attached) {
+        Class<?>[] kinds = Stream.of(ArchHooks.class, PageTableHooks.class, TagStorageHooks.class)
+                .filter(kind -> kind.isInstance(design))
+                .toArray(Class<?>[]::new);
+        return (DesignHooks) Invocation.proxy(kinds, call -> {
+            Object env = call.name().equals("attach") ? call.arguments()[0] : null;
+            if (env != null) {
+                Object recordedEnv = Invocation.proxy(
+                        call.method().getParameterTypes(), service -> callService(design, env, service));
+                attached.accept(recordedEnv);
+                call.arguments()[0] = recordedEnv;
+            }
+            return isRecorded(call) ? callHook(design, call) : call.on(design);
+        });
+    }
+
+    private boolean isRecorded(Invocation hook) {
+        if (level == Level.NOTHING || inHook && !inService || SETTINGS.contains(hook.name())) {
+            return false;
+        }
+        return inStep || level == Level.QUERIES && QUERIES.contains(hook.name());
+    }
+
+    private Invocation.Completion callHook(DesignHooks design, Invocation call) {
+        CodePlace place = hookPlaces.computeIfAbsent(call.method(), hook -> CodePlace.ofHook(design.getClass(), hook));
+        if (place.equals(CodePlace.NOT_IMPLEMENTED) && call.method().isDefault()) {
+            return callDefault(call);
+        }
+        FieldValues before = inStep && level != Level.CALLS ? FieldValues.of(design) : null;
+        services = new ArrayList<>();
+        unrecorded = 0;
+        inHook = true;
+        Invocation.Completion completion = call.on(design);
+        inHook = false;
+        List<String> changes =
+                before == null ? List.of() : FieldValues.of(design).changesSince(before);
+        (inStep ? hooks : queries)
+                .add(new TracedCall(
+                        call.name(),
+                        text.of(call, completion),
+                        place.text(),
+                        place.byUser(),
+                        completion.threw(),
+                        /* lostRace= */ false,
+                        List.copyOf(services),
+                        unrecorded,
+                        changes,
+                        inStep ? loggedEvents.getAsInt() : 0));
+        return completion;
+    }
+
+    /**
+     * A default that calls other hooks, as that of {@code getAndClearAll} does, is not missing. Only those are
+     * recorded.
+     */
+    private Invocation.Completion callDefault(Invocation call) {
+        int hooksBefore = hooks.size();
+        Invocation.Completion completion = call.onDefault();
+        if (inStep && hooks.size() == hooksBefore) {
+            hooks.add(plainCall(call, completion, CodePlace.NOT_IMPLEMENTED));
+        }
+        return completion;
+    }
+
+    private Invocation.Completion callService(DesignHooks design, Object env, Invocation call) {
+        List<TracedCall> earlier = services;
+        boolean calledByHook = inHook;
+        int hooksBefore = hooks.size();
+        inService = env instanceof PageTableEnv;
+        Invocation.Completion completion = call.on(env);
+        inService = false;
+        inHook = calledByHook;
+        services = earlier;
+        if (hooks.size() > hooksBefore) {
+            services.add(TracedCall.ofOtherCpu("here runs what is shown above this hook"));
+        }
+        if (!inHook || SETTINGS.contains(call.name())) {
+            return completion;
+        }
+        if (services.size() < MAX_SERVICES) {
+            services.add(plainCall(
+                    call,
+                    completion,
+                    level == Level.CALLS ? CodePlace.UNKNOWN : CodePlace.ofCaller(design.getClass())));
+        } else {
+            unrecorded++;
+        }
+        return completion;
+    }
+
+    private TracedCall plainCall(Invocation call, Invocation.Completion completion, CodePlace place) {
+        return new TracedCall(
+                call.name(),
+                text.of(call, completion),
+                place.text(),
+                place.byUser(),
+                completion.threw(),
+                call.name().equals("compareAndExchange")
+                        && !Objects.equals(call.arguments()[EXPECTED_PTE], completion.result()),
+                List.of(),
+                0,
+                List.of(),
+                inStep ? loggedEvents.getAsInt() : 0);
+    }
+}

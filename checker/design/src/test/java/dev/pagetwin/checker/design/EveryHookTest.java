@@ -1,0 +1,123 @@
+package dev.pagetwin.checker.design;
+
+import dev.pagetwin.checker.model.design.Reference;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.pagetwin.checker.model.design.hooks.FoldingHooks;
+import dev.pagetwin.checker.model.design.hooks.LazyBlockHooks;
+import dev.pagetwin.checker.design.inspect.Wiring;
+import dev.pagetwin.checker.model.random.PlannedRun;
+import dev.pagetwin.checker.model.random.RunSchedule;
+import dev.pagetwin.checker.model.random.SeededBugRun;
+import dev.pagetwin.checker.model.twin.Compare;
+import dev.pagetwin.checker.model.twin.LiveRun;
+import dev.pagetwin.checker.model.twin.Observer;
+import dev.pagetwin.checker.model.twin.Twin;
+import dev.pagetwin.impl.Kernel;
+import dev.pagetwin.impl.arch.ArchHooks;
+import dev.pagetwin.impl.arch.DesignHooks;
+import dev.pagetwin.impl.arch.PageTableHooks;
+import dev.pagetwin.impl.arch.TagStorageHooks;
+import dev.pagetwin.impl.arch.mte.MteSaveAtUnmap;
+import dev.pagetwin.spec.Bounds;
+import dev.pagetwin.spec.Profile;
+import dev.pagetwin.spec.preset.Presets;
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.Method;
+import java.lang.reflect.Proxy;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import outside.TagDesigns;
+
+/** A hook that is never called, or always with the same value, would let any mistake in it pass. */
+@Tag("slow")
+class EveryHookTest {
+    private static final List<Class<?>> KINDS = List.of(ArchHooks.class, PageTableHooks.class, TagStorageHooks.class);
+
+    /** The first runs of a default check. */
+    private static final int RUNS = 1_000;
+
+    /** Up to two values of each argument of each hook that was called. */
+    private final Map<Method, List<Set<Object>>> arguments = new HashMap<>();
+
+    @Test
+    void aDefaultCheckCallsEachHookWithSeveralValuesOfEachArgument() throws Exception {
+        for (Class<? extends DesignHooks> type :
+                List.of(TagDesigns.Plain.class, MteSaveAtUnmap.class, FoldingHooks.class, LazyBlockHooks.class)) {
+            search(type);
+        }
+
+        assertThat(gapsOf(KINDS.stream())).isEmpty();
+    }
+
+    private List<String> gapsOf(Stream<Class<?>> kinds) {
+        return kinds.flatMap(kind -> Stream.of(kind.getDeclaredMethods()))
+                .flatMap(this::gaps)
+                .toList();
+    }
+
+    private Stream<String> gaps(Method hook) {
+        List<Set<Object>> seen = arguments.get(hook);
+        if (seen == null) {
+            return Stream.of(hook.getName() + " is never called");
+        }
+        return IntStream.range(0, seen.size())
+                .filter(i -> seen.get(i).size() < 2)
+                .mapToObj(i -> hook.getName() + " always has " + hook.getParameters()[i].getName() + "=" + seen.get(i));
+    }
+
+    private void search(Class<? extends DesignHooks> type) throws Exception {
+        UserDesign user = UserDesign.of(type);
+        RunSchedule schedule =
+                new RunSchedule(user, Compare.REFINEMENT, Presets.forRandomTests(), SeededBugRun.committed());
+        for (int number = 0; number < RUNS && !gapsOf(kindsOf(type)).isEmpty(); number++) {
+            PlannedRun planned = schedule.run(number, number);
+            Bounds bounds = planned.preset().bounds();
+            DesignHooks hooks = recording(type.getConstructor().newInstance());
+            if (hooks instanceof ArchHooks tags) {
+                // A check asks for these two when it loads the design.
+                assertThat(bounds.profile().scrub()).isEqualTo(tags.scrubs());
+                assertThat(bounds.profile().save() == Profile.SaveAt.UNMAP).isEqualTo(tags.savesAtUnmap());
+            }
+            Kernel kernel = Reference.bootWithStaleTags(
+                    bounds,
+                    hooks instanceof ArchHooks tags ? tags : Reference.hooks(bounds.profile()),
+                    Wiring.paths(hooks, type, service -> {}));
+            LiveRun run = new LiveRun(new Twin(bounds, kernel, Compare.REFINEMENT, Observer.NONE));
+            planned.script().accept(run.withShortcuts().limitedTo(planned.maxSteps()));
+            assertThat(run.divergence()).isNull();
+        }
+    }
+
+    private static Stream<Class<?>> kindsOf(Class<?> design) {
+        return KINDS.stream().filter(kind -> kind.isAssignableFrom(design));
+    }
+
+    /** A default that the design has not overridden runs on the proxy, so that the hooks that it calls count too. */
+    private DesignHooks recording(DesignHooks design) {
+        Class<?>[] kinds = kindsOf(design.getClass()).toArray(Class<?>[]::new);
+        return (DesignHooks) Proxy.newProxyInstance(getClass().getClassLoader(), kinds, (proxy, hook, values) -> {
+            List<Set<Object>> seen = arguments.computeIfAbsent(
+                    hook,
+                    key -> Stream.<Set<Object>>generate(HashSet::new)
+                            .limit(key.getParameterCount())
+                            .toList());
+            for (int i = 0; i < seen.size(); i++) {
+                if (seen.get(i).size() < 2) {
+                    seen.get(i).add(values[i]);
+                }
+            }
+            boolean isInherited = design.getClass()
+                    .getMethod(hook.getName(), hook.getParameterTypes())
+                    .isDefault();
+            return isInherited ? InvocationHandler.invokeDefault(proxy, hook, values) : hook.invoke(design, values);
+        });
+    }
+}

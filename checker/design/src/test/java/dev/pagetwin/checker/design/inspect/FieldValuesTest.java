@@ -1,0 +1,75 @@
+package dev.pagetwin.checker.design.inspect;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.lang.reflect.Field;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.BitSet;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.IntStream;
+import org.eclipse.collections.impl.map.mutable.primitive.IntObjectHashMap;
+import org.eclipse.collections.impl.set.mutable.primitive.IntHashSet;
+import org.junit.jupiter.api.Test;
+
+/** Changed and leaked values are named by their keys, in any kind of container. */
+class FieldValuesTest {
+    private record Key(int mm, int va) {}
+
+    private static final class Link {
+        int slot;
+        Link next = this;
+    }
+
+    private static final class Store {
+        final Map<Key, byte[]> byKey = new HashMap<>();
+        final IntObjectHashMap<byte[]> bySlot = new IntObjectHashMap<>();
+        final IntHashSet used = new IntHashSet();
+        final BitSet bits = new BitSet();
+        final byte[][][] chunks = new byte[2][32][];
+        final List<Key> list = new ArrayList<>();
+        final long[] words = new long[100];
+        final Link ring = new Link();
+    }
+
+    private final Store store = new Store();
+
+    @Test
+    void namesEachChange() {
+        FieldValues before = FieldValues.of(store);
+        store.byKey.put(new Key(1, 3), new byte[] {7});
+        store.bySlot.put(4095, new byte[128]);
+        store.used.add(77);
+        store.bits.set(9);
+        store.ring.slot = 5;
+        Arrays.fill(store.words, 10, 90, 1L << 40);
+        assertThat(FieldValues.of(store).changesSince(before))
+                .containsExactlyInAnyOrder(
+                        "byKey[Key(mm=1, va=3)]: none -> bytes 07",
+                        "bySlot[4095]: none -> bytes 00*128",
+                        "used{77}: none -> present",
+                        "bits{9}: none -> present",
+                        "ring.slot: 0 -> 5",
+                        "words[10..89]: 0*80 -> 0x10000000000*80");
+    }
+
+    @Test
+    void namesLeakedEntries() {
+        store.chunks[1][5] = new byte[1];
+        store.list.add(new Key(0, 2));
+        IntStream.range(8, 14).forEach(slot -> store.bySlot.put(slot, new byte[1]));
+        assertThat(leaked("chunks", ".element.element")).isEqualTo("chunks[1][5]");
+        assertThat(leaked("list", ".element")).isEqualTo("list[0] = Key(mm=0, va=2)");
+        assertThat(leaked("bySlot", ".element")).isEqualTo("bySlot[8], bySlot[9], bySlot[10], bySlot[11] and 2 more");
+    }
+
+    private String leaked(String name, String path) {
+        Field field = ObjectGraph.fields(Store.class).stream()
+                .filter(candidate -> candidate.getName().equals(name))
+                .findFirst()
+                .orElseThrow();
+        return FieldPaths.entriesAt(store, field, List.of(new ObjectGraph.Place(field, path)));
+    }
+}

@@ -1,5 +1,0 @@
-/**
- * Looks into the objects of a user's design: finds leaks and static state, copies the state, and runs the user's
- * properties.
- */
-package dev.pagetwin.checker.model.design.inspect;

@@ -1,2 +1,0 @@
-/** Finds the lines of a user's design that never ran, with JaCoCo. */
-package dev.pagetwin.checker.model.design.lines;

@@ -1,0 +1,76 @@
+package dev.pagetwin.checker.model.guard;
+
+import dev.pagetwin.checker.model.guard.LockRules.Order;
+import dev.pagetwin.checker.model.guard.LockRules.Taken;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Function;
+import java.util.function.LongFunction;
+import org.checkerframework.checker.nullness.qual.Nullable;
+import org.eclipse.collections.impl.list.mutable.primitive.LongArrayList;
+
+/**
+ * Saves the lock orders of a design with its state, for an exhaustive search. Each order is its number of locks, and a
+ * word for each: twice its id, plus 1 if it is shared. The places are left out, since a failure is reported from its
+ * replay.
+ */
+public final class LockOrderWords {
+    private LockOrderWords() {}
+
+    /**
+     * Appends the orders to a design's own words. The result does not depend on the sequence in which they were seen.
+     *
+     * @param ids gives a lock's id, from 0 to 2^62, which must be the same after a load; or null, which drops the
+     *     lock's orders
+     */
+    public static long[] append(long[] design, LockRules rules, Function<Object, @Nullable Long> ids) {
+        Set<long[]> sorted = new TreeSet<>(Arrays::compare);
+        for (Order order : rules.orders()) {
+            List<Taken> locks = new ArrayList<>(order.held());
+            locks.add(order.next());
+            LongArrayList words = LongArrayList.newListWith(locks.size());
+            for (Taken taken : locks) {
+                Long id = ids.apply(taken.lock());
+                if (id != null) {
+                    words.add(2 * id + (taken.shared() ? 1 : 0));
+                }
+            }
+            if (words.size() == 1 + locks.size()) {
+                sorted.add(words.toArray());
+            }
+        }
+        LongArrayList out = LongArrayList.newListWith(design.clone());
+        sorted.forEach(out::addAll);
+        out.add(design.length);
+        return out.toArray();
+    }
+
+    /** The design's own words in a result of {@link #append}. */
+    public static long[] designPart(long[] words) {
+        return Arrays.copyOf(words, (int) words[words.length - 1]);
+    }
+
+    /**
+     * Loads the orders in a result of {@link #append}.
+     *
+     * @param locks gives the lock of an id
+     * @param place stands for the places, which were not saved
+     */
+    public static void load(long[] words, LockRules rules, LongFunction<Object> locks, Object place) {
+        List<Order> orders = new ArrayList<>();
+        int at = (int) words[words.length - 1];
+        while (at < words.length - 1) {
+            List<Taken> taken = new ArrayList<>();
+            for (long left = words[at++]; left > 0; left--) {
+                long word = words[at++];
+                taken.add(new Taken(locks.apply(word / 2), place, /* shared= */ word % 2 == 1));
+            }
+            Taken next = taken.remove(taken.size() - 1);
+            orders.add(new Order(taken, next));
+        }
+        rules.load(orders);
+    }
+}

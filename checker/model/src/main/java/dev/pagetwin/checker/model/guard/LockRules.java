@@ -1,0 +1,269 @@
+package dev.pagetwin.checker.model.guard;
+
+import dev.pagetwin.spec.refinement.DesignPromise;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * The rules for the locks of one instance of a design, in Java or C: a hook returns with no lock held, and locks are
+ * taken in one order. A design has one thread, so it never deadlocks here. As in lockdep, it is enough to see each
+ * order once in a run.
+ *
+ * <p>A cycle is no violation if two of its steps hold a common outer lock, or if one of them is a trylock. Not
+ * thread-safe.
+ */
+public final class LockRules {
+    private final List<Taken> held = new ArrayList<>();
+    private final List<Order> orders = new ArrayList<>();
+    private final Function<Taken, String> describe;
+
+    private boolean hasBeenBusy;
+
+    /** For each lock, the others that were held whenever it was. */
+    private final Map<Object, Set<Object>> outerLocks = new HashMap<>();
+
+    /**
+     * One acquisition of a lock.
+     *
+     * @param lock equal for the same lock, and for both halves of a read-write lock
+     * @param place where it was taken, in a form that only the design's describing function reads
+     * @param shared whether other readers may hold it too
+     */
+    public record Taken(Object lock, Object place, boolean shared) {}
+
+    /** A lock that was waited for while others were held, the outermost first. */
+    public record Order(List<Taken> held, Taken next) {
+        private @Nullable Taken holding(Object lock) {
+            return find(held, lock);
+        }
+
+        /** Whether a common lock keeps two tasks from being in the two places at once. */
+        private boolean excludes(Order other) {
+            return held.stream().anyMatch(outer -> {
+                Taken others = other.holding(outer.lock());
+                return others != null && !(outer.shared() && others.shared());
+            });
+        }
+
+        private boolean hasSameLocks(List<Taken> otherHeld, Taken otherNext) {
+            boolean same = next.lock().equals(otherNext.lock()) && held.size() == otherHeld.size();
+            for (int i = 0; same && i < held.size(); i++) {
+                Taken other = otherHeld.get(i);
+                same = held.get(i).lock().equals(other.lock()) && held.get(i).shared() == other.shared();
+            }
+            return same;
+        }
+    }
+
+    /** A broken rule. The message names the locks and the lines that took them. */
+    public static final class Violation extends RuntimeException {
+        private static final long serialVersionUID = 1L;
+
+        private final DesignPromise promise;
+
+        /** For a wrong order, the acquisitions of the cycle, starting with the running hook's. */
+        private final transient List<String> cycle;
+
+        private Violation(DesignPromise promise, String message, List<String> cycle) {
+            super(message);
+            this.promise = promise;
+            this.cycle = cycle;
+        }
+
+        /** The message, short enough for a counterexample file. */
+        String brief() {
+            return cycle.isEmpty() ? String.valueOf(getMessage()) : "takes " + cycle.get(0);
+        }
+
+        /** What earlier hooks did to complete the cycle. */
+        public List<String> earlier() {
+            return cycle.stream().skip(1).toList();
+        }
+
+        /** The violation among an exception and its causes, or null. */
+        public static @Nullable Violation in(Throwable thrown) {
+            Throwable cause = thrown;
+            while (cause != null && !(cause instanceof Violation)) {
+                cause = cause.getCause();
+            }
+            return (Violation) cause;
+        }
+
+        public DesignPromise promise() {
+            return promise;
+        }
+    }
+
+    /**
+     * @param describe names a lock and the line that took it, such as {@code poolLock at Pool.java:31}; called only for
+     *     a violation
+     */
+    public LockRules(Function<Taken, String> describe) {
+        this.describe = describe;
+    }
+
+    /**
+     * Notes that a lock is taken.
+     *
+     * @param waits false for a trylock, which cannot deadlock
+     * @throws Violation if earlier hooks have taken the locks in the opposite order
+     */
+    public void acquire(Taken next, boolean waits) {
+        if (waits && !held.isEmpty() && !holds(next.lock()) && isNew(next)) {
+            List<Order> cycle = new ArrayList<>(List.of(new Order(List.copyOf(held), next)));
+            if (closesCycle(cycle)) {
+                throw wrongOrder(cycle);
+            }
+            orders.add(cycle.get(0));
+        }
+        Set<Object> outer = new HashSet<>();
+        held.forEach(taken -> outer.add(taken.lock()));
+        outerLocks.computeIfAbsent(next.lock(), lock -> outer).retainAll(outer);
+        BusyLock.taken(next.lock());
+        held.add(next);
+    }
+
+    /**
+     * Whether a trylock finds that another CPU holds the lock. None can if no hook has taken it yet, since it may be
+     * new. Nor can one if this task holds it already, or has exclusively a lock that has always been held around it.
+     */
+    public boolean isBusy(Taken wanted) {
+        Set<Object> outer = outerLocks.get(wanted.lock());
+        boolean isBusy = outer != null
+                && !holdsAny(
+                        taken -> taken.lock().equals(wanted.lock()) || !taken.shared() && outer.contains(taken.lock()))
+                && BusyLock.failsTry(wanted.lock(), () -> describe.apply(wanted));
+        hasBeenBusy |= isBusy;
+        return isBusy;
+    }
+
+    /** Whether a trylock has failed since boot. The design may have put work off since then. */
+    public boolean hasBeenBusy() {
+        return hasBeenBusy;
+    }
+
+    private boolean isNew(Taken next) {
+        return orders.stream().noneMatch(known -> known.hasSameLocks(held, next));
+    }
+
+    /**
+     * Extends a chain of tasks, each waiting for a lock that the next one holds, until the last waits for the first.
+     */
+    private boolean closesCycle(List<Order> chain) {
+        Object wanted = chain.get(chain.size() - 1).next().lock();
+        if (chain.size() > 1 && chain.get(0).holding(wanted) != null) {
+            return true;
+        }
+        for (Order holder : orders) {
+            if (holder.holding(wanted) != null
+                    && !chain.contains(holder)
+                    && chain.stream().noneMatch(holder::excludes)) {
+                chain.add(holder);
+                if (closesCycle(chain)) {
+                    return true;
+                }
+                chain.remove(chain.size() - 1);
+            }
+        }
+        return false;
+    }
+
+    private Violation wrongOrder(List<Order> cycle) {
+        List<String> parts = new ArrayList<>();
+        Order waiter = cycle.get(cycle.size() - 1);
+        for (Order order : cycle) {
+            Taken outer = order.holding(waiter.next().lock());
+            parts.add(describe.apply(order.next()) + (outer == null ? "" : " under " + describe.apply(outer)));
+            waiter = order;
+        }
+        String message =
+                "takes " + parts.get(0) + ", but earlier took " + String.join(", and ", parts.subList(1, parts.size()));
+        return new Violation(DesignPromise.LOCK_ORDER, message, parts);
+    }
+
+    /** Notes that a lock is released once. Returns false if it was not held. */
+    public boolean release(Object lock) {
+        for (int i = held.size() - 1; i >= 0; i--) {
+            if (held.get(i).lock().equals(lock)) {
+                held.remove(i);
+                forgetOuterLocksThatAreGone();
+                return true;
+            }
+        }
+        return false;
+    }
+
+    /** Notes that these locks are no longer held. */
+    public void releaseIf(Predicate<Taken> isReleased) {
+        if (held.removeIf(isReleased)) {
+            forgetOuterLocksThatAreGone();
+        }
+    }
+
+    /** With locking hand over hand, the outer lock is released first. */
+    private void forgetOuterLocksThatAreGone() {
+        held.forEach(
+                inner -> outerLocks.getOrDefault(inner.lock(), new HashSet<>()).removeIf(outer -> !holds(outer)));
+    }
+
+    public boolean holds(Object lock) {
+        return find(held, lock) != null;
+    }
+
+    public boolean holdsAny(Predicate<Taken> kind) {
+        for (Taken taken : held) {
+            if (kind.test(taken)) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    private static @Nullable Taken find(List<Taken> locks, Object lock) {
+        for (Taken taken : locks) {
+            if (taken.lock().equals(lock)) {
+                return taken;
+            }
+        }
+        return null;
+    }
+
+    /**
+     * Called when a hook returns.
+     *
+     * @throws Violation if it still holds a lock
+     */
+    public void requireNoneHeld() {
+        if (!held.isEmpty()) {
+            throw new Violation(
+                    DesignPromise.UNLOCKS, "returns with a lock held: " + describe.apply(held.get(0)), List.of());
+        }
+    }
+
+    /** The orders seen so far. They decide later verdicts, so they are a part of the design's state. */
+    public List<Order> orders() {
+        return List.copyOf(orders);
+    }
+
+    /** Replaces the orders by those of a saved state. */
+    public void load(List<Order> saved) {
+        held.clear();
+        orders.clear();
+        outerLocks.clear();
+        orders.addAll(saved);
+    }
+
+    /** Forgets the orders of locks whose memory is freed. */
+    public void forget(Predicate<Object> isFreed) {
+        outerLocks.keySet().removeIf(isFreed);
+        orders.removeIf(order -> isFreed.test(order.next().lock())
+                || order.held().stream().anyMatch(taken -> isFreed.test(taken.lock())));
+    }
+}

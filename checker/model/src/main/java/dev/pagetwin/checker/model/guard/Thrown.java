@@ -1,0 +1,251 @@
+package dev.pagetwin.checker.model.guard;
+
+import dev.pagetwin.checker.model.twin.Divergence;
+import dev.pagetwin.checker.model.twin.FailureClass;
+import dev.pagetwin.checker.common.result.BadInput;
+import dev.pagetwin.checker.common.stop.Unsupported;
+import dev.pagetwin.impl.Kernel;
+import java.lang.reflect.InvocationTargetException;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * Describes exceptions thrown by designs. The JIT omits the message and stack trace of frequent exceptions, so the last
+ * known source location of each is cached.
+ */
+public final class Thrown {
+    /** The name of the class loader of a user's design, by which its stack frames are known. */
+    public static final String DESIGN_LOADER = "design";
+
+    /** The name of the class loader of a design's libraries. A report names the design's line that called them. */
+    public static final String LIBRARY_LOADER = "design-library";
+
+    /** Precedes the text of an exception that ends a progress check. */
+    public static final String ABORTED_BY = "aborted by ";
+
+    /** A line that is on the stack this often is part of a recursion. */
+    private static final int RECURSIVE = 8;
+
+    private static final int IMPLEMENTATION_FRAMES = 4;
+
+    private static final Map<String, Place> PLACES = new ConcurrentHashMap<>();
+
+    /** Where an exception was thrown, with its message. */
+    private record Place(String text, boolean inDesign) {}
+
+    private Thrown() {}
+
+    /**
+     * Returns the failure behind something that a design's code has thrown. Every catch block around such code calls
+     * this first, which ends an abort by the {@link HangDetector}.
+     *
+     * @throws Unsupported if the design has met a limit of pagetwin
+     * @throws OutOfMemoryError if the heap is full, which need not be the design's doing
+     */
+    public static Throwable caught(Throwable e) {
+        Throwable failure = Objects.requireNonNullElse(HangDetector.endAbort(), e);
+        if (failure instanceof InvocationTargetException) {
+            failure = Objects.requireNonNullElse(failure.getCause(), failure);
+        }
+        Unsupported.rethrow(failure);
+        if (failure instanceof OutOfMemoryError error && !isHugeAllocation(error)) {
+            throw error;
+        }
+        // Later throws may come without a stack trace.
+        rememberPlace(failure);
+        return failure;
+    }
+
+    /**
+     * Whether a hook or the implementation ran out of memory although most of the heap is free without it. Only the
+     * first few such errors have a stack trace.
+     */
+    private static boolean isHugeAllocation(OutOfMemoryError error) {
+        boolean inDesign = error.getStackTrace().length == 0
+                ? PLACES.containsKey(text(error))
+                : designFrame(error) != null || isByImplementation(error);
+        if (inDesign && !isHeapMostlyFree()) {
+            System.gc();
+        }
+        return inDesign && isHeapMostlyFree();
+    }
+
+    private static boolean isHeapMostlyFree() {
+        Runtime runtime = Runtime.getRuntime();
+        return runtime.totalMemory() - runtime.freeMemory() < runtime.maxMemory() / 2;
+    }
+
+    /**
+     * Throws anything unchanged, even a checked exception. Never returns: the result lets a caller write {@code throw}.
+     *
+     * @throws E always
+     */
+    @SuppressWarnings("unchecked") // the cast is erased
+    public static <E extends Throwable> RuntimeException rethrow(Throwable e) throws E {
+        throw (E) e;
+    }
+
+    /** The exception's text for a counterexample file, independent of JIT state. */
+    public static String text(Throwable e) {
+        if (e instanceof LockRules.Violation violation) {
+            return violation.brief();
+        }
+        if (e instanceof HangDetector.Hang) {
+            return message(e);
+        }
+        return thrownByJvm(e) ? e.getClass().getSimpleName() : typeAndMessage(e);
+    }
+
+    /** Forgets where exceptions were thrown, since the next version of a design has other lines. */
+    public static void forgetPlaces() {
+        PLACES.clear();
+    }
+
+    private static void rememberPlace(Throwable e) {
+        String inDesign = place(e);
+        String place = inDesign != null ? inDesign : placeInImplementation(e);
+        if (place != null) {
+            PLACES.put(text(e), new Place(place, inDesign != null));
+        }
+    }
+
+    /**
+     * The innermost frames, if the reference implementation has thrown; else null. The first is often in a helper that
+     * got a wrong argument.
+     */
+    private static @Nullable String placeInImplementation(Throwable e) {
+        List<StackTraceElement> frames = Stream.of(e.getStackTrace())
+                .filter(frame -> frame.getClassName().startsWith("dev.pagetwin."))
+                .takeWhile(Thrown::isOfImplementation)
+                .limit(IMPLEMENTATION_FRAMES)
+                .toList();
+        if (frames.isEmpty()) {
+            return null;
+        }
+        String callers =
+                frames.stream().skip(1).map(frame -> ", from " + line(frame)).collect(Collectors.joining());
+        return line(frames.get(0)) + ", in " + frames.get(0).getMethodName() + callers + ": " + typeAndMessage(e);
+    }
+
+    /** Whether the frame is in the reference implementation. */
+    public static boolean isOfImplementation(StackTraceElement frame) {
+        return frame.getClassName().startsWith(Kernel.class.getPackageName());
+    }
+
+    /** Whether the reference implementation has thrown this, and not on behalf of a user's design. */
+    public static boolean isByImplementation(Throwable e) {
+        Throwable origin = e instanceof LinkageError ? Objects.requireNonNullElse(e.getCause(), e) : e;
+        return designFrame(origin) == null && placeInImplementation(origin) != null;
+    }
+
+    /** The source location of a crash, such as {@code MyTags.java:31, in swapRestore: ...}, or null. */
+    public static @Nullable String where(Divergence divergence) {
+        Place place = placeOf(divergence);
+        return place == null ? null : place.text();
+    }
+
+    /** Whether {@link #where} names a line of a user's design. */
+    public static boolean isInDesign(Divergence divergence) {
+        Place place = placeOf(divergence);
+        return place != null && place.inDesign();
+    }
+
+    private static @Nullable Place placeOf(Divergence divergence) {
+        if (divergence.differences().isEmpty()) {
+            return null;
+        }
+        String text = divergence.differences().get(0).impl();
+        if (divergence.failure() == FailureClass.PROGRESS && text.startsWith(ABORTED_BY)) {
+            return PLACES.get(text.substring(ABORTED_BY.length()));
+        }
+        return divergence.failure() == FailureClass.CRASH ? PLACES.get(text) : null;
+    }
+
+    /** The innermost stack frame in user code, with the exception's message; null if there is none. */
+    public static @Nullable String place(Throwable e) {
+        Throwable cause = e.getCause();
+        if (cause != null && (e instanceof LinkageError || e instanceof BadInput) && designFrame(cause) != null) {
+            return place(cause);
+        }
+        StackTraceElement frame = designFrame(e);
+        if (frame == null) {
+            return null;
+        }
+        if (e instanceof HangDetector.Hang) {
+            return line(frame) + ": " + message(e);
+        }
+        if (e instanceof LockRules.Violation) {
+            return line(frame) + ", in " + frame.getMethodName() + ": " + message(e);
+        }
+        return line(frame) + ", in " + frame.getMethodName() + ": "
+                + (thrownByJvm(e) && e.getMessage() != null ? message(e) : typeAndMessage(e));
+    }
+
+    /** One line on a failure, with its {@link #place} if it has one. */
+    public static String describe(Throwable e) {
+        return Objects.requireNonNullElse(place(e), typeAndMessage(e));
+    }
+
+    /** The file and line of the design that this thread is executing. */
+    public static String currentLine() {
+        StackTraceElement frame = designFrame(new Throwable());
+        return frame == null ? "a hook" : line(frame);
+    }
+
+    private static String line(StackTraceElement frame) {
+        return frame.getFileName() + ":" + frame.getLineNumber();
+    }
+
+    private static @Nullable StackTraceElement designFrame(Throwable e) {
+        List<StackTraceElement> frames =
+                Stream.of(e.getStackTrace()).filter(Thrown::isForeign).toList();
+        if (frames.isEmpty()) {
+            return null;
+        }
+        if (e instanceof StackOverflowError) {
+            // The innermost frame depends on the JIT compiler.
+            return frames.stream()
+                    .distinct()
+                    .filter(frame -> Collections.frequency(frames, frame) >= RECURSIVE)
+                    .min(Comparator.comparing(Thrown::line))
+                    .orElse(frames.get(0));
+        }
+        return frames.get(0);
+    }
+
+    /** Whether the frame is in a user's design. */
+    public static boolean isForeign(StackTraceElement frame) {
+        return DESIGN_LOADER.equals(frame.getClassLoaderName())
+                && !frame.getClassName().startsWith("jdk.proxy");
+    }
+
+    /** Whether the class belongs to a user's design. */
+    public static boolean isForeign(Class<?> type) {
+        ClassLoader loader = type.getClassLoader();
+        return loader != null && DESIGN_LOADER.equals(loader.getName());
+    }
+
+    private static String typeAndMessage(Throwable e) {
+        return e.getClass().getSimpleName() + (e.getMessage() == null ? "" : ": " + message(e));
+    }
+
+    private static String message(Throwable e) {
+        return String.valueOf(e.getMessage()).lines().findFirst().orElse("");
+    }
+
+    /** Whether the JVM throws this exception implicitly; if so, JIT-compiled code may omit its message. */
+    private static boolean thrownByJvm(Throwable e) {
+        return e instanceof ArrayIndexOutOfBoundsException
+                || e instanceof NullPointerException
+                || e instanceof ArithmeticException
+                || e instanceof ArrayStoreException
+                || e instanceof ClassCastException;
+    }
+}

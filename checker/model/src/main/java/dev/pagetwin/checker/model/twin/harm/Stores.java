@@ -1,0 +1,97 @@
+package dev.pagetwin.checker.model.twin.harm;
+
+import dev.pagetwin.spec.Result;
+import dev.pagetwin.spec.id.RacingAccess;
+import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.op.access.Stg;
+import dev.pagetwin.spec.op.access.Store;
+import dev.pagetwin.spec.op.access.TagHeap;
+import dev.pagetwin.spec.op.access.TagRange;
+import dev.pagetwin.spec.op.compound.Bulk;
+import dev.pagetwin.spec.op.compound.PteRace;
+import dev.pagetwin.spec.op.compound.Raced;
+import dev.pagetwin.spec.state.Content;
+import dev.pagetwin.spec.state.MmId;
+import dev.pagetwin.spec.state.Va;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.IntStream;
+
+/**
+ * The stores that the processes of a run have made themselves. A page also gets its content from fork, mremap, a
+ * device, a debugger or another mapper, and a report must not then say that the process stored it there.
+ */
+public final class Stores {
+    /** What a store writes. */
+    public enum Kind {
+        DATA,
+        TAGS
+    }
+
+    /** How the invariants name the owner of a shmem page, to which a store through any mapping may have gone. */
+    static final String ANY_MAPPER = "somebody";
+
+    /** A racing store writes the value that is already there. */
+    private static final int SAME_VALUE = -1;
+
+    private record Write(Kind kind, MmId mm, Va first, int pages, int value) {
+        /** A stored tag 0 does not count, since each granule that was never tagged has it too. */
+        boolean wrote(int expected) {
+            return value == SAME_VALUE || value == expected && (kind == Kind.DATA || value != 0);
+        }
+
+        boolean covers(String place) {
+            return place.startsWith(ANY_MAPPER)
+                    || IntStream.range(0, pages).anyMatch(page -> place.equals(mm + " " + first.plus(page)));
+        }
+    }
+
+    private final List<Write> writes = new ArrayList<>();
+
+    /** Takes note of a step, if it is a store that has succeeded, or races with one. */
+    public void add(Op step, Result result) {
+        PteRace race = Raced.accessDuring(step);
+        if (race != null && race.access() == RacingAccess.STORE) {
+            writes.add(new Write(Kind.DATA, race.mm(), race.va(), 1, SAME_VALUE));
+        }
+        if (!result.equals(Result.OK)) {
+            return;
+        }
+        Op op = Raced.without(step);
+        if (op instanceof Store store) {
+            writes.add(new Write(Kind.DATA, store.mm(), store.va(), 1, store.data()));
+        } else if (op instanceof Bulk.Populate range) {
+            writes.add(new Write(Kind.DATA, range.mm(), range.va(), range.len(), range.data()));
+        } else if (op instanceof Stg stg) {
+            writes.add(new Write(Kind.TAGS, stg.mm(), stg.va(), 1, stg.tag()));
+        } else if (op instanceof TagRange granules) {
+            writes.add(new Write(Kind.TAGS, granules.mm(), granules.va(), 1, granules.tag()));
+        } else if (op instanceof TagHeap heap) {
+            writes.add(new Write(Kind.TAGS, heap.mm(), heap.va(), 1, heap.tag()));
+        } else if (op instanceof Bulk.SetTags range) {
+            writes.add(new Write(Kind.TAGS, range.mm(), range.va(), range.len(), range.tag()));
+        }
+    }
+
+    /**
+     * Whether a process has stored a value at an address.
+     *
+     * @param place the process and the address as a file has them, such as {@code A v0}
+     */
+    public boolean has(Kind kind, String place, int value) {
+        return writes.stream().anyMatch(write -> write.kind == kind && write.wrote(value) && write.covers(place));
+    }
+
+    /** Whether the data, or one of the tags, that the process expects at this address is from its own store there. */
+    boolean explain(Set<Kind> kinds, String place, Content expected) {
+        if (kinds.contains(Kind.DATA) && has(Kind.DATA, place, expected.data())) {
+            return true;
+        }
+        return kinds.contains(Kind.TAGS)
+                && IntStream.range(0, expected.tags().granules())
+                        .map(expected.tags()::get)
+                        .distinct()
+                        .anyMatch(tag -> has(Kind.TAGS, place, tag));
+    }
+}

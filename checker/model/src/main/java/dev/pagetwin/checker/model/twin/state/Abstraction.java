@@ -1,0 +1,693 @@
+package dev.pagetwin.checker.model.twin.state;
+
+import dev.pagetwin.impl.KernelView;
+import dev.pagetwin.impl.ResultCode;
+import dev.pagetwin.impl.mm.Calls;
+import dev.pagetwin.impl.mm.PteCodec;
+import dev.pagetwin.spec.Accounting;
+import dev.pagetwin.spec.Bounds;
+import dev.pagetwin.spec.Machine;
+import dev.pagetwin.spec.Result;
+import dev.pagetwin.spec.id.Prot;
+import dev.pagetwin.spec.id.Rejection;
+import dev.pagetwin.spec.id.SlotState;
+import dev.pagetwin.spec.id.TagState;
+import dev.pagetwin.spec.monitor.HardwareEvent;
+import dev.pagetwin.spec.refinement.Refinement;
+import dev.pagetwin.spec.state.AccessFlag;
+import dev.pagetwin.spec.state.Call;
+import dev.pagetwin.spec.state.Destination;
+import dev.pagetwin.spec.state.FileEntry;
+import dev.pagetwin.spec.state.Folio;
+import dev.pagetwin.spec.state.IdMap;
+import dev.pagetwin.spec.state.Leaf;
+import dev.pagetwin.spec.state.Mm;
+import dev.pagetwin.spec.state.MmId;
+import dev.pagetwin.spec.state.Offset;
+import dev.pagetwin.spec.state.Page;
+import dev.pagetwin.spec.state.Pfn;
+import dev.pagetwin.spec.state.PinnedPage;
+import dev.pagetwin.spec.state.Pte;
+import dev.pagetwin.spec.state.SharedFile;
+import dev.pagetwin.spec.state.Slot;
+import dev.pagetwin.spec.state.SlotId;
+import dev.pagetwin.spec.state.SwapDeviceId;
+import dev.pagetwin.spec.state.TagStore;
+import dev.pagetwin.spec.state.Tags;
+import dev.pagetwin.spec.state.Va;
+import dev.pagetwin.spec.state.Vma;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.function.Function;
+import org.checkerframework.checker.nullness.qual.MonotonicNonNull;
+import org.checkerframework.checker.nullness.qual.Nullable;
+import org.eclipse.collections.impl.list.mutable.primitive.LongArrayList;
+
+/**
+ * The abstraction function: maps the implementation's state to a specification {@link Machine}. It is the only place
+ * where the strict comparison tolerates a difference; {@code Refinement} adds a design's freedom. The complete list:
+ *
+ * <ul>
+ *   <li>The tags of a page without PG_mte_tagged read as zero: no PTE exposes them.
+ *   <li>The data of a free frame, an unused swap slot, or a slot whose page is in the swap cache reads as zero: the
+ *       next owner overwrites it, or the cached page holds it.
+ *   <li>Saved tags are optional while a tagged page is in the swap cache: the page holds the tags.
+ *   <li>A page that was read into the swap cache but is not mapped yet, or its migration copy, may already have the
+ *       slot's saved tags: they are not visible. Once it leaves the swap cache, only a page fault still holds a
+ *       reference, and will drop it.
+ *   <li>A page may lack its tags until the page fault sets its PTE.
+ *   <li>The content of a slot with swap count 0 is taken from the specification. Saved tags are optional there
+ *       and in the swap slot cache, but must be gone once the slot is free.
+ *   <li>With contpte, a PTE may be dirty because another PTE of the same folio and mm is: hardware records a write for
+ *       the whole block. The specification adopts that bit, because later steps read it.
+ *   <li>A PTE may be young or old where the specification leaves the access flag unknown: an access to another page of
+ *       the folio may have been recorded for the block.
+ *   <li>Ghost state (the values that user space last stored) is copied from the specification.
+ * </ul>
+ */
+public final class Abstraction {
+    private static final Pte.Migration.Kind[] MIGRATIONS = Pte.Migration.Kind.values();
+    private static final Result.Rejected[] REJECTED = rejected();
+
+    private final Bounds bounds;
+    private final KernelView view;
+    private final byte[] tags;
+    private final byte[] packed;
+    private final EqualTags equalTags;
+    private @MonotonicNonNull HiddenState lastHiddenState;
+
+    public Abstraction(KernelView view, Bounds bounds) {
+        this.bounds = bounds;
+        this.view = view;
+        this.tags = new byte[bounds.granules()];
+        this.packed = new byte[view.geometry().tagBytes()];
+        this.equalTags = new EqualTags(bounds.pages(), bounds.granules());
+    }
+
+    /**
+     * Decodes the implementation's return code.
+     *
+     * @throws IllegalArgumentException if it is none of {@link ResultCode}'s
+     */
+    public static Result result(long outcome) {
+        if (ResultCode.isRejected(outcome)) {
+            return REJECTED[ResultCode.rejection(outcome).ordinal()];
+        }
+        if (ResultCode.isFailed(outcome)) {
+            return new Result.Failed(ResultCode.errno(outcome));
+        }
+        if (ResultCode.isValue(outcome)) {
+            return new Result.Value(ResultCode.value(outcome));
+        }
+        if (outcome != ResultCode.OK) {
+            throw new IllegalArgumentException("the step has returned " + outcome + ", which is no ResultCode");
+        }
+        return Result.OK;
+    }
+
+    /**
+     * Decodes a raw PTE as the MMU would; null if it is invalid. An old PTE counts as valid, because the TLB may have
+     * cached the translation before the flag was cleared.
+     */
+    public static HardwareEvent.@Nullable Translation translation(Bounds bounds, long word) {
+        return PteCodec.isValid(word) ? validTranslation(bounds, word) : null;
+    }
+
+    static HardwareEvent.Translation validTranslation(Bounds bounds, long word) {
+        return new HardwareEvent.Translation(
+                PteCodec.isZero(word) ? zeroPage(bounds) : Pfn.of(PteCodec.pfn(word)),
+                PteCodec.isCont(word),
+                PteCodec.prot(word) == Prot.RW,
+                PteCodec.permits(word),
+                PteCodec.isTagged(word),
+                PteCodec.isDirty(word),
+                PteCodec.isYoung(word));
+    }
+
+    /** The PFN of the zero page in hardware events: one past the last frame. */
+    private static Pfn zeroPage(Bounds bounds) {
+        return new Pfn(bounds.pages());
+    }
+
+    /** The final state of the contpte block around a written PTE; null if the mm is gone. */
+    HardwareEvent.@Nullable BlockAfterStep block(HardwareEvent.PteWritten written) {
+        int size = bounds.contPtes();
+        int mm = written.mm().index();
+        if (!view.alive(mm)) {
+            return null;
+        }
+        int first = written.va().index() / size * size;
+        List<HardwareEvent.@Nullable Translation> entries = new ArrayList<>();
+        Set<Pfn> folios = new HashSet<>();
+        for (int va = first; va < first + size; va++) {
+            HardwareEvent.Translation translation = va < bounds.vas() ? translation(bounds, view.rawPte(mm, va)) : null;
+            entries.add(translation);
+            if (translation != null) {
+                folios.add(
+                        translation.page().equals(zeroPage(bounds))
+                                ? translation.page()
+                                : Pfn.of(view.head(translation.page().index())));
+            }
+        }
+        return new HardwareEvent.BlockAfterStep(
+                written.mm(), Va.of(first), Collections.unmodifiableList(entries), folios);
+    }
+
+    /** Appends all that {@link #block} reads for a PTE at the address {@code written}. */
+    void appendBlock(int mm, int written, LongArrayList key) {
+        key.add(view.alive(mm) ? 1 : 0);
+        int first = written & -bounds.contPtes();
+        int end = Math.min(first + bounds.contPtes(), bounds.vas());
+        for (int va = first; view.alive(mm) && va < end; va++) {
+            long pte = view.rawPte(mm, va);
+            key.add(pte);
+            if (PteCodec.isValid(pte) && !PteCodec.isZero(pte)) {
+                key.add(view.head(PteCodec.pfn(pte)));
+            }
+        }
+    }
+
+    /** The PTE as hardware sees it. */
+    long rawPte(MmId mm, Va va) {
+        return view.rawPte(mm.index(), va.index());
+    }
+
+    /** Whether the implementation folds PTEs into contpte blocks. */
+    boolean folds() {
+        return view.folds();
+    }
+
+    /** Whether the return code is this rejection. */
+    public static boolean isRejected(long outcome, Rejection reason) {
+        return ResultCode.isRejected(outcome) && ResultCode.rejection(outcome) == reason;
+    }
+
+    private static Result.Rejected[] rejected() {
+        return Arrays.stream(Rejection.values()).map(Result.Rejected::new).toArray(Result.Rejected[]::new);
+    }
+
+    /** The implementation state that is not compared. */
+    public HiddenState hiddenState() {
+        if (lastHiddenState == null) {
+            lastHiddenState = new HiddenState(bounds.pages(), bounds.slots(), bounds.granules());
+        }
+        HiddenState hiddenState = lastHiddenState;
+        for (int pfn = 0; pfn < bounds.pages(); pfn++) {
+            for (int granule = 0; granule < tags.length; granule++) {
+                hiddenState.setTag(pfn, granule, view.tagMemory(pfn, granule));
+            }
+        }
+        for (int slot = 0; slot < bounds.slots(); slot++) {
+            Arrays.fill(tags, (byte) 0);
+            boolean kept = view.expectedTags(-1, -1, slot, tags);
+            hiddenState.setSlot(slot, kept, tags, view.slotData(slot));
+        }
+        return hiddenState;
+    }
+
+    /** The implementation's state, with the specification's ghost state. */
+    public Machine machine(Machine spec) {
+        return machine(spec, id -> page(id, spec));
+    }
+
+    /** The same with the tags that each page really has, however early or late. */
+    public Machine machineWithActualTags(Machine spec) {
+        return machine(spec, id -> content(id.index()));
+    }
+
+    private Machine machine(Machine spec, Function<Pfn, Page> pages) {
+        Map<SlotId, ReportedMachine.Slot> differing = differingSlots(spec);
+        return new Machine(
+                spec.bounds(),
+                IdMap.of(spec.bounds().mmIds(), id -> view.alive(id.index()) ? mm(id, spec) : null),
+                new SharedFile(
+                        IdMap.of(spec.bounds().offsetIds(), id -> fileEntry(id.index())),
+                        spec.file().ghost()),
+                IdMap.of(spec.bounds().pfns(), id -> isHead(id.index()) ? folio(id.index()) : null),
+                IdMap.of(spec.bounds().pfns(), pages::apply),
+                slots(spec, differing),
+                tagStore(spec, differing),
+                IdMap.of(spec.bounds().deviceIds(), id -> view.deviceState(id.index())));
+    }
+
+    /** The implementation's reference counts and leaked saved tags. */
+    public Accounting accounting(Machine spec) {
+        List<String> leakedTags = leakedTags();
+        return new Accounting(
+                IdMap.of(spec.bounds().pfns(), id -> view.refcount(id.index())),
+                IdMap.of(spec.bounds().pfns(), id -> view.mapcount(id.index())),
+                IdMap.of(spec.bounds().slotIds(), id -> view.users(id.index())),
+                IdMap.of(
+                        spec.managed() ? spec.bounds().pfns() : List.of(),
+                        id -> view.blockAround(id.index()) == id.index() ? view.blockUsers(id.index()) : null),
+                List.copyOf(leakedTags));
+    }
+
+    public List<String> leakedTags() {
+        List<String> leakedTags = new ArrayList<>();
+        view.leakedTags(leakedTags::add);
+        return leakedTags;
+    }
+
+    // ---- comparison by component
+
+    /**
+     * Fast path: whether the states match exactly. True implies that {@link #machine} and {@link #accounting} match
+     * too; false is inconclusive.
+     */
+    public boolean matchesExactly(Machine spec, ReferenceCounts counted) {
+        for (MmId id : spec.bounds().mmIds()) {
+            if (!agreesOnMm(id, spec)) {
+                return false;
+            }
+        }
+        for (Pfn id : spec.bounds().pfns()) {
+            if (!agreesOnFrame(id, spec)) {
+                return false;
+            }
+        }
+        return agreesOnFile(spec) && agreesOnSlots(spec) && agreesOnCounts(counted);
+    }
+
+    /** A block that holds data and tags at once counts as leaked, and may do so for only a few steps. */
+    public boolean matchesTagStorage(Machine spec, ReferenceCounts counted) {
+        for (Pfn id : spec.bounds().pfns()) {
+            if (spec.page(id).reserved() != view.reserved(id.index())) {
+                return false;
+            }
+        }
+        return agreesOnBlocks(counted) && leakedTags().isEmpty();
+    }
+
+    /** The specification's state with the tags that each allocated page really has. */
+    public Machine withActualTags(Machine spec) {
+        Machine out = spec;
+        for (Pfn head : spec.folios().keys()) {
+            int pages = spec.folios().at(head).pages();
+            for (int i = 0; i < pages; i++) {
+                Pfn id = head.plus(i);
+                if (!agreesOnFrame(id, spec)) {
+                    out = out.withPage(id, Refinement.withTagsOf(content(id.index()), spec.page(id)));
+                }
+            }
+        }
+        return out;
+    }
+
+    /** Compares PTE by PTE, to avoid building an {@link Mm}. */
+    private boolean agreesOnMm(MmId id, Machine spec) {
+        int mm = id.index();
+        Mm twin = spec.mms().get(id);
+        if (twin == null || !view.alive(mm)) {
+            return twin == null && !view.alive(mm);
+        }
+        for (int i = 0; i < spec.bounds().vas(); i++) {
+            Va va = Va.of(i);
+            int at = va.index();
+            Pte pte = twin.ptes().get(va);
+            Pte actual = pte(mm, at);
+            if (!Objects.equals(actual, pte) && !Objects.equals(narrowed(id, actual, pte, spec), pte)
+                    || !Objects.equals(vma(mm, at), twin.vmas().get(va))
+                    || !Objects.equals(pin(mm, at), twin.pins().get(va))
+                    || !Objects.equals(leaf(mm, at, spec), twin.leaves().get(va))) {
+                return false;
+            }
+        }
+        return Objects.equals(call(mm), twin.call());
+    }
+
+    private boolean agreesOnFile(Machine spec) {
+        for (Offset offset : spec.bounds().offsetIds()) {
+            if (!Objects.equals(fileEntry(offset.index()), spec.file().entries().get(offset))) {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    /** Compares the page's content exactly, and its folio if it is a head page. */
+    private boolean agreesOnFrame(Pfn id, Machine spec) {
+        int pfn = id.index();
+        Folio folio = isHead(pfn) ? folio(pfn) : null;
+        if (!Objects.equals(folio, spec.folios().get(id))) {
+            return false;
+        }
+        Page twin = spec.page(id);
+        TagState state = view.tagState(pfn);
+        boolean matches = twin.data() == (view.free(pfn) ? 0 : view.data(pfn))
+                && twin.tagState() == state
+                && twin.exclusive() == view.anonExclusive(pfn)
+                && twin.reserved() == view.reserved(pfn);
+        if (!matches || state != TagState.TAGGED) {
+            return matches && twin.tags().isZero();
+        }
+        view.packedTags(pfn, packed);
+        return equalTags.areEqual(pfn, twin.tags(), packed);
+    }
+
+    private boolean agreesOnSlots(Machine spec) {
+        if (!differingSlots(spec).isEmpty()) {
+            return false;
+        }
+        for (SwapDeviceId id : spec.bounds().deviceIds()) {
+            if (spec.devices().at(id) != view.deviceState(id.index())) {
+                return false;
+            }
+        }
+        return leakedTags().isEmpty();
+    }
+
+    /** Whether the implementation's counters have the expected values. */
+    private boolean agreesOnCounts(ReferenceCounts counted) {
+        for (int pfn = 0; pfn < bounds.pages(); pfn++) {
+            if (counted.references(pfn) != view.refcount(pfn) || counted.mappings(pfn) != view.mapcount(pfn)) {
+                return false;
+            }
+        }
+        for (int slot = 0; slot < bounds.slots(); slot++) {
+            if (counted.users(slot) != view.users(slot)) {
+                return false;
+            }
+        }
+        return agreesOnBlocks(counted);
+    }
+
+    private boolean agreesOnBlocks(ReferenceCounts counted) {
+        for (Pfn page : counted.managed()) {
+            boolean begins = counted.beginsBlock(page);
+            int frame = page.index();
+            if (begins != (view.blockAround(frame) == frame)
+                    || (begins && counted.storageUsers(page.index()) != view.blockUsers(frame))) {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    // ---- address spaces
+
+    private Mm mm(MmId id, Machine spec) {
+        int mm = id.index();
+        Mm twin = spec.mms().get(id);
+        List<Va> vas = spec.bounds().vaIds();
+        return new Mm(
+                IdMap.of(vas, va -> vma(mm, va.index())),
+                IdMap.of(
+                        vas,
+                        va -> narrowed(
+                                id,
+                                pte(mm, va.index()),
+                                twin == null ? null : twin.ptes().get(va),
+                                spec)),
+                twin == null ? IdMap.empty(vas) : twin.ghost(),
+                call(mm),
+                IdMap.of(vas, va -> pin(mm, va.index())),
+                IdMap.of(vas, va -> leaf(mm, va.index(), spec)));
+    }
+
+    private @Nullable PinnedPage pin(int mm, int va) {
+        Pfn page = pfn(view.pin(mm, va));
+        return page == null ? null : new PinnedPage(page, view.pinWrite(mm, va), view.pinPlaced(mm, va));
+    }
+
+    private @Nullable Leaf leaf(int mm, int va, Machine spec) {
+        return view.pteHuge(mm, va) ? new Leaf(spec.bounds().order()) : null;
+    }
+
+    private @Nullable Vma vma(int mm, int va) {
+        if (!view.hasVma(mm, va)) {
+            return null;
+        }
+        int offset = view.vmaOffset(mm, va);
+        return new Vma(
+                view.vmaProt(mm, va),
+                view.vmaMte(mm, va),
+                offset < 0 ? null : Offset.of(offset),
+                view.vmaLocked(mm, va),
+                view.vmaDontCopy(mm, va),
+                view.vmaWipeOnFork(mm, va));
+    }
+
+    private @Nullable FileEntry fileEntry(int offset) {
+        int slot = view.fileSlot(offset);
+        Pfn page = pfn(view.filePage(offset));
+        if (page != null) {
+            return new FileEntry.Resident(page);
+        }
+        return slot < 0 ? null : new FileEntry.Swapped(SlotId.of(slot));
+    }
+
+    private @Nullable Pte pte(int mm, int va) {
+        long pte = view.pte(mm, va);
+        if (PteCodec.isPresent(pte)) {
+            return new Pte.Present(
+                    Pfn.of(PteCodec.pfn(pte)),
+                    PteCodec.prot(pte),
+                    PteCodec.isTagged(pte),
+                    PteCodec.isDirty(pte),
+                    PteCodec.isYoung(pte) ? AccessFlag.YOUNG : AccessFlag.OLD,
+                    PteCodec.isWaiting(pte));
+        }
+        if (PteCodec.isZero(pte)) {
+            return new Pte.Zero(PteCodec.prot(pte).readable(), PteCodec.isTagged(pte));
+        }
+        if (PteCodec.isMigration(pte)) {
+            return new Pte.Migration(
+                    Pfn.of(PteCodec.migrationPfn(pte)),
+                    MIGRATIONS[PteCodec.swapType(pte) - PteCodec.FIRST_RESERVED_TYPE],
+                    PteCodec.migrationDirty(pte));
+        }
+        return PteCodec.isSwap(pte) ? new Pte.Swap(SlotId.of(view.pteSlot(mm, va)), PteCodec.swapExclusive(pte)) : null;
+    }
+
+    /** The PTE with the contpte tolerances for the dirty and young bits applied. */
+    private @Nullable Pte narrowed(MmId mm, @Nullable Pte pte, @Nullable Pte twin, Machine spec) {
+        if (pte instanceof Pte.Present marked && twin instanceof Pte.Present exact && !pte.equals(twin)) {
+            Pte.Present entry = exact.age() == AccessFlag.UNKNOWN ? marked.withAge(AccessFlag.UNKNOWN) : marked;
+            boolean wide = view.folds()
+                    && entry.withAge(exact.age()).equals(exact.withDirty(true))
+                    && spec.anyPteDirty(mm, entry.page());
+            return wide ? entry.withDirty(exact.dirty()) : entry;
+        }
+        return pte;
+    }
+
+    /** Copies into the specification's state the dirty bits that contpte spread across a folio. */
+    public Machine adopted(Machine spec) {
+        Machine out = spec;
+        for (int mm = 0; view.folds() && mm < bounds.mms(); mm++) {
+            Mm twin = spec.mms().get(MmId.of(mm));
+            for (int va = 0; twin != null && va < bounds.vas(); va++) {
+                Pte.Present exact = twin.present(Va.of(va));
+                if (exact != null && !exact.dirty() && view.pteDirty(mm, va)) {
+                    out = out.withPte(MmId.of(mm), Va.of(va), exact.withDirty(true));
+                }
+            }
+        }
+        return out;
+    }
+
+    private @Nullable Call call(int mm) {
+        Calls calls = view.calls();
+        Va va = Va.of(calls.va(mm));
+        return switch (calls.kind(mm)) {
+            case NONE -> null;
+            case ZAPPING -> new Call.Zapping(va, Va.of(calls.last(mm)), calls.reason(mm));
+            case FORKING -> new Call.Forking(MmId.of(calls.child(mm)), va);
+            case PROTECTING ->
+                new Call.Protecting(va, Va.of(calls.last(mm)), calls.clearing(mm), calls.sawUntagged(mm));
+            case MOVING ->
+                new Call.Moving(
+                        va,
+                        calls.len(mm),
+                        Va.of(calls.to(mm)),
+                        calls.size(mm),
+                        calls.next(mm) < 0 ? null : Va.of(calls.next(mm)),
+                        calls.back(mm));
+            case COPYING -> new Call.Copying(va, Pfn.of(calls.from(mm)), Pfn.of(calls.page(mm)), calls.unshare(mm));
+            case COLLAPSING ->
+                new Call.Collapsing(va, view.order(calls.page(mm)), Pfn.of(calls.page(mm)), calls.copied(mm));
+            case RESERVING ->
+                new Call.Reserving(
+                        va, Pfn.of(calls.page(mm)), Pfn.of(calls.block(mm)), calls.tries(mm), calls.allocating(mm));
+            case POKING -> new Call.Poking(Pfn.of(calls.page(mm)));
+            case SWAPPING_IN ->
+                new Call.SwappingIn(va, SlotId.of(calls.slot(mm)), pfn(calls.page(mm)), calls.bypass(mm));
+            case INSTALLING -> new Call.Installing(va, SlotId.of(calls.slot(mm)), Pfn.of(calls.page(mm)));
+        };
+    }
+
+    private @Nullable Pfn pfn(int pfn) {
+        return pfn < 0 ? null : Pfn.of(pfn);
+    }
+
+    private boolean isHead(int pfn) {
+        return !view.free(pfn) && view.head(pfn) == pfn;
+    }
+
+    private Folio folio(int pfn) {
+        int slot = view.folioSlot(pfn);
+        Pfn to = pfn(view.migrationTo(pfn));
+        return new Folio(
+                view.order(pfn),
+                view.lock(pfn),
+                to == null ? null : new Destination(to, view.moved(pfn), view.awaitsCopy(pfn)),
+                view.dirty(pfn),
+                view.writeback(pfn),
+                slot < 0 ? null : SlotId.of(slot),
+                view.lazyFree(pfn),
+                view.ksm(pfn));
+    }
+
+    private Page page(Pfn id, Machine spec) {
+        int pfn = id.index();
+        Page page = content(pfn);
+        Page twin = spec.page(id);
+        boolean hidden =
+                page.tagged() && !twin.tagged() && view.mapcount(pfn) == 0 && !spec.free(id) && isAhead(id, page, spec);
+        boolean later = !page.tagged() && twin.tagged() && spec.installs(id);
+        return hidden || later ? twin.withData(page.data()) : page;
+    }
+
+    private boolean isAhead(Pfn id, Page page, Machine spec) {
+        SlotId slot = spec.slotOf(partner(id, spec));
+        if (slot == null) {
+            return spec.mms()
+                    .any(mm -> mm.call() instanceof Call.SwappingIn s && !s.bypass() && Objects.equals(id, s.page()));
+        }
+        return page.tags().equals(spec.tagStore().saved().get(slot));
+    }
+
+    /** During migration, whichever of source and destination holds the swap cache entry; otherwise the page itself. */
+    private static Pfn partner(Pfn id, Machine spec) {
+        if (spec.folio(id).moved()) {
+            return spec.migrationTarget(id);
+        }
+        Pfn head = spec.head(id);
+        Pfn source = spec.folios()
+                .first(folio -> folio.copyUncommitted() && folio.destination().equals(head));
+        return source == null ? id : source.plus(id.index() - head.index());
+    }
+
+    private Page content(int pfn) {
+        int data = view.free(pfn) ? 0 : view.data(pfn);
+        TagState state = view.tagState(pfn);
+        boolean exclusive = view.anonExclusive(pfn);
+        boolean reserved = view.reserved(pfn);
+        if (state != TagState.TAGGED) {
+            return new Page(data, Tags.zero(tags.length), state, exclusive, reserved);
+        }
+        view.tags(pfn, packed, tags);
+        return new Page(data, Tags.of(tags), TagState.TAGGED, exclusive, reserved);
+    }
+
+    /** The implementation's swap slots. They are the specification's own object if none differs. */
+    private IdMap<SlotId, Slot> slots(Machine spec, Map<SlotId, ReportedMachine.Slot> differing) {
+        if (differing.isEmpty()) {
+            return spec.slots();
+        }
+        return IdMap.of(bounds.slotIds(), id -> {
+            ReportedMachine.Slot slot = differing.get(id);
+            return slot == null
+                    ? spec.slot(id)
+                    : new Slot(slot.state(), slot.content().data());
+        });
+    }
+
+    /** The implementation's saved tags. They are the specification's own object if no slot differs. */
+    private TagStore tagStore(Machine spec, Map<SlotId, ReportedMachine.Slot> differing) {
+        if (differing.isEmpty()) {
+            return spec.tagStore();
+        }
+        return new TagStore(IdMap.of(bounds.slotIds(), id -> {
+            ReportedMachine.Slot slot = differing.get(id);
+            if (slot == null) {
+                return spec.tagStore().saved().get(id);
+            }
+            return slot.content().tagged() ? slot.content().tags() : null;
+        }));
+    }
+
+    /** The implementation's slots whose state, data or saved tags are not the specification's. */
+    private Map<SlotId, ReportedMachine.Slot> differingSlots(Machine spec) {
+        Map<SlotId, ReportedMachine.Slot> differing = new HashMap<>();
+        for (int mm = 0; mm < bounds.mms(); mm++) {
+            for (int va = 0; view.alive(mm) && va < bounds.vas(); va++) {
+                if (PteCodec.isSwap(view.rawPte(mm, va)) && view.pteSwap(mm, va) && isInUse(view.pteSlot(mm, va))) {
+                    int slot = view.pteSlot(mm, va);
+                    compareSavedContent(view.expectedTags(mm, va, slot, tags), SlotId.of(slot), spec, differing);
+                }
+            }
+        }
+        for (int offset = 0; offset < bounds.offsets(); offset++) {
+            int slot = view.fileSlot(offset);
+            if (isInUse(slot)) {
+                compareSavedContent(view.expectedFileTags(offset, slot, tags), SlotId.of(slot), spec, differing);
+            }
+        }
+        for (SlotId id : bounds.slotIds()) {
+            SlotState state = view.slotState(id.index());
+            Slot twin = spec.slot(id);
+            boolean inUse = state == SlotState.IN_USE;
+            if (state != twin.state()
+                    || !inUse && (twin.data() != 0 || spec.tagStore().saved().has(id))) {
+                Page content = inUse ? ReportedMachine.content(spec, id) : spec.blank();
+                differing.putIfAbsent(id, new ReportedMachine.Slot(state, content));
+            }
+        }
+        return differing;
+    }
+
+    private boolean isInUse(int slot) {
+        return slot >= 0 && slot < bounds.slots() && view.slotState(slot) == SlotState.IN_USE;
+    }
+
+    /** Each user of a slot may get other tags from a swap-in. The first mismatch stands for the slot. */
+    private void compareSavedContent(
+            boolean hasTags, SlotId id, Machine spec, Map<SlotId, ReportedMachine.Slot> differing) {
+        Page specified = ReportedMachine.content(spec, id);
+        Page answer = savedContent(hasTags, id, specified);
+        if (!Objects.equals(answer, specified)) {
+            differing.putIfAbsent(id, new ReportedMachine.Slot(SlotState.IN_USE, answer));
+        }
+    }
+
+    /** The content that swap-in would return; {@code hasTags} says whether saved tags were read into {@link #tags}. */
+    private Page savedContent(boolean hasTags, SlotId slot, Page specified) {
+        int cached = view.cachedAt(slot.index());
+        Page data = specified.withData(cached < 0 ? view.slotData(slot.index()) : 0);
+        if (cached >= 0 && view.tagState(cached) == TagState.TAGGED) {
+            return data;
+        }
+        if (hasTags && specified.tagged() && specified.tags().are(tags)) {
+            return data.equals(specified) ? specified : data;
+        }
+        return hasTags ? data.withTags(Tags.of(tags)) : data.withoutTags(TagState.UNTAGGED);
+    }
+
+    /** The raw values of all non-empty PTEs, keyed by mm and virtual page. */
+    public Map<String, Long> words(Machine spec) {
+        Map<String, Long> words = new LinkedHashMap<>();
+        for (MmId mm : spec.bounds().mmIds()) {
+            for (Va va : spec.bounds().vaIds()) {
+                long word = view.alive(mm.index()) ? view.rawPte(mm.index(), va.index()) : PteCodec.NONE;
+                if (word != PteCodec.NONE) {
+                    words.put(mm + " " + va, word);
+                }
+            }
+        }
+        return words;
+    }
+
+    public boolean isFolded(MmId mm, Va va) {
+        return view.alive(mm.index()) && PteCodec.isCont(view.rawPte(mm.index(), va.index()));
+    }
+}

@@ -1,0 +1,95 @@
+package dev.pagetwin.checker.model.twin.state;
+
+import dev.pagetwin.impl.Geometry;
+import dev.pagetwin.impl.Ids;
+import dev.pagetwin.impl.Snapshot;
+import dev.pagetwin.impl.TagRegion;
+import java.util.List;
+
+/**
+ * The dirty cache lines of dynamic tag storage, derived from the writes and cache maintenance of a kernel.
+ * A block's memory is cached in two ways: as its own data, and as the tags of the pages that it covers. A cache need
+ * never evict, so a written line stays dirty until software cleans it.
+ */
+final class DirtyLines {
+    /** Set at the first frame of a block. */
+    private static final byte DATA = 1;
+
+    /** Set at a data page. */
+    private static final byte TAGS = 2;
+
+    private final List<TagRegion> regions;
+
+    /** The flags of each frame. Empty without dynamic tag storage. */
+    private final byte[] dirty;
+
+    /** Every block starts with dirty data, since anything may have used it during boot. */
+    DirtyLines(Geometry geometry) {
+        regions = geometry.regions();
+        dirty = new byte[regions.isEmpty() ? 0 : geometry.frames()];
+        for (TagRegion region : regions) {
+            for (int offset = 0; offset < region.tagPages(); offset += region.block()) {
+                dirty[region.tagStart() + offset] = DATA;
+            }
+        }
+    }
+
+    /** Records a write of data. Only frames of tag storage are tracked. */
+    void dataWritten(int frame) {
+        for (TagRegion region : regions) {
+            int offset = frame - region.tagStart();
+            if (offset >= 0 && offset < region.tagPages()) {
+                dirty[frame - offset % region.block()] |= DATA;
+            }
+        }
+    }
+
+    void tagsWritten(int pfn) {
+        dirty[pfn] |= TAGS;
+    }
+
+    /** Cleans the data lines of all frames of a block. */
+    void cleanData(int block) {
+        dirty[block] &= ~DATA;
+    }
+
+    /** Cleans the tag lines of a data page. */
+    void cleanTags(int pfn) {
+        dirty[pfn] &= ~TAGS;
+    }
+
+    /** Whether any frame of a block has dirty data lines. */
+    boolean hasDirtyData(int block) {
+        return (dirty[block] & DATA) != 0;
+    }
+
+    /** The first page, free or not, whose dirty tag lines belong in a block; or {@link Ids#NO_PFN}. */
+    int firstWithDirtyTags(int block) {
+        for (TagRegion region : regions) {
+            int offset = block - region.tagStart();
+            if (offset < 0 || offset >= region.tagPages()) {
+                continue;
+            }
+            int first = region.memStart() + offset * region.ratio();
+            for (int pfn = first; pfn < first + region.span() && region.holds(pfn); pfn++) {
+                if ((dirty[pfn] & TAGS) != 0) {
+                    return pfn;
+                }
+            }
+        }
+        return Ids.NO_PFN;
+    }
+
+    /** The two flags of a frame; 0 without dynamic tag storage. */
+    int flags(int frame) {
+        return dirty.length == 0 ? 0 : dirty[frame];
+    }
+
+    void save(Snapshot.Writer out) {
+        out.put(dirty);
+    }
+
+    void load(Snapshot.Reader in) {
+        in.get(dirty);
+    }
+}

@@ -1,0 +1,139 @@
+package dev.pagetwin.checker.model.twin.steps;
+
+import dev.pagetwin.spec.Bounds;
+import dev.pagetwin.spec.Machine;
+import dev.pagetwin.spec.id.Rejection;
+import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.op.catalog.Finishing;
+import dev.pagetwin.spec.op.catalog.OpKind;
+import dev.pagetwin.spec.op.catalog.Ops;
+import dev.pagetwin.spec.op.compound.Raced;
+import dev.pagetwin.spec.op.large.Batch;
+import dev.pagetwin.spec.op.large.Pmd;
+import dev.pagetwin.spec.op.shmem.Shmem;
+import dev.pagetwin.spec.op.swap.LazyFree;
+import dev.pagetwin.spec.op.swap.Readahead;
+import dev.pagetwin.spec.op.swap.Unuse;
+import dev.pagetwin.spec.state.Folio;
+import dev.pagetwin.spec.state.MmId;
+import dev.pagetwin.spec.state.Pfn;
+import dev.pagetwin.spec.state.Va;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * Which steps of a run belong to one call. Reclaim or migration of a folio counts as a call, from its lock to its
+ * unlock.
+ *
+ * @param firstSteps for each step, the index of the first step of its call
+ * @param overlaps how far the calls race: 0 if each runs without another's step between its own
+ */
+public record StepGroups(List<Integer> firstSteps, int overlaps) {
+    /** The kernel paths whose steps work on a folio that an earlier step has locked. */
+    private static final Set<String> ON_LOCKED_FOLIO =
+            Set.of("reclaim", "pageout", "migrate", "migrate-alloc", "soft-offline");
+
+    private static final Set<Class<? extends Op>> ALSO_ON_LOCKED_FOLIO =
+            Set.of(LazyFree.Discard.class, Batch.Discard.class, Pmd.Unmap.class, Pmd.Remap.class);
+
+    /** What a call holds from its first step to its last. */
+    private sealed interface Work {
+        boolean isInProgress(Machine m);
+    }
+
+    private record OfProcess(MmId mm) implements Work {
+        @Override
+        public boolean isInProgress(Machine m) {
+            return m.alive(mm) && m.mm(mm).call() != null;
+        }
+    }
+
+    private record OnFolio(Pfn head) implements Work {
+        @Override
+        public boolean isInProgress(Machine m) {
+            Folio folio = m.folios().get(head);
+            return folio != null && Finishing.isBusy(folio);
+        }
+    }
+
+    private record OfSwapoff() implements Work {
+        @Override
+        public boolean isInProgress(Machine m) {
+            return m.swapoffRunning();
+        }
+    }
+
+    /** Runs the steps on the specification, from boot. */
+    public static StepGroups of(Bounds bounds, List<Op> ops) {
+        Map<Work, Integer> inProgress = new HashMap<>();
+        List<Integer> firstSteps = new ArrayList<>();
+        int overlaps = 0;
+        Machine before = Machine.boot(bounds);
+        for (int step = 0; step < ops.size(); step++) {
+            Op op = Raced.without(ops.get(step));
+            Work work = workOf(op, before);
+            int first = work == null ? step : inProgress.getOrDefault(work, step);
+            boolean isResumed = first != step && firstSteps.get(step - 1) != first;
+            overlaps += (isResumed ? 1 : 0) + suspendedBesides(first, inProgress);
+            firstSteps.add(first);
+
+            Machine after = ops.get(step).apply(before).machine();
+            if (work != null) {
+                inProgress.putIfAbsent(work, first);
+            }
+            if (argument(op, "mm") instanceof MmId mm) {
+                inProgress.putIfAbsent(new OfProcess(mm), first);
+            }
+            inProgress.keySet().removeIf(started -> !started.isInProgress(after));
+            before = after;
+        }
+        return new StepGroups(List.copyOf(firstSteps), overlaps);
+    }
+
+    /** The number of calls. */
+    public int count() {
+        return Set.copyOf(firstSteps).size();
+    }
+
+    /** A folio that reclaim has left locked suspends no system call, so it counts only once reclaim goes on. */
+    private static int suspendedBesides(int firstStep, Map<Work, Integer> inProgress) {
+        return (int) inProgress.entrySet().stream()
+                .filter(call -> call.getValue() != firstStep && !(call.getKey() instanceof OnFolio))
+                .count();
+    }
+
+    /** The work that a step may continue. */
+    private static @Nullable Work workOf(Op op, Machine m) {
+        OpKind kind = Ops.kindOf(op);
+        if (kind.rejections().contains(Rejection.NO_SUCH_CALL) && argument(op, "mm") instanceof MmId mm) {
+            return new OfProcess(mm);
+        }
+        boolean readsForSwapoff = op instanceof Readahead && Finishing.counts(op, m);
+        if (kind.path().equals("swapoff") || op instanceof Unuse || op instanceof Shmem.Unuse || readsForSwapoff) {
+            return new OfSwapoff();
+        }
+        boolean needsFolio = ON_LOCKED_FOLIO.contains(kind.path()) || ALSO_ON_LOCKED_FOLIO.contains(kind.type());
+        Pfn page = needsFolio ? pageOf(op, m) : null;
+        return page == null || m.free(page) ? null : new OnFolio(m.head(page));
+    }
+
+    private static @Nullable Pfn pageOf(Op op, Machine m) {
+        if (argument(op, "mm") instanceof MmId mm && argument(op, "va") instanceof Va va) {
+            return m.alive(mm) ? m.mm(mm).page(va) : null;
+        }
+        return argument(op, "page") instanceof Pfn page ? page : null;
+    }
+
+    private static @Nullable Object argument(Op op, String name) {
+        for (OpKind.Arg arg : Ops.kindOf(op).args()) {
+            if (arg.name().equals(name)) {
+                return arg.of(op);
+            }
+        }
+        return null;
+    }
+}

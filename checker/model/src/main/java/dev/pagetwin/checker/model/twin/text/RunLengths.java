@@ -1,0 +1,45 @@
+package dev.pagetwin.checker.model.twin.text;
+
+import java.util.HexFormat;
+import java.util.StringJoiner;
+import java.util.function.IntFunction;
+
+/** Shortens long rows of values, such as the 4,096 tags of a page. */
+public final class RunLengths {
+    /** Tags of up to this many granules are printed in full. */
+    private static final int GRANULES = 16;
+
+    private static final int RUNS_SHOWN = 8;
+
+    private RunLengths() {}
+
+    /** Shortens tags that are given as one hexadecimal digit per granule. */
+    public static String ofTags(String digits) {
+        return digits.length() <= GRANULES ? digits : of(digits.length(), digits::charAt);
+    }
+
+    /**
+     * The run-length encoding, such as {@code 0*255 a}. If that is cut, a hash of all values tells unequal rows apart.
+     */
+    public static String of(int length, IntFunction<Object> values) {
+        StringJoiner text = new StringJoiner(" ");
+        int from = 0;
+        for (int run = 0; run < RUNS_SHOWN && from < length; run++) {
+            Object value = values.apply(from);
+            int to = from + 1;
+            while (to < length && values.apply(to).equals(value)) {
+                to++;
+            }
+            text.add(value + (to - from == 1 ? "" : "*" + (to - from)));
+            from = to;
+        }
+        if (from < length) {
+            int hash = 0;
+            for (int i = 0; i < length; i++) {
+                hash = 31 * hash + values.apply(i).hashCode();
+            }
+            text.add("... #" + HexFormat.of().toHexDigits(hash));
+        }
+        return text.toString();
+    }
+}

@@ -1,0 +1,71 @@
+package dev.pagetwin.checker.model.twin.text;
+
+import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.op.catalog.OpKind;
+import dev.pagetwin.spec.state.AccessFlag;
+import dev.pagetwin.spec.state.Id;
+import dev.pagetwin.spec.state.Offset;
+import java.lang.reflect.RecordComponent;
+import java.util.Collection;
+import java.util.Locale;
+import java.util.Set;
+import java.util.stream.Collectors;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/** Formats specification values for diffs, counterexample files and tables. */
+public final class ValueText {
+    /** Rare flags, printed only when set. */
+    private static final Set<String> RARE = Set.of(
+            "allocating",
+            "dontCopy",
+            "empty",
+            "ksm",
+            "lazyFree",
+            "locked",
+            "reserved",
+            "sawUntagged",
+            "waits",
+            "wipeOnFork");
+
+    private ValueText() {}
+
+    /** The value as one short line. */
+    public static String text(@Nullable Object value) {
+        if (value == null) {
+            return "none";
+        }
+        if (value instanceof Boolean b) {
+            return b ? "yes" : "no";
+        }
+        if (value instanceof Id id) {
+            return id.symbol();
+        }
+        if (value instanceof Enum<?> constant) {
+            return constant.name().toLowerCase(Locale.ROOT).replace('_', '-');
+        }
+        if (value instanceof Collection<?> collection) {
+            return collection.isEmpty()
+                    ? "none"
+                    : collection.stream().map(ValueText::text).collect(Collectors.joining("; "));
+        }
+        return value instanceof Record r && !(value instanceof Op.Alloc) ? recordText(r) : value.toString();
+    }
+
+    private static String recordText(Record value) {
+        StringBuilder text = new StringBuilder(OpKind.kebab(value.getClass().getSimpleName()));
+        for (RecordComponent component : Records.components(value)) {
+            Object part = Records.get(value, component);
+            // Omit defaults: most VMAs have no file offset, and most PTEs are young.
+            boolean usual = part == null
+                    ? component.getType() == Offset.class
+                    : part == AccessFlag.YOUNG || (RARE.contains(component.getName()) && Boolean.FALSE.equals(part));
+            if (!usual) {
+                text.append(' ')
+                        .append(OpKind.kebab(component.getName()))
+                        .append('=')
+                        .append(text(part));
+            }
+        }
+        return text.toString();
+    }
+}
