@@ -5,9 +5,15 @@ import java.util.List;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 
-/** Threads that take batches in turn. */
+/**
+ * Executes batches of runs on threads of this process. Each thread takes the next batch when it has finished one.
+ *
+ * @param count the number of threads, the caller's included
+ */
 record BatchThreads(int count) implements BatchWorkers {
-    /** A batch with a stress run takes as long as several others. */
+    /**
+     * Each thread gets several batches to even out the load: a batch with a stress run takes far longer than others.
+     */
     private static final int BATCHES_PER_THREAD = 4;
 
     @Override

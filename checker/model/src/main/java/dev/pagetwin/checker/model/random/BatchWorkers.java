@@ -20,7 +20,7 @@ public interface BatchWorkers {
     List<Supplier<RunBatch.Executed>> execute(
             List<RunBatch> batches, Predicate<RandomSearch.Found> wanted, RunSchedule schedule);
 
-    /** So many threads of this process, the caller's included. */
+    /** Returns workers that are {@code count} threads of this process, the caller's included. */
     static BatchWorkers threads(int count) {
         return new BatchThreads(count);
     }

@@ -13,21 +13,32 @@ import java.util.function.Consumer;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * One run of a {@link RunSchedule}, before it has met the design.
+ * The plan for one run of a random search: a machine, a design to test on it, and a script that chooses the steps.
+ * {@link RunSchedule} makes the plans. Executing one boots a {@link Twin}, which runs the specification and the design
+ * in lockstep.
  *
- * @param maxSteps a limit that the run is not expected to reach
- * @param script chooses and takes the steps; it does the same whenever the design does
+ * @param compare what is compared after each step
+ * @param preset the size of the machine, and the operations that the run may use
+ * @param maxSteps a safety limit that the run is not expected to reach
+ * @param script chooses and takes the steps. For a deterministic design it always chooses the same ones
  */
 public record PlannedRun(
         Origin origin, Design design, Compare compare, Preset preset, int maxSteps, Consumer<LiveRun> script) {
     /** Where a run's steps come from. */
     public enum Origin {
+        /** The steps of a seeded bug's counterexample. */
         REPLAY,
+        /** Newly generated steps, from boot. */
         FRESH,
+        /** Given steps, such as those of a seeded bug, combined with random ones. */
         CONTINUED,
+        /** The steps of an earlier run, combined with random ones. */
         MUTATED,
+        /** Fixed calls, in which a hardware race is tried at each PTE write. */
         SWEEP,
+        /** Every case of one kind, such as every interruption of one call. */
         EXHAUSTIVE,
+        /** Rounds that fill and drain a machine of realistic size. */
         STRESS
     }
 
@@ -41,7 +52,8 @@ public record PlannedRun(
     }
 
     /**
-     * Takes the steps. Returns the failure as a replay from boot shows it, or null.
+     * Takes the steps, and returns null if they pass. A failing run is replayed from boot, and the replay's failure is
+     * returned.
      *
      * @throws Unsupported if the run fails and its replay does not
      */

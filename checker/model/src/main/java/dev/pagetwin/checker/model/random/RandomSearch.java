@@ -22,8 +22,15 @@ import java.util.function.Supplier;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Executes the runs of a {@link RunSchedule} until one fails or the budget is spent. Results count in the order of the
- * runs, and no run starts that the budget might not cover. So the workers and their speed change nothing.
+ * The driver of random testing. Executes the runs that a {@link RunSchedule} plans, until one fails or the budget is
+ * spent. A run is one sequence of steps from boot, which the specification and the design take in lockstep.
+ *
+ * <p>The search first replays the counterexamples of the seeded bugs. It then hands the remaining runs to threads or
+ * cluster workers in batches. The outcome does not depend on the number or speed of the workers: results are counted in
+ * the order of the runs, and batches run in parallel only if the step budget is sure to cover them all.
+ *
+ * <p>The caller may say which failures are <em>wanted</em>. A wanted failure ends the search. An unwanted one goes to
+ * the listener set by {@link #onUnwanted}, and the search continues.
  */
 public final class RandomSearch {
     private static final int RUNS_PER_BATCH = 24;
@@ -31,16 +38,20 @@ public final class RandomSearch {
     private final RunSchedule schedule;
     private final BatchWorkers workers;
     private final Coverage coverage = new Coverage();
+
+    /** The totals so far, by the name of the preset. */
     private final Map<String, PresetRow> rows = new LinkedHashMap<>();
     private Consumer<Found> onUnwanted = failure -> {};
+
+    /** The number of runs so far, which is also the number of the next run. */
     private long runs;
     private int failedReplays;
 
-    /** A diverging run, before shrinking. */
+    /** A failing run before shrinking: its machine, its steps, and how the design diverged from the specification. */
     public record Found(Preset preset, List<Op> ops, Divergence divergence) {
         /**
-         * The failure of the reference on the same steps, or null. Every design runs on the reference's code, so a bug
-         * there is best shown without the design.
+         * Runs the same steps on the reference implementation, and returns its failure, or null if it passes. Every
+         * design builds on the reference's code, so a bug in that code is best shown without the design.
          */
         public @Nullable Found onReference() {
             Run run = Run.of(preset.bounds(), Designs.reference(), Compare.STATE, ops);
@@ -99,14 +110,14 @@ public final class RandomSearch {
             }
         }
         long stepsBefore = coverage.steps();
-        // The replays may have used up a short time limit.
-        boolean first = limit.steps() > 0 && !limit.stop().requested();
-        while (first || !limit.reached(coverage.steps() - stepsBefore)) {
-            first = false;
+        // The first round starts even if the replays have used up a short time limit.
+        boolean isFirstRound = limit.steps() > 0 && !limit.stop().requested();
+        while (isFirstRound || !limit.reached(coverage.steps() - stepsBefore)) {
+            isFirstRound = false;
             List<RunBatch> batches = nextBatches(seed, limit.steps() - (coverage.steps() - stepsBefore));
             for (Supplier<RunBatch.Executed> result : workers.execute(batches, wanted, schedule)) {
                 RunBatch.Executed executed = result.get();
-                count(executed.tested());
+                addToTotals(executed.tested());
                 executed.unwanted().forEach(onUnwanted);
                 progress.at(Phrases.count(coverage.steps(), "step"), coverage.steps() - stepsBefore, limit.steps());
                 if (executed.found() != null) {
@@ -117,17 +128,17 @@ public final class RandomSearch {
         return null;
     }
 
-    /** The next batch, and as many more as are sure to fit into the steps that are left. */
+    /** Returns the next batch, and as many more as fit into the remaining steps even if each run reaches its limit. */
     private List<RunBatch> nextBatches(long seed, long stepsLeft) {
         List<RunBatch> batches = new ArrayList<>();
-        long mostSteps = 0;
+        long worstCaseSteps = 0;
         while (batches.size() < workers.batchesAtOnce()) {
             RunBatch batch =
                     new RunBatch(seed, runs + (long) RUNS_PER_BATCH * batches.size(), RUNS_PER_BATCH, stepsLeft);
             for (int i = 0; i < batch.runs(); i++) {
-                mostSteps += batch.run(schedule, i).maxSteps();
+                worstCaseSteps += batch.run(schedule, i).maxSteps();
             }
-            if (mostSteps > stepsLeft && !batches.isEmpty()) {
+            if (worstCaseSteps > stepsLeft && !batches.isEmpty()) {
                 break;
             }
             batches.add(batch);
@@ -135,7 +146,7 @@ public final class RandomSearch {
         return batches;
     }
 
-    private void count(RunBatch.Tested tested) {
+    private void addToTotals(RunBatch.Tested tested) {
         runs += tested.runs();
         coverage.add(tested.coverage());
         tested.rows().forEach(row -> rows.merge(row.preset(), row, PresetRow::plus));
@@ -143,7 +154,7 @@ public final class RandomSearch {
 
     /** Adds what another search has tested to the coverage and the rows. */
     public void add(RandomSearch other) {
-        count(new RunBatch.Tested(0, other.coverage, other.rows()));
+        addToTotals(new RunBatch.Tested(0, other.coverage, other.rows()));
     }
 
     /** The coverage so far. */

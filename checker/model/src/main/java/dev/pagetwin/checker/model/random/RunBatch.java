@@ -10,10 +10,13 @@ import java.util.function.Predicate;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Consecutive runs of a search: the unit of work of a thread or a cluster's worker.
+ * Consecutive runs of a search: the unit of work of a thread or a cluster's worker. A batch holds only numbers, from
+ * which a {@link RunSchedule} plans the runs, so it is cheap to send.
  *
+ * @param seed the seed of the whole search
  * @param first the number of the first run
- * @param maxSteps the limit of all runs together
+ * @param runs the number of runs
+ * @param maxSteps the limit on the steps of all runs together
  */
 public record RunBatch(long seed, long first, int runs, long maxSteps) implements Serializable {
     /** What the runs of a batch have tested. */

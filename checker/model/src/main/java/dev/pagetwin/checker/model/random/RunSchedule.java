@@ -37,18 +37,41 @@ import java.util.function.Predicate;
 import java.util.stream.IntStream;
 
 /**
- * What each run of a random search does. {@code check}, its workers on a cluster and {@code LockstepContract} all
- * follow it. A run depends only on the design, its number and its seed. Thread-safe.
+ * Decides what each run of a random search does. A run is one sequence of steps from boot, and depends only on the
+ * design, the run's number and its seed. So {@code check}, its workers on a cluster and {@code LockstepContract} all
+ * execute the same runs. Thread-safe.
  *
- * <p>The first runs replay the steps of each seeded bug once. Then short runs from boot alternate with runs that
- * continue such steps, and with mutants of earlier short runs. Now and then there is a {@link StressRun} or an
- * {@link ExhaustiveRun}. Every run ends by reading back and freeing all.
+ * <p>A preset is a machine size with a set of allowed operations. A seeded bug is a known bug whose counterexample is
+ * shipped with the checker. {@link #run} picks the first of these kinds of run that is due:
+ *
+ * <ol>
+ *   <li>A <em>replay</em> of a seeded bug's steps. All replays come first.
+ *   <li>A {@link StressRun} on a machine of realistic size. One pass through all stress machines is a <em>lap</em>.
+ *   <li>An {@link ExhaustiveRun}, which tries every case of one kind. Each is due once, early in the search.
+ *   <li>A <em>short run</em> on a small machine. Most runs are of this kind.
+ * </ol>
+ *
+ * <p>Short runs rotate through these sources of steps:
+ *
+ * <ul>
+ *   <li>a <em>mutant</em> varies the steps of an earlier short run;
+ *   <li>an {@link ActivityRun} makes random whole calls;
+ *   <li>a <em>fresh</em> run takes random steps from boot;
+ *   <li>a <em>continued</em> run varies the steps of a seeded bug or of a {@link PartialFolio};
+ *   <li>a <em>sweep</em> is a {@link CleanFolioRun}, which tries a hardware race at each PTE write.
+ * </ul>
+ *
+ * <p>Each level of this choice takes its own runs out of the numbering, and passes the index among the remaining runs
+ * on to the next level. Every run ends by reading back and freeing all memory.
+ *
+ * <p>The mix depends on the design. Some designs are only hooks that the reference's core mm code calls. Others change
+ * core mm itself, and need more testing.
  */
 public final class RunSchedule {
     /** One in so many short runs starts from boot. */
     private static final int FRESH_ONE_IN = 3;
 
-    /** One in so many short runs is a history of whole calls. */
+    /** One in so many short runs is an {@link ActivityRun}. */
     private static final int WHOLE_CALLS_ONE_IN = 5;
 
     /** One in so many runs that continue given steps starts from a {@link PartialFolio}. */
@@ -63,93 +86,105 @@ public final class RunSchedule {
     private static final int MAX_SHORT_STEPS = 600;
     private static final int MAX_STRESS_STEPS = 48_000;
 
-    /** Each size of stress run comes within so many runs. For hooks, these lie within the first 1,000 runs. */
-    private static final int FIRST_LAP = 700;
+    /** The first lap of stress runs is spread evenly over so many runs. */
+    private static final int RUNS_IN_FIRST_LAP = 700;
 
     /**
-     * A change to core mm is most likely wrong in some interleaving, so short runs come first. Hooks are few, and soon
-     * covered.
+     * For a design that changes core mm, the first lap begins after so many runs. Such a change is most likely wrong in
+     * some interleaving, which short runs find best. For a design of hooks the lap begins at once.
      */
     private static final int RUNS_BEFORE_STRESS_RUNS_OF_CORE_MM = 3_000;
 
     /** Later stress runs are rarer, since each costs as much as dozens of short runs. */
     private static final int RUNS_PER_LATER_STRESS_RUN = 600;
 
+    /** In the search for a {@link ShorterFailure}, one in so many runs is a stress run. */
     private static final int RETRIES_PER_STRESS_RUN = 8;
 
-    /**
-     * The exhaustive runs lie among so many of the runs that are neither replays nor stress runs, and so within the
-     * first lap.
-     */
-    private static final int TURNS_WITH_EXHAUSTIVE_RUNS = 600;
+    /** The exhaustive runs are spread evenly over so many runs, not counting replays and stress runs. */
+    private static final int EXHAUSTIVE_RUN_SPAN = 600;
 
     /** The default budget is so many steps for each preset that applies, but at least {@link #MIN_STEPS}. */
     private static final long STEPS_PER_PRESET = 1_100;
 
     private static final long MIN_STEPS = 120_000;
+
+    /** The default budget for a design written in C, whose steps cost more. It covers one lap of stress runs. */
     private static final long STEPS_FOR_C = 100_000;
 
     /** A design that changes core mm has far more code to test than hooks have, and gets every stress run. */
     private static final long STEPS_FOR_CORE_MM = 600_000;
 
-    private static final long PRIME = 100_003;
+    /** Adjacent entries of our lists are alike, so runs step through a list by this prime to get variety early. */
+    private static final long PRIME_STRIDE = 100_003;
+
+    /** Until all sweeps are done, at least one in so many short runs is a sweep. */
+    private static final long MAX_SHORT_RUNS_PER_SWEEP = 3;
 
     private final Design design;
     private final Compare compare;
-    private final List<Start> fresh;
-    private final List<Start> replayed;
-    private final List<Start> continued;
+
+    /** One start without steps for each preset that applies to the design. */
+    private final List<Start> freshStarts;
+
+    /** One start for each seeded bug that applies to the design. */
+    private final List<Start> replayStarts;
+
+    /** The seeded bugs whose steps short runs vary: those on small machines, and none unless the search is full. */
+    private final List<Start> continuedStarts;
     private final List<Start> partialFolios;
 
-    /** For a design with page tables of its own. These take the first turns of {@link #continued}. */
+    /** The sweeps, for a design with page tables of its own. They take the place of the first continued runs. */
     private final List<CleanFolioRun> sweeps;
 
-    private final int stressSizes;
+    /** The number of stress machines in the first lap; 0 if the search has no stress runs. */
+    private final int stressSizeCount;
 
     /** The machines of the stress runs that apply to the design, by lap. */
     private final Map<Long, List<StressSize>> laps = new ConcurrentHashMap<>();
 
-    private final List<ExhaustiveRun> exhaustive;
+    private final List<ExhaustiveRun> exhaustiveRuns;
 
     /**
-     * The machines of the {@link ActivityRun}s. A change to core mm needs the variety of single steps more, and gets
-     * none.
+     * The machines of the {@link ActivityRun}s. Empty for a design that changes core mm, which gains more from the
+     * variety of single steps.
      */
-    private final List<Preset> wholeCalls;
+    private final List<Preset> wholeCallPresets;
 
+    /** Whether runs may use another CPU model than their preset names. */
     private final boolean variesCpu;
 
-    /** A mutant may leave its preset, so there are none if presets were named. */
+    /** Whether there are mutants. A mutant may leave its preset, so there are none if the user named presets. */
     private final boolean mutates;
 
     /**
-     * Runs from boot in one preset, exactly as it is given.
+     * Plans a search of only fresh runs in one preset, which is used exactly as it is given.
      *
      * @throws BadInput if the preset does not apply to the design
      */
     static RunSchedule ofExactly(Design design, Compare compare, Preset preset) {
-        return new RunSchedule(design, compare, List.of(preset), List.of(), /* exact= */ true, /* whole= */ false);
+        return new RunSchedule(design, compare, List.of(preset), List.of(), /* usesPresetsAsGiven= */ true, /* isFullSearch= */ false);
     }
 
-    /** The whole search, with its short runs only in the presets and seeded bugs' runs that matter to a design. */
-    public static RunSchedule focused(Design design, Compare compare, Predicate<Preset> matters) {
+    /** Plans a full search, but takes only the presets and seeded bugs whose preset is relevant to the design. */
+    public static RunSchedule focused(Design design, Compare compare, Predicate<Preset> isRelevant) {
         List<SeededBugRun> bugRuns = SeededBugRun.committed().stream()
-                .filter(bugRun -> matters.test(bugRun.preset()))
+                .filter(bugRun -> isRelevant.test(bugRun.preset()))
                 .toList();
         return new RunSchedule(
                 design,
                 compare,
-                Presets.forRandomTests().stream().filter(matters).toList(),
+                Presets.forRandomTests().stream().filter(isRelevant).toList(),
                 bugRuns,
-                /* exact= */ false,
-                /* whole= */ true);
+                /* usesPresetsAsGiven= */ false,
+                /* isFullSearch= */ true);
     }
 
     /**
-     * Plans a search. Presets and seeded bugs' runs that do not apply to the design are left out.
+     * Plans a search. Presets and seeded bugs that do not apply to the design are left out.
      *
-     * @param presets {@link Presets#forRandomTests} for the whole search. With any others, there are no stress runs,
-     *     and seeded bugs' runs are only replayed
+     * @param presets {@link Presets#forRandomTests} for a full search. With any others, the search has only replays and
+     *     fresh runs
      * @throws BadInput if no preset applies to the design
      */
     public RunSchedule(Design design, Compare compare, List<Preset> presets, List<SeededBugRun> bugRuns) {
@@ -158,28 +193,34 @@ public final class RunSchedule {
                 compare,
                 presets,
                 bugRuns,
-                /* exact= */ false,
-                /* whole= */ presets.equals(Presets.forRandomTests()));
+                /* usesPresetsAsGiven= */ false,
+                /* isFullSearch= */ presets.equals(Presets.forRandomTests()));
     }
 
+    /**
+     * Collects the sources of runs that apply to the design.
+     *
+     * @param usesPresetsAsGiven whether runs keep their preset's sizes and CPU, instead of choosing among variants
+     * @param isFullSearch whether the search has all kinds of run, or only replays and fresh runs
+     */
     private RunSchedule(
             Design design,
             Compare compare,
             List<Preset> presets,
             List<SeededBugRun> bugRuns,
-            boolean exact,
-            boolean whole) {
+            boolean usesPresetsAsGiven,
+            boolean isFullSearch) {
         Function<Preset, List<Preset>> variants =
-                preset -> exact ? List.of(preset) : DesignPresets.forRandomRuns(preset, design);
-        this.variesCpu = !exact;
-        this.mutates = whole;
+                preset -> usesPresetsAsGiven ? List.of(preset) : DesignPresets.forRandomRuns(preset, design);
+        this.variesCpu = !usesPresetsAsGiven;
+        this.mutates = isFullSearch;
 
         this.design = design;
         this.compare = compare;
-        this.fresh = DesignPresets.applying(presets, design).stream()
+        this.freshStarts = DesignPresets.applying(presets, design).stream()
                 .map(preset -> new Start(preset, List.of(), variants.apply(preset)))
                 .toList();
-        this.replayed = bugRuns.stream()
+        this.replayStarts = bugRuns.stream()
                 .filter(bugRun -> design.skipReason(bugRun.preset().bounds()) == null)
                 // A failure reads best in a preset that is meant for this kind of design, so those come first.
                 .sorted(Comparator.comparing((SeededBugRun bugRun) ->
@@ -187,8 +228,8 @@ public final class RunSchedule {
                 .map(bugRun -> new Start(
                         DesignPresets.fitting(bugRun.preset(), design), bugRun.ops(), variants.apply(bugRun.preset())))
                 .toList();
-        this.continued = whole
-                ? replayed.stream()
+        this.continuedStarts = isFullSearch
+                ? replayStarts.stream()
                         .filter(start -> !ModelSize.isLarge(start.preset.bounds()))
                         .toList()
                 : List.of();
@@ -196,12 +237,12 @@ public final class RunSchedule {
                 .filter(start -> design.skipReason(start.preset().bounds()) == null)
                 .map(start -> new Start(start.preset(), start.ops(), variants.apply(start.preset())))
                 .toList();
-        this.sweeps = !continued.isEmpty() && design.cpus().size() > 1 && compare != Compare.RESULTS
+        this.sweeps = !continuedStarts.isEmpty() && design.cpus().size() > 1 && compare != Compare.RESULTS
                 ? CleanFolioRun.all(design.cpus())
                 : List.of();
-        this.stressSizes = whole ? stressSizes(design, 0).size() : 0;
-        this.exhaustive = whole ? ExhaustiveRun.all(design) : List.of();
-        this.wholeCalls = whole && design.hasOnlyHooks() ? ActivityRun.presets(design) : List.of();
+        this.stressSizeCount = isFullSearch ? stressSizesFor(design, 0).size() : 0;
+        this.exhaustiveRuns = isFullSearch ? ExhaustiveRun.all(design) : List.of();
+        this.wholeCallPresets = isFullSearch && design.hasOnlyHooks() ? ActivityRun.presets(design) : List.of();
     }
 
     /** A preset, and the steps with which runs in it begin. */
@@ -209,7 +250,11 @@ public final class RunSchedule {
         private final Preset preset;
         private final List<Op> ops;
         private final boolean swapsOut;
+
+        /** The variations of the preset, such as other page sizes, among which each run chooses one. */
         private final List<Preset> variants;
+
+        /** The generator of each variant, by its index. Created on first use. */
         private final Map<Integer, Generator> generators = new ConcurrentHashMap<>();
 
         Start(Preset preset, List<Op> ops, List<Preset> variants) {
@@ -242,79 +287,88 @@ public final class RunSchedule {
 
     /** The presets of the runs from boot. */
     public List<Preset> presets() {
-        return fresh.stream().map(start -> start.preset).toList();
+        return freshStarts.stream().map(start -> start.preset).toList();
     }
 
     /** The number of seeded bugs that apply. The runs below this number replay them. */
     public int replays() {
-        return replayed.size();
+        return replayStarts.size();
     }
 
-    /** Says how many seeded bugs the first runs replay. */
+    /** Says, for the report, how many seeded bugs a search of so many runs has replayed. */
     public String describeReplays(long runs) {
         return replays() == 0
                 ? "no seeded bug replayed"
                 : Math.min(runs, replays()) + " of " + Phrases.count(replays(), "seeded bug") + " replayed";
     }
 
-    /** Says which real sizes the first runs test. */
+    /** Says, for the report, which stress machines a search of so many runs has tested. */
     public String describeStressRuns(long runs) {
-        if (stressSizes == 0) {
+        if (stressSizeCount == 0) {
             return "none, since presets were named";
         }
         long stressRuns = stressRunsBefore(Math.max(0, runs - replays()));
-        if (stressRuns < stressSizes) {
-            return "only " + stressRuns + " of " + stressSizes + " machines, since the search was short";
+        if (stressRuns < stressSizeCount) {
+            return "only " + stressRuns + " of " + stressSizeCount + " machines, since the search was short";
         }
-        return Phrases.count(stressRuns, "run") + " on " + stressSizes + " machines, " + StressSize.describe(lap(0));
+        return Phrases.count(stressRuns, "run") + " on " + stressSizeCount + " machines, " + StressSize.describe(lap(0));
     }
 
     /**
-     * The run with this number, from 0.
+     * Plans the run with this number, counted from 0.
      *
-     * @param seed of this run. The runs of one search have consecutive seeds, as {@link RunBatch#seedOfRun} gives them
+     * @param seed the seed of this run. The runs of one search have consecutive seeds: see {@link RunBatch#seedOfRun}
      */
     public PlannedRun run(long number, long seed) {
         if (number < replays()) {
-            return replay(replayed.get((int) number));
+            return replay(replayStarts.get((int) number));
         }
-        long turn = number - replays();
-        long stressRuns = stressRunsBefore(turn);
-        if (stressRunsBefore(turn + 1) > stressRuns) {
+        long afterReplays = number - replays();
+        long stressRuns = stressRunsBefore(afterReplays);
+        boolean isStressRunDue = stressRunsBefore(afterReplays + 1) > stressRuns;
+        if (isStressRunDue) {
             return stressRun(stressRuns, seed);
         }
-        long exhausted = exhaustiveBefore(turn - stressRuns);
-        if (exhaustiveBefore(turn - stressRuns + 1) > exhausted) {
-            return exhaustiveRun(exhausted);
+        long nonStressRuns = afterReplays - stressRuns;
+        long exhaustiveDone = exhaustiveRunsBefore(nonStressRuns);
+        boolean isExhaustiveRunDue = exhaustiveRunsBefore(nonStressRuns + 1) > exhaustiveDone;
+        if (isExhaustiveRunDue) {
+            return exhaustiveRun(exhaustiveDone);
         }
-        long shortRuns = turn - stressRuns - exhausted;
+        long shortRuns = nonStressRuns - exhaustiveDone;
         if (!mutates) {
             return newShortRun(shortRuns, seed);
         }
-        return shortRuns % MUTATED_ONE_IN == MUTATED_ONE_IN - 1
+        return isLastOfEvery(MUTATED_ONE_IN, shortRuns)
                 ? mutant(number, seed)
                 : newShortRun(shortRuns - shortRuns / MUTATED_ONE_IN, seed);
     }
 
+    /** Whether an index, counted from 0, is the last of its group when indexes are taken in groups of this size. */
+    private static boolean isLastOfEvery(int groupSize, long index) {
+        return index % groupSize == groupSize - 1;
+    }
+
+    /** Plans a short run that is not a mutant. {@code shortRuns} such runs came before it. */
     private PlannedRun newShortRun(long shortRuns, long seed) {
-        if (wholeCalls.isEmpty()) {
+        if (wholeCallPresets.isEmpty()) {
             return shortRun(shortRuns, seed);
         }
-        long histories = shortRuns / WHOLE_CALLS_ONE_IN;
-        return shortRuns % WHOLE_CALLS_ONE_IN == WHOLE_CALLS_ONE_IN - 1
-                ? wholeCallsRun(histories, seed)
-                : shortRun(shortRuns - histories, seed);
+        long wholeCallRuns = shortRuns / WHOLE_CALLS_ONE_IN;
+        return isLastOfEvery(WHOLE_CALLS_ONE_IN, shortRuns)
+                ? wholeCallsRun(wholeCallRuns, seed)
+                : shortRun(shortRuns - wholeCallRuns, seed);
     }
 
     /** The run with this number in the search for a {@link ShorterFailure}: only random runs, and many stress runs. */
     PlannedRun retry(long number, long seed) {
-        return stressSizes > 0 && number % RETRIES_PER_STRESS_RUN == 0
+        return stressSizeCount > 0 && number % RETRIES_PER_STRESS_RUN == 0
                 ? stressRun(number / RETRIES_PER_STRESS_RUN, seed)
                 : newShortRun(number - number / RETRIES_PER_STRESS_RUN, seed);
     }
 
     private PlannedRun wholeCallsRun(long number, long seed) {
-        Preset preset = wholeCalls.get((int) (number % wholeCalls.size()));
+        Preset preset = wholeCallPresets.get((int) (number % wholeCallPresets.size()));
         return new PlannedRun(
                 PlannedRun.Origin.FRESH,
                 design,
@@ -324,15 +378,15 @@ public final class RunSchedule {
                 run -> new ActivityRun(run, RandomNumbers.of(seed)).run());
     }
 
-    /** The exhaustive runs are spread over the first lap. */
-    private long exhaustiveBefore(long turn) {
-        return Math.min(
-                exhaustive.size(), turn * exhaustive.size() / Math.max(exhaustive.size(), TURNS_WITH_EXHAUSTIVE_RUNS));
+    /** The number of exhaustive runs among the first runs, where replays and stress runs are not counted. */
+    private long exhaustiveRunsBefore(long nonStressRuns) {
+        int total = exhaustiveRuns.size();
+        int span = Math.max(total, EXHAUSTIVE_RUN_SPAN);
+        return Math.min(total, nonStressRuns * total / span);
     }
 
     private PlannedRun exhaustiveRun(long number) {
-        // Neighbours in the list are alike, so the turns step through it by a prime.
-        ExhaustiveRun cases = exhaustive.get((int) (number * PRIME % exhaustive.size()));
+        ExhaustiveRun cases = exhaustiveRuns.get((int) (number * PRIME_STRIDE % exhaustiveRuns.size()));
         return new PlannedRun(
                 PlannedRun.Origin.EXHAUSTIVE, design, compare, cases.preset(), MAX_STRESS_STEPS, cases::run);
     }
@@ -340,74 +394,73 @@ public final class RunSchedule {
     /** The budget of a default {@code check}, in steps. */
     public long defaultSteps() {
         return randomSteps()
-                + exhaustive.stream().mapToLong(ExhaustiveRun::expectedSteps).sum();
+                + exhaustiveRuns.stream().mapToLong(ExhaustiveRun::expectedSteps).sum();
     }
 
     private long randomSteps() {
         if (design.stepCost() > 1) {
-            // A step of C costs several times as much. This is enough for each size of stress run.
             return STEPS_FOR_C;
         }
         int presets = DesignPresets.applying(Presets.forRandomTests(), design).size();
         return design.hasOnlyHooks() ? Math.max(MIN_STEPS, STEPS_PER_PRESET * presets) : STEPS_FOR_CORE_MM;
     }
 
-    /** Says what the first runs exhaust. */
+    /** Says, for the report, which cases a search of so many runs has tested exhaustively. */
     public String describeExhausted(long runs) {
-        if (!hasExhausted(runs)) {
+        if (!hasFinishedExhaustiveRuns(runs)) {
             return "only a part of the exhaustive runs, since the search was short";
         }
         List<String> parts = new ArrayList<>();
-        if (!exhaustive.isEmpty()) {
-            parts.add(ExhaustiveRun.describe(exhaustive));
+        if (!exhaustiveRuns.isEmpty()) {
+            parts.add(ExhaustiveRun.describe(exhaustiveRuns));
         }
         if (!sweeps.isEmpty()) {
             parts.add("a race of hardware at each PTE write of " + Phrases.count(sweeps.size(), "run")
                     + " on a clean folio");
         }
         if (parts.isEmpty()) {
-            return stressSizes == 0 ? "nothing, since presets were named" : "nothing";
+            return stressSizeCount == 0 ? "nothing, since presets were named" : "nothing";
         }
         return String.join("; ", parts);
     }
 
-    private boolean hasExhausted(long runs) {
+    /** Whether a search of so many runs includes all exhaustive runs and all sweeps. */
+    private boolean hasFinishedExhaustiveRuns(long runs) {
         long turns = Math.max(0, runs - replays());
-        long others = turns - stressRunsBefore(turns);
-        long done = exhaustiveBefore(others);
-        // Every third short run is a sweep, at least, until they are over.
-        return done >= exhaustive.size() && others - done >= 3L * sweeps.size();
+        long nonStressRuns = turns - stressRunsBefore(turns);
+        long exhaustiveDone = exhaustiveRunsBefore(nonStressRuns);
+        return exhaustiveDone >= exhaustiveRuns.size() && nonStressRuns - exhaustiveDone >= MAX_SHORT_RUNS_PER_SWEEP * sweeps.size();
     }
 
-    /** What the first runs leave out of a default search, and why; empty if nothing. */
+    /** Says what a search of so many runs leaves out of a default search, and why. Empty if nothing. */
     public List<String> leftOut(long runs) {
-        if (stressSizes == 0) {
+        if (stressSizeCount == 0) {
             return List.of("other presets and real sizes, since presets were named");
         }
-        boolean complete = stressRunsBefore(Math.max(0, runs - replays())) >= stressSizes && hasExhausted(runs);
+        boolean complete = stressRunsBefore(Math.max(0, runs - replays())) >= stressSizeCount && hasFinishedExhaustiveRuns(runs);
         return complete ? List.of() : List.of("some real sizes or exhaustive runs, since the search was short");
     }
 
-    /** The run that follows so many others, if replays and stress runs are not counted. */
+    /** Plans a fresh run, a continued run or a sweep. {@code shortRuns} runs of these three kinds came before it. */
     public PlannedRun shortRun(long shortRuns, long seed) {
-        if (continued.isEmpty()) {
-            return shortRun(PlannedRun.Origin.FRESH, fresh, shortRuns, seed);
+        if (continuedStarts.isEmpty()) {
+            return shortRun(PlannedRun.Origin.FRESH, freshStarts, shortRuns, seed);
         }
         long freshRuns = shortRuns / FRESH_ONE_IN;
         if (shortRuns % FRESH_ONE_IN == 0) {
-            return shortRun(PlannedRun.Origin.FRESH, fresh, freshRuns, seed);
+            return shortRun(PlannedRun.Origin.FRESH, freshStarts, freshRuns, seed);
         }
         long continuedRuns = shortRuns - freshRuns - 1;
         if (continuedRuns < sweeps.size()) {
             return sweep(sweeps.get((int) continuedRuns), seed);
         }
         if (partialFolios.isEmpty()) {
-            return shortRun(PlannedRun.Origin.CONTINUED, continued, continuedRuns, seed);
+            return shortRun(PlannedRun.Origin.CONTINUED, continuedStarts, continuedRuns, seed);
         }
         long partialRuns = continuedRuns / PARTIAL_FOLIO_ONE_IN;
-        return continuedRuns % PARTIAL_FOLIO_ONE_IN == PARTIAL_FOLIO_ONE_IN - 1
+        return isLastOfEvery(PARTIAL_FOLIO_ONE_IN, continuedRuns)
                 ? shortRun(PlannedRun.Origin.CONTINUED, partialFolios, partialRuns, seed)
-                : shortRun(PlannedRun.Origin.CONTINUED, continued, continuedRuns - partialRuns, seed);
+                : shortRun(PlannedRun.Origin.CONTINUED, continuedStarts, continuedRuns - partialRuns, seed);
     }
 
     private PlannedRun sweep(CleanFolioRun calls, long seed) {
@@ -421,14 +474,18 @@ public final class RunSchedule {
                 run -> calls.run(run, new RaceSweep(preset.bounds(), design, compare), RandomNumbers.of(seed)));
     }
 
-    private long stressRunsBefore(long turn) {
-        long lapEnd = design.hasOnlyHooks() ? FIRST_LAP : RUNS_BEFORE_STRESS_RUNS_OF_CORE_MM + FIRST_LAP;
-        if (stressSizes == 0 || turn <= lapEnd) {
-            return Math.max(0, turn - lapEnd + FIRST_LAP) * stressSizes / FIRST_LAP;
+    /** The number of stress runs among so many runs after the replays. They are dense in the first lap, then rare. */
+    private long stressRunsBefore(long afterReplays) {
+        long lapStart = design.hasOnlyHooks() ? 0 : RUNS_BEFORE_STRESS_RUNS_OF_CORE_MM;
+        long lapEnd = lapStart + RUNS_IN_FIRST_LAP;
+        if (stressSizeCount == 0 || afterReplays <= lapEnd) {
+            long runsIntoLap = Math.max(0, afterReplays - lapStart);
+            return runsIntoLap * stressSizeCount / RUNS_IN_FIRST_LAP;
         }
-        return stressSizes + (turn - lapEnd) / RUNS_PER_LATER_STRESS_RUN;
+        return stressSizeCount + (afterReplays - lapEnd) / RUNS_PER_LATER_STRESS_RUN;
     }
 
+    /** Plans the replay of a seeded bug's steps. A design that uses trylocks takes them twice. */
     private PlannedRun replay(Start start) {
         int maxSteps = (design.triesLocks() ? 2 : 1) * (start.ops.size() + MAX_SHORT_STEPS);
         return new PlannedRun(PlannedRun.Origin.REPLAY, design, compare, start.preset, maxSteps, run -> {
@@ -441,8 +498,8 @@ public final class RunSchedule {
     }
 
     /**
-     * Frees everything, and takes the steps again while trylocks fail. Not those of a save, which would then leave
-     * nothing to test.
+     * Frees everything, and takes the steps again while the first trylock of each step fails. Steps that save tags are
+     * spared: a save that fails would leave the later steps nothing to test.
      */
     private static void replayWithBusyLocks(LiveRun run, List<Op> ops) {
         MmId first = MmId.of(0);
@@ -452,11 +509,13 @@ public final class RunSchedule {
         ops.forEach(run::takeIfEnabled);
     }
 
+    /** Plans a random run from one of the starts. {@code turn} runs have used this list of starts before. */
     private PlannedRun shortRun(PlannedRun.Origin origin, List<Start> starts, long turn, long seed) {
+        // The script draws from the seed itself, so the plan draws from its complement to be independent of it.
         RandomNumbers choices = RandomNumbers.of(~seed);
-        Start start = choose(starts, turn, choices);
+        Start start = chooseStart(starts, turn, choices);
         int variant = choices.nextInt(start.variants.size());
-        Preset preset = onSomeCpu(start.variants.get(variant), choices);
+        Preset preset = onRandomCpu(start.variants.get(variant), choices);
         ShortScript script = new ShortScript(() -> start.generator(variant), () -> start.ops, seed, testsRejections());
         return new PlannedRun(origin, design, compare, preset, start.ops.size() + MAX_SHORT_STEPS, script);
     }
@@ -489,16 +548,16 @@ public final class RunSchedule {
                 PlannedRun.Origin.MUTATED, design, compare, preset, parent.maxSteps() + MAX_SHORT_STEPS, script);
     }
 
-    /** Hooks cannot change which steps are rejected. */
+    /** Whether runs also try steps that must be rejected. Pointless for hooks, which cannot change what is rejected. */
     private boolean testsRejections() {
         return !design.hasOnlyHooks();
     }
 
     /**
-     * Most races need a CPU that manages the dirty bit, so those get three runs in four. The reference meets the others
-     * here.
+     * Returns the preset with a random CPU model, if that may vary. Three runs in four get a CPU that manages the dirty
+     * bit in hardware, because most races need one.
      */
-    private Preset onSomeCpu(Preset preset, RandomNumbers random) {
+    private Preset onRandomCpu(Preset preset, RandomNumbers random) {
         if (!variesCpu || !preset.runsOnAnyCpu()) {
             return preset;
         }
@@ -506,17 +565,17 @@ public final class RunSchedule {
     }
 
     /**
-     * Each start has its turn. A store of saved tags does little without swap, so it gets every second run in a preset
-     * that swaps.
+     * Chooses the starts in rotation. A design that is only a store of saved tags does little without swap, so every
+     * second run of such a design gets a random start whose preset swaps.
      */
-    private Start choose(List<Start> starts, long turn, RandomNumbers random) {
+    private Start chooseStart(List<Start> starts, long turn, RandomNumbers random) {
         if (design.isStore() && turn % 2 == 1) {
             List<Start> swapping =
                     starts.stream().filter(start -> start.swapsOut).toList();
             return random.pick(swapping.isEmpty() ? starts : swapping);
         }
-        // Neighbours in the lists are alike, so the turns step through them by a prime.
-        return starts.get((int) ((design.isStore() ? turn / 2 : turn) * PRIME % starts.size()));
+        long position = design.isStore() ? turn / 2 : turn;
+        return starts.get((int) (position * PRIME_STRIDE % starts.size()));
     }
 
     /**
@@ -525,7 +584,7 @@ public final class RunSchedule {
      * @throws NoSuchElementException if the design has no such stress run
      */
     public PlannedRun stressRun(Predicate<Preset> wanted, long seed) {
-        return IntStream.range(0, stressSizes)
+        return IntStream.range(0, stressSizeCount)
                 .mapToObj(turn -> stressRun(turn, seed))
                 .filter(stressRun -> wanted.test(stressRun.preset()))
                 .findFirst()
@@ -533,14 +592,15 @@ public final class RunSchedule {
     }
 
     private List<StressSize> lap(long number) {
-        return laps.computeIfAbsent(number, lap -> stressSizes(design, lap));
+        return laps.computeIfAbsent(number, lap -> stressSizesFor(design, lap));
     }
 
+    /** Plans the stress run that follows {@code turn} other stress runs. */
     private PlannedRun stressRun(long turn, long seed) {
-        List<StressSize> sizes = lap(turn / stressSizes);
-        StressSize size = sizes.get((int) (turn % stressSizes % sizes.size()));
-        // The first lap is on the strictest CPU.
-        Preset preset = turn < stressSizes ? size.preset() : onSomeCpu(size.preset(), RandomNumbers.of(~seed));
+        List<StressSize> sizes = lap(turn / stressSizeCount);
+        StressSize size = sizes.get((int) (turn % stressSizeCount % sizes.size()));
+        // The first lap keeps the preset's own CPU model, which is the strictest.
+        Preset preset = turn < stressSizeCount ? size.preset() : onRandomCpu(size.preset(), RandomNumbers.of(~seed));
         return new PlannedRun(
                 PlannedRun.Origin.STRESS,
                 design,
@@ -550,7 +610,8 @@ public final class RunSchedule {
                 run -> new StressRun(size, run, RandomNumbers.of(seed)).run());
     }
 
-    private static List<StressSize> stressSizes(Design design, long lap) {
+    /** The stress machines of a lap that apply to the design. A store of saved tags gets only those that fill swap. */
+    private static List<StressSize> stressSizesFor(Design design, long lap) {
         return StressSize.ofLap(lap).stream()
                 .filter(size ->
                         design.skipReason(size.preset().bounds()) == null && (size.fillsSwap() || !design.isStore()))

@@ -15,11 +15,11 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * The steps of a counterexample. They lead to a state in which some design has gone wrong, so the search goes on from
- * there.
+ * The steps of a counterexample, with the preset in which they run. The steps lead to a state in which some design once
+ * went wrong, so the random search replays them and explores the states around them.
  */
 public record SeededBugRun(Preset preset, List<Op> ops) {
-    /** The steps of a file, in its bounds. A file without a known preset may go on with any operation. */
+    /** Takes the steps and bounds of a counterexample. If its preset is unknown, every operation is allowed. */
     public static SeededBugRun of(Counterexample cex) {
         Preset named = Presets.named(cex.preset());
         Preset preset = named == null
@@ -33,7 +33,7 @@ public record SeededBugRun(Preset preset, List<Op> ops) {
         return Committed.ALL;
     }
 
-    /** Read on first use. */
+    /** A holder class, so that the files are read on first use. */
     private static final class Committed {
         static final List<SeededBugRun> ALL = read();
 

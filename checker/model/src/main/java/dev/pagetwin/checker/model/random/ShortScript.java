@@ -21,7 +21,8 @@ record ShortScript(Supplier<Generator> generator, Supplier<List<Op>> original, l
     }
 
     /**
-     * Runs this script up to its cleanup, and returns the steps. They were judged in their own turn, so few checks run.
+     * Repeats this script up to its cleanup, only to learn its steps. The states are not compared, since the original
+     * run has done that.
      */
     List<Op> repeatOn(LiveRun run) {
         takeSteps(run.withShortcuts().compareEvery(Integer.MAX_VALUE));

@@ -21,18 +21,18 @@ public final class ShorterFailure {
     public static RandomSearch.@Nullable Found search(
             RunSchedule schedule, long seed, int steps, Predicate<RandomSearch.Found> wanted, Limit limit) {
         RandomSearch.Found shortest = null;
-        int mostSteps = steps - 1;
+        int stepLimit = steps - 1;
         long stepsDone = 0;
-        for (long number = 0; mostSteps > 0 && !limit.reached(stepsDone); number++) {
+        for (long number = 0; stepLimit > 0 && !limit.reached(stepsDone); number++) {
             PlannedRun planned = schedule.retry(number, RunBatch.seedOfRun(~seed, number));
-            int cutOff = Math.min(mostSteps, planned.maxSteps());
+            int cutOff = Math.min(stepLimit, planned.maxSteps());
             try {
                 LiveRun run = new LiveRun(planned.boot(Observer.NONE)).limitedTo(cutOff);
                 RandomSearch.Found found = planned.execute(run);
                 stepsDone += Math.max(1, run.ops().size());
-                if (found != null && found.ops().size() <= mostSteps && wanted.test(found)) {
+                if (found != null && found.ops().size() <= stepLimit && wanted.test(found)) {
                     shortest = found;
-                    mostSteps = found.ops().size() - 1;
+                    stepLimit = found.ops().size() - 1;
                 }
             } catch (BadInput | Unsupported e) {
                 // The design cannot be judged on this machine. That must not cost the user the failure that is known.

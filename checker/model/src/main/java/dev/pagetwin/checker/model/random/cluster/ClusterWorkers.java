@@ -25,8 +25,15 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /**
- * Executes the batches of {@code check} on a cluster. A worker sends back only what a passing batch has tested. Any
- * other batch runs again in this process, so a failure is handled as without a cluster.
+ * Executes the batches of {@code check} on a cluster.
+ *
+ * <ol>
+ *   <li>The batches are divided evenly into one job for each shard of the cluster.
+ *   <li>A worker executes its job's batches in order, up to the first that does not pass. It sends back what the
+ *       passing batches have tested, but no failure.
+ *   <li>This process executes the failed batch again, and the batches after it. So a failure is found and reported just
+ *       as without a cluster.
+ * </ol>
  *
  * @param name how the workers load the design
  * @param design the design in this process
@@ -36,13 +43,22 @@ public record ClusterWorkers(Cluster cluster, DesignName name, Design design, Li
         implements BatchWorkers {
     private static final int BATCHES_PER_SHARD = 32;
 
-    /** The schedules of a worker's JVM, which keep their generators from one job to the next. */
+    /**
+     * The schedules of a worker's JVM, by design, comparison and presets. Reusing one saves rebuilding its generators.
+     */
     private static final Map<List<Object>, RunSchedule> SCHEDULES = new ConcurrentHashMap<>();
 
-    /** @param passed the results of the job's batches, up to the first that did not pass */
+    /**
+     * What a worker sends back.
+     *
+     * @param passed the results of the job's batches, up to the first that did not pass
+     * @param lines the line coverage of the user's class
+     * @param fieldsWithLeftovers the fields of the user's class that still held something at the end of a run
+     */
     private record Answer(List<RunBatch.Tested> passed, LineHits lines, Set<String> fieldsWithLeftovers)
             implements Serializable {}
 
+    /** The batches for one worker, with what it needs to rebuild the schedule. */
     private record Job(DesignName name, List<String> presets, List<RunBatch> batches) implements Cluster.Job<Answer> {
         @Override
         public Answer run() {
@@ -115,6 +131,7 @@ public record ClusterWorkers(Cluster cluster, DesignName name, Design design, Li
         return results;
     }
 
+    /** Executes here a batch that failed on a worker. If it now passes, the design is not deterministic: an error. */
     private RunBatch.Executed repeatFailure(
             RunBatch batch, RunSchedule schedule, Predicate<RandomSearch.Found> wanted) {
         RunBatch.Executed executed = batch.execute(schedule, wanted);

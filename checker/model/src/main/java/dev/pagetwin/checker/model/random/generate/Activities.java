@@ -50,11 +50,22 @@ import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * What a process or the kernel can do to one folio, each as a goal that takes only its own steps. So an activity that
- * needs another's lock stops there, and does not finish the other.
+ * Turns an activity into steps. An <em>activity</em> is one whole thing that a process or the kernel does to a folio,
+ * such as a read with its page faults, a swap-out or a migration. {@link ActivityRun}, {@link InterruptedRun} and
+ * {@link FailingSaves} build their runs from activities.
+ *
+ * <p>{@link #begin} returns a {@link Goal}, which yields the next step for each state, so the caller can suspend an
+ * activity between any two steps. A goal yields only its own steps: if it needs a lock that a suspended activity holds,
+ * it stops, and does not finish the other activity. {@link Goal#REACHED} is the goal without steps, and stands for
+ * "does not apply here".
+ *
+ * <p>A process maps half of its address space, called its <em>range</em>. The other half is the target of mremap.
+ *
+ * <p>Three inherited helpers recur. {@code first} returns the first enabled one of some steps. {@code step} is the goal
+ * of taking that one step. {@code withFrames} finds free frames for a step that allocates.
  */
 final class Activities extends KernelGoals {
-    /** The kinds of activity. A process has those up to {@link #PROTECT}. */
+    /** The kinds of activity. Those up to {@link #PROTECT} are done by a process, and the rest by the kernel. */
     enum Kind {
         READ,
         READ_BYPASSING_SWAP_CACHE,
@@ -88,9 +99,11 @@ final class Activities extends KernelGoals {
     }
 
     /**
+     * One activity on one page.
+     *
      * @param mm the process that acts, or whose page the kernel works on
-     * @param page counts back from the last page of the process's range. That page of a folio shows more than the
-     *     first, which most code takes for the folio
+     * @param page the page, counted backwards: 0 is the last page of the range. A folio's last page exposes more bugs
+     *     than its first, since faulty code tends to handle only the first
      */
     record Activity(Kind kind, MmId mm, int page) {
         Activity(Kind kind, MmId mm) {
@@ -98,7 +111,10 @@ final class Activities extends KernelGoals {
         }
     }
 
-    /** Only such a device lets a fault bypass the swap cache, and its freed slots are reused at once. */
+    /**
+     * A synchronous swap device without slot cache: faults may bypass the swap cache, and freed slots are reused at
+     * once.
+     */
     static final Profile SYNC_DEVICE =
             new Profile(Profile.SaveAt.WRITEBACK, /* slotCache= */ false, Profile.Device.SYNC);
 
@@ -115,7 +131,7 @@ final class Activities extends KernelGoals {
 
     private final boolean isShmem;
 
-    /** Frames and slots are reused at once, which is what makes a stale one dangerous. */
+    /** Creates goals that reuse a freed frame or slot at once, so that a stale reference to one does harm. */
     Activities(Bounds bounds) {
         super(bounds, op -> true);
         this.folioPages = 1 << bounds.order();
@@ -123,7 +139,9 @@ final class Activities extends KernelGoals {
         this.isShmem = bounds.offsets() > 0;
     }
 
-    /** The activities to try in a state, on each folio of a range. Some may turn out to have no step. */
+    /**
+     * Lists every kind of activity, for each process and each folio of its range. Some may turn out to have no step.
+     */
     List<Activity> in(Machine m) {
         List<Activity> activities = new ArrayList<>();
         for (MmId mm : m.mms().keys()) {
@@ -136,7 +154,7 @@ final class Activities extends KernelGoals {
         return activities;
     }
 
-    /** The steps of an activity that begins in this state. */
+    /** Returns the goal of an activity that begins in this state. */
     Goal begin(Activity activity, Machine m) {
         int page = rangePages - 1 - activity.page();
         MmId mm = activity.mm();
@@ -144,25 +162,27 @@ final class Activities extends KernelGoals {
         if (start == null) {
             return Goal.REACHED;
         }
-        Va va = m.bounds().inRange(start, page + 1) && m.mm(mm).vmas().has(start.plus(page)) ? start.plus(page) : start;
+        boolean isPageMapped = m.bounds().inRange(start, page + 1) && m.mm(mm).vmas().has(start.plus(page));
+        Va va = isPageMapped ? start.plus(page) : start;
         if (activity.kind().isOfProcess()) {
-            return m.mmapLocked(mm) ? Goal.REACHED : ofProcess(activity.kind(), m, mm, start, va);
+            return m.mmapLocked(mm) ? Goal.REACHED : processGoal(activity.kind(), m, mm, start, va);
         }
-        return ofKernel(activity.kind(), m, mm, va);
+        return kernelGoal(activity.kind(), m, mm, va);
     }
 
-    private Goal ofProcess(Kind kind, Machine m, MmId mm, Va start, Va va) {
+    /** The goal of a process's activity on the page at {@code va}. Its range begins at {@code start}. */
+    private Goal processGoal(Kind kind, Machine m, MmId mm, Va start, Va va) {
         Offset offset = m.offset(mm, va);
         return switch (kind) {
-            case READ -> faults(mm, va, /* write= */ false, Goal.REACHED);
+            case READ -> faultIn(mm, va, /* write= */ false, Goal.REACHED);
             case READ_BYPASSING_SWAP_CACHE ->
-                faults(
+                faultIn(
                         mm,
                         va,
                         /* write= */ false,
                         now -> withFrames(now, 0, page -> new SwapIn.Read(mm, page, /* bypass= */ true)));
-            case READ_FREEING_SLOT -> faults(mm, va, /* write= */ false, now -> first(now, new SwapInFree.Slot(mm)));
-            case READ_WHOLE_FOLIO -> faults(mm, va, /* write= */ false, now -> largeSwapInStep(now, mm));
+            case READ_FREEING_SLOT -> faultIn(mm, va, /* write= */ false, now -> first(now, new SwapInFree.Slot(mm)));
+            case READ_WHOLE_FOLIO -> faultIn(mm, va, /* write= */ false, now -> largeSwapInStep(now, mm));
             case WRITE -> write(mm, va);
             case GUP_WRITE -> step(new GupWrite(mm, va, 1));
             case FORK ->
@@ -186,6 +206,7 @@ final class Activities extends KernelGoals {
                 new Mremap(mm, va, 1, 1, Va.of((va.index() + rangePages) % (2 * rangePages))));
     }
 
+    /** The next step of a swap fault that reads and maps a whole large folio, or null if neither is possible. */
     private @Nullable Op largeSwapInStep(Machine m, MmId mm) {
         int order = m.bounds().order();
         Op read = order == 0
@@ -195,8 +216,8 @@ final class Activities extends KernelGoals {
     }
 
     /**
-     * Write-protects a writable VMA with tags, and gives any other both. A page that gets tags also stores one, so that
-     * it has one to lose.
+     * An mprotect of the range. A writable VMA with tags becomes read-only. Any other VMA becomes writable and gets
+     * tags. If tags were off before, the process then stores one, so that there is a tag to lose.
      */
     private Goal protect(Vma vma, MmId mm, Va start, Va va) {
         Prot prot = vma.mte() && vma.prot().writable() ? Prot.RO : Prot.RW;
@@ -204,7 +225,8 @@ final class Activities extends KernelGoals {
         return vma.mte() ? protect : protect.then(write(mm, va));
     }
 
-    private Goal ofKernel(Kind kind, Machine m, MmId mm, Va va) {
+    /** The goal of the kernel's activity on the folio or swap slot behind an address. */
+    private Goal kernelGoal(Kind kind, Machine m, MmId mm, Va va) {
         SlotId slot = slotAt(m, mm, va);
         Pfn page = pageAt(m, mm, va);
         if (kind == Kind.SWAPOFF) {
@@ -222,12 +244,12 @@ final class Activities extends KernelGoals {
             case SWAP_OUT -> reclaim(head);
             case WRITE_BACK -> writeBack(head);
             case FREE_SWAP -> step(new FreeSwap(head));
-            case MIGRATE -> whileFrozen(head, copy(m, head));
+            case MIGRATE -> withMigrationEntries(head, copy(m, head));
             case MIGRATE_ALLOCATING_FIRST -> migrateAllocatingFirst(m, head);
-            case MIGRATE_AND_UNDO -> whileFrozen(head, copy(m, head).then(step(new Migrate.Undo(head))));
+            case MIGRATE_AND_UNDO -> withMigrationEntries(head, copy(m, head).then(step(new Migrate.Undo(head))));
             case SPLIT ->
                 m.folio(head).large()
-                        ? whileFrozen(head, step(new Split(head, /* busy= */ false, 0, /* uneven= */ false)))
+                        ? withMigrationEntries(head, step(new Split(head, /* busy= */ false, 0, /* uneven= */ false)))
                         : Goal.REACHED;
             default -> Goal.REACHED;
         };
@@ -244,8 +266,10 @@ final class Activities extends KernelGoals {
     }
 
     /**
-     * Takes a goal's steps on the specification, up to a limit or one that fails. Adds them to a list, and returns the
-     * last state.
+     * Takes a goal's steps on the specification alone, and returns the last state. Stops when the goal has no more
+     * steps, after {@code limit} steps, or after a step that fails.
+     *
+     * @param steps the list to which the steps are added
      */
     static Machine follow(Goal goal, Machine from, int limit, List<Op> steps) {
         Machine m = from;
@@ -273,7 +297,7 @@ final class Activities extends KernelGoals {
                 : new Mmap(mm, Va.of(0), rangePages, Prot.RW, mte);
     }
 
-    /** An mprotect of one page. */
+    /** Enables tags on one page with mprotect. */
     Goal enableTags(MmId mm, Va va) {
         return call(mm, new Mprotect(mm, va, 1, Prot.RW, /* mte= */ true));
     }
@@ -291,9 +315,10 @@ final class Activities extends KernelGoals {
     /** Stores a tag that no page and no slot has yet, so that stale tags show. */
     Goal write(MmId mm, Va va) {
         Goal store = m -> first(m, new Stg(mm, va, 0, unusedTag(m)), new Store(mm, va, 1));
-        return faults(mm, va, /* write= */ true, Goal.REACHED).then(store.once());
+        return faultIn(mm, va, /* write= */ true, Goal.REACHED).then(store.once());
     }
 
+    /** One more than the highest tag in the first granule of any page or slot. Wraps around to 1. */
     private static int unusedTag(Machine m) {
         int highest = 0;
         for (Pfn pfn : m.bounds().pfns()) {
@@ -305,8 +330,12 @@ final class Activities extends KernelGoals {
         return 1 + highest % (m.bounds().tags() - 1);
     }
 
-    /** @param preferred gives the step to take within a fault where there is a choice */
-    private Goal faults(MmId mm, Va va, boolean write, Goal preferred) {
+    /**
+     * Takes the page faults that an access needs, but not the access itself.
+     *
+     * @param preferred gives the step to take within a fault where there is a choice
+     */
+    private Goal faultIn(MmId mm, Va va, boolean write, Goal preferred) {
         Op access = write ? new Store(mm, va, 0) : new Load(mm, va);
         return m -> {
             if (!m.alive(mm)) {
@@ -323,32 +352,35 @@ final class Activities extends KernelGoals {
     @Override
     protected @Nullable Op anonymousFault(Machine m, MmId mm, Va va, boolean write) {
         int order = m.bounds().order();
-        Op large = order == 0
-                ? null
-                : withFrames(m, order, page -> new Large.Fault(mm, Va.of(va.index() & -folioPages), order, page));
+        Va folioStart = Va.of(va.index() - va.index() % folioPages);
+        Op large = order == 0 ? null : withFrames(m, order, page -> new Large.Fault(mm, folioStart, order, page));
         return large != null ? large : super.anonymousFault(m, mm, va, write);
     }
 
+    /** Begins a system call with the first of the choices that is enabled, and finishes it. */
     private Goal call(MmId mm, Op... choices) {
         return step(choices).then(finishCall(mm));
     }
 
     // ---- the kernel
 
-    /** Reclaim gives up if it cannot free the folio. */
+    /** Swaps a folio out, and puts it back if it cannot be freed. */
     private Goal reclaim(Pfn head) {
         return swapOut(head).then(step(new Reclaim.Putback(head), new Pageout.Putback(head)));
     }
 
+    /** Follows a swap-out only until the folio is clean in the swap cache, and then ends the reclaim. */
     private Goal writeBack(Pfn head) {
         Goal swapOut = swapOut(head);
-        Goal untilClean =
-                m -> !m.free(head) && m.folio(head).cached() && !m.folio(head).dirty() ? null : swapOut.next(m);
+        Goal untilClean = m -> {
+            boolean isClean = !m.free(head) && m.folio(head).cached() && !m.folio(head).dirty();
+            return isClean ? null : swapOut.next(m);
+        };
         return untilClean.then(
                 step(new Reclaim.EndWriteback(head), new Reclaim.Putback(head), new Pageout.Putback(head)));
     }
 
-    /** Begins a swapoff, or goes on with the one that runs. */
+    /** If the page has a swap slot: begins or continues a swapoff, brings the page back, and turns swap on again. */
     private Goal swapoff(Machine m, MmId mm, Va va) {
         SwapDeviceId device = SwapDeviceId.FIRST;
         if (slotAt(m, mm, va) == null) {
@@ -368,16 +400,17 @@ final class Activities extends KernelGoals {
         Goal copy = now -> now.free(head) || !now.folio(head).awaitsCopy()
                 ? null
                 : first(now, new Migrate.Copy(head, now.folio(head).destination()));
-        return step(new Migrate.Isolate(head)).then(allocate.once()).then(whileFrozen(head, copy));
+        return step(new Migrate.Isolate(head)).then(allocate.once()).then(withMigrationEntries(head, copy));
     }
 
+    /** The one step of a migration that allocates the destination and copies the folio to it. */
     private Goal copy(Machine m, Pfn head) {
         Goal copy = now -> withFrames(now, m.folio(head).order(), to -> new Migrate.Copy(head, to));
         return copy.once();
     }
 
     /** Replaces a folio's PTEs by migration entries, does some work, and maps it again. */
-    private Goal whileFrozen(Pfn head, Goal work) {
+    private Goal withMigrationEntries(Pfn head, Goal work) {
         return step(new Migrate.Isolate(head))
                 .then(m -> atMapping(m, head, Migrate.Unmap::new))
                 .then(work)

@@ -21,15 +21,18 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * A random history of whole calls on a few pages. Single random steps seldom take one page through swap-in, migration,
- * a failed save and the reuse of its slot, in just that order. Some calls are suspended for a while, and some reclaims
- * give up.
+ * A run of random whole {@link Activities}, such as a write, a swap-out or a migration, on a few pages. Random single
+ * steps seldom take one page through swap-in, migration, a failed save of its tags and the reuse of its slot, in just
+ * that order. Whole activities often do.
+ *
+ * <p>One activity in four is suspended after a few steps, so that others race with it. In some runs, allocations fail
+ * while tags are saved.
  */
 public final class ActivityRun {
     private static final int ACTIVITIES = 48;
 
     /** Reclaim and faults are what moves tags, so every run has them. */
-    private static final List<Kind> ALWAYS = List.of(Kind.SWAP_OUT, Kind.SWAP_OUT, Kind.READ, Kind.WRITE);
+    private static final List<Kind> KINDS_IN_EVERY_RUN = List.of(Kind.SWAP_OUT, Kind.SWAP_OUT, Kind.READ, Kind.WRITE);
 
     private final LiveRun run;
     private final RandomNumbers random;
@@ -38,14 +41,14 @@ public final class ActivityRun {
     private final Cleanup cleanup;
     private final List<Goal> suspended = new ArrayList<>();
 
-    /** As in swarm testing, a run has only some kinds, which then meet often. */
-    private final List<Kind> kinds = new ArrayList<>(ALWAYS);
+    /** The kinds of activity in this run. As in swarm testing, they are a random subset, so that they meet often. */
+    private final List<Kind> kinds = new ArrayList<>(KINDS_IN_EVERY_RUN);
 
     /** The page that the last activity was about. */
     private int page;
 
-    /** In how many of four saves allocations fail. */
-    private final int pressure;
+    /** Of four steps that save tags, so many get an allocation failure on average. */
+    private final int failingSavesInFour;
 
     /** Prepares a run that has just begun, on one of the {@link #presets}. */
     public ActivityRun(LiveRun run, RandomNumbers random) {
@@ -54,7 +57,7 @@ public final class ActivityRun {
         this.bounds = run.machine().bounds();
         this.activities = new Activities(bounds);
         this.cleanup = Cleanup.of(run);
-        this.pressure = random.pick(List.of(0, 0, 2, 4));
+        this.failingSavesInFour = random.pick(List.of(0, 0, 2, 4));
         Stream.of(Kind.values()).filter(kind -> random.oneIn(3)).forEach(kinds::add);
     }
 
@@ -74,8 +77,9 @@ public final class ActivityRun {
     public void run() {
         RandomRaces.enableIn(run, random);
         MmId first = MmId.of(0);
-        // In a VMA without tags, mprotect enables them for some pages.
-        run.take(activities.mmap(first, /* mte= */ !random.oneIn(bounds.order() > 0 ? 2 : 8)));
+        // Some runs start without tags, so that mprotect enables them for single pages. That matters most in a large folio.
+        boolean startsUntagged = random.oneIn(bounds.order() > 0 ? 2 : 8);
+        run.take(activities.mmap(first, /* mte= */ !startsUntagged));
         for (Va va : bounds.vaIds().subList(0, bounds.vas() / 2)) {
             if (random.nextBoolean()) {
                 run.reach(activities.write(first, va));
@@ -86,13 +90,13 @@ public final class ActivityRun {
             if (!suspended.isEmpty() && random.oneIn(3)) {
                 resume();
             } else {
-                begin();
+                beginActivity();
             }
         }
         cleanup.append();
     }
 
-    private void begin() {
+    private void beginActivity() {
         Machine m = run.machine();
         MmId mm = random.pick(m.mms().keys());
         Kind kind = random.pick(kinds);
@@ -105,12 +109,17 @@ public final class ActivityRun {
             page = random.nextInt(bounds.vas() / 2);
         }
         Goal goal = activities.begin(new Activity(kind, mm, page), m);
-        if (follow(goal, random.oneIn(4) ? 1 + random.nextInt(2 + (1 << bounds.order())) : Activities.MOST_STEPS)) {
+        boolean suspendsEarly = random.oneIn(4);
+        int steps = suspendsEarly ? 1 + random.nextInt(2 + (1 << bounds.order())) : Activities.MOST_STEPS;
+        if (follow(goal, steps)) {
             suspended.add(goal);
         }
     }
 
-    /** Goes on with one call, or ends them all. A reclaim then leaves its folio in the swap cache. */
+    /**
+     * Resumes one suspended activity, or ends all calls in progress. A reclaim that is ended leaves its folio in the
+     * swap cache.
+     */
     private void resume() {
         if (random.nextBoolean()) {
             finishAll();
@@ -125,14 +134,16 @@ public final class ActivityRun {
         cleanup.endSwapoff();
     }
 
-    /** Returns whether the goal has taken all these steps, and so may have more. */
+    /**
+     * Takes at most so many steps of a goal. Returns true if it stopped at that limit, so that the goal may have more.
+     */
     private boolean follow(Goal goal, int steps) {
         for (int step = 0; step < steps; step++) {
             Op op = run.isOver() ? null : goal.next(run.machine());
             if (op == null) {
                 return false;
             }
-            if (!run.take(underPressure(op))) {
+            if (!run.take(maybeFailSave(op))) {
                 // The kernel undoes a call that has failed.
                 finishAll();
                 return false;
@@ -141,12 +152,13 @@ public final class ActivityRun {
         return true;
     }
 
-    private Op underPressure(Op op) {
-        if (!(op instanceof SavesTags save) || random.nextInt(4) >= pressure) {
+    /** Returns the step, sometimes with an allocation failure injected if it saves tags. */
+    private Op maybeFailSave(Op op) {
+        if (!(op instanceof SavesTags save) || random.nextInt(4) >= failingSavesInFour) {
             return op;
         }
-        boolean variesNth = run.twin().comparison().refines() && random.nextBoolean();
-        Op failing = save.withTagalloc(variesNth ? RandomGoals.anyFailure(bounds, random) : Op.Alloc.FAILS);
+        boolean failsAnyAllocation = run.twin().comparison().refines() && random.nextBoolean();
+        Op failing = save.withTagalloc(failsAnyAllocation ? RandomGoals.anyFailure(bounds, random) : Op.Alloc.FAILS);
         return failing.guard(run.machine()) == null && run.allows(failing) ? failing : op;
     }
 }

@@ -30,24 +30,30 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * A run that makes some calls on a clean, old folio of two contpte blocks, with a {@link RaceSweep} of each step. A
- * window may be one access of one PTE in 16, which random races would hit only by luck.
+ * A run that looks for races between the kernel and the hardware's updates of the dirty and access bits. It maps a
+ * folio of two contpte blocks, makes its PTEs clean and old, and makes some fixed calls on it. For each step, a
+ * {@link RaceSweep} tries a hardware access at every PTE write. Random races would seldom do: the window may be one
+ * access to one PTE out of 16.
+ *
+ * @param calls the first step of each call; the run finishes a call before it begins the next
  */
 public record CleanFolioRun(Preset preset, List<Op> calls) {
     private static final MmId MM = MmId.of(0);
     private static final Va START = Va.of(0);
+
+    /** The PTEs in a contpte block on arm64 with 4 KB pages. */
     private static final int REAL_BLOCK = 16;
 
     /**
-     * The runs for some CPUs, with blocks of 2 PTEs first. Blocks of 16 cost more, so they get only the lowest and the
-     * highest level.
+     * The runs for those of the CPUs that manage the dirty bit. Blocks of 2 PTEs come first. Blocks of 16 cost more, so
+     * they run only at the lowest and the highest break-before-make (BBM) level.
      */
     public static List<CleanFolioRun> all(List<Cpu> cpus) {
         List<CleanFolioRun> runs = new ArrayList<>();
         for (int block : List.of(2, REAL_BLOCK)) {
             for (Cpu cpu : cpus) {
-                boolean extreme = cpu.bbmLevel() == 0 || cpu.bbmLevel() == Cpu.BBM_WITHOUT_ABORTS;
-                if (cpu.managesDirty() && (block < REAL_BLOCK || extreme)) {
+                boolean isLowestOrHighestLevel = cpu.bbmLevel() == 0 || cpu.bbmLevel() == Cpu.BBM_WITHOUT_ABORTS;
+                if (cpu.managesDirty() && (block < REAL_BLOCK || isLowestOrHighestLevel)) {
                     Preset preset = preset(block).on(cpu);
                     calls(block).forEach(calls -> runs.add(new CleanFolioRun(preset, calls)));
                 }
@@ -56,18 +62,22 @@ public record CleanFolioRun(Preset preset, List<Op> calls) {
         return runs;
     }
 
-    private static int order(int block) {
+    /** The order of a folio of two blocks. */
+    private static int folioOrder(int block) {
         return Integer.numberOfTrailingZeros(2 * block);
     }
 
     private static Preset preset(int block) {
         Bounds bounds = new Bounds(2, 4 * block + 1, 4 * block, 1, 1, 2, 2, Profile.DEFAULT)
-                .withOrder(order(block))
+                .withOrder(folioOrder(block))
                 .withCont(block);
         return new Preset("clean-folio", "races with a clean folio", bounds, Preset.MORE, Set.of());
     }
 
-    /** Each accessor meets a single PTE, whole blocks, and a range with a part of a block at each end. */
+    /**
+     * The calls of each run. They apply the kernel's PTE helpers to a single PTE, to whole blocks, and to a range with
+     * a partial block at each end.
+     */
     private static List<List<Op>> calls(int block) {
         int pages = 2 * block;
         Va second = Va.of(1);
@@ -90,10 +100,13 @@ public record CleanFolioRun(Preset preset, List<Op> calls) {
                 List.of(new Age.Touch(MM, second), new Age.Cold(MM, START, /* races= */ false)),
                 List.of(new Munmap(MM, START, 1), new Smmu.Touch(MM, second), new Age.Reference(MM, second)),
                 List.of(new Batch.Discard(MM, START, /* busy= */ false)),
-                List.of(new ReplaceFolio(MM, START, order(block), Pfn.of(pages))));
+                List.of(new ReplaceFolio(MM, START, folioOrder(block), Pfn.of(pages))));
     }
 
-    /** Only the page that the child lacks may become writable again, so one start of mprotect has several commits. */
+    /**
+     * Shares all pages but one with a child, and then protects and restores them. Only the exclusive page may become
+     * writable again, so mprotect has to commit one batch of PTEs in several parts.
+     */
     private static List<Op> protectPartlyShared(Va exclusive, int pages) {
         List<Op> calls = new ArrayList<>(List.of(
                 new MadviseFork(MM, exclusive, 1, ForkAdvice.DONTFORK),
@@ -114,6 +127,7 @@ public record CleanFolioRun(Preset preset, List<Op> calls) {
         int order = preset.bounds().order();
         run.take(new Mmap(MM, START, 1 << order, Prot.RW, /* mte= */ false));
         run.take(new Large.Fault(MM, START, order, Pfn.of(0)));
+        // MADV_FREE makes the PTEs clean and old.
         run.take(new Batch.Free(MM, START));
         Cleanup cleanup = new Cleanup(run, new RandomGoals(preset, run::allows, random));
         run.withRaces((op, before) -> sweep.worst(run.ops(), before, op));

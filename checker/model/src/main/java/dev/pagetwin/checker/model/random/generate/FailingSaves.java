@@ -18,16 +18,26 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * A run that fails each allocation of one folio's save in turn, once and from then on, as SQLite's out-of-memory tests
- * do. It does so for each subset of the folio's pages that have tags, and for a first and a repeated save. Each case
- * starts from an empty machine.
+ * A run that makes each allocation fail in turn while the design saves a folio's tags for swap-out, as SQLite's
+ * out-of-memory tests do. It tries every combination of:
+ *
+ * <ul>
+ *   <li>which of the folio's pages have tags;
+ *   <li>whether the tags were saved before;
+ *   <li>which allocation fails;
+ *   <li>whether only that allocation fails, or all later ones too.
+ * </ul>
+ *
+ * <p>Each case starts from an empty machine, and frees everything at its end.
  */
 record FailingSaves(Preset preset) implements ExhaustiveRun {
     private static final MmId MM = MmId.of(0);
     private static final Va START = Va.of(0);
 
-    /** A save that allocates more often than this for each page does so in a loop, whose rounds are alike. */
-    private static final int MOST_PER_PAGE = 8;
+    /**
+     * The limit on allocations to fail, for each page. A save with more allocates in a loop, whose rounds are alike.
+     */
+    private static final int MAX_ALLOCATIONS_PER_PAGE = 8;
 
     /** The runs for a design: of a private page, of shmem, and of a folio of four pages. */
     static List<FailingSaves> all(Design design) {
@@ -53,42 +63,46 @@ record FailingSaves(Preset preset) implements ExhaustiveRun {
 
     @Override
     public void run(LiveRun run) {
-        for (int taggedPages = 1; taggedPages < 1 << pages(); taggedPages++) {
-            // The strict comparison knows only the reference's allocations.
-            int most = run.twin().comparison().refines() ? MOST_PER_PAGE * pages() : Integer.bitCount(taggedPages);
-            failEachAllocation(run, taggedPages, /* savedBefore= */ false, most);
-            failEachAllocation(run, taggedPages, /* savedBefore= */ true, most);
+        for (int taggedPageMask = 1; taggedPageMask < 1 << pages(); taggedPageMask++) {
+            // A design that must match the reference exactly allocates once for each tagged page.
+            int maxAllocations = run.twin().comparison().refines() ? MAX_ALLOCATIONS_PER_PAGE * pages() : Integer.bitCount(taggedPageMask);
+            failEachAllocation(run, taggedPageMask, /* savedBefore= */ false, maxAllocations);
+            failEachAllocation(run, taggedPageMask, /* savedBefore= */ true, maxAllocations);
         }
     }
 
-    /** @param taggedPages a bit for each page of the folio */
-    private void failEachAllocation(LiveRun run, int taggedPages, boolean savedBefore, int most) {
-        for (int nth = 1; nth <= most; nth++) {
-            int allocations = runCase(run, taggedPages, savedBefore, Op.Alloc.failsFrom(nth));
+    /** @param taggedPageMask a bit for each page of the folio */
+    private void failEachAllocation(LiveRun run, int taggedPageMask, boolean savedBefore, int maxAllocations) {
+        for (int nth = 1; nth <= maxAllocations; nth++) {
+            int allocations = runCase(run, taggedPageMask, savedBefore, Op.Alloc.failsFrom(nth));
             if (allocations < nth) {
                 return;
             }
             // A single failure differs from a lasting one only for a design that goes on allocating.
             if (allocations > nth) {
-                runCase(run, taggedPages, savedBefore, Op.Alloc.failsAt(nth));
+                runCase(run, taggedPageMask, savedBefore, Op.Alloc.failsAt(nth));
             }
         }
     }
 
-    /** Returns the most allocations that one save has tried; 0 if the run cannot go on. */
-    private int runCase(LiveRun run, int taggedPages, boolean savedBefore, Op.Alloc failing) {
+    /**
+     * Maps and tags the folio, swaps it out with the failure injected, and cleans up. Returns the most allocations that
+     * one save has tried, or 0 if the run cannot go on.
+     */
+    private int runCase(LiveRun run, int taggedPageMask, boolean savedBefore, Op.Alloc failing) {
         if (run.isOver() || !Cleanup.leftOver(run.machine()).isEmpty()) {
             return 0;
         }
         Activities activities = new Activities(preset.bounds());
         Cleanup cleanup = Cleanup.of(run);
+        // To save time, the states are compared after every step only during the swap-out.
         run.compareEvery(Integer.MAX_VALUE);
         run.takeIfEnabled(activities.mmap(MM, /* mte= */ false));
         run.reach(activities.write(MM, START));
-        storeTags(run, activities, taggedPages);
+        storeTags(run, activities, taggedPageMask);
         if (savedBefore) {
             run.reach(activities.begin(new Activity(Kind.WRITE_BACK, MM), run.machine()));
-            storeTags(run, activities, taggedPages);
+            storeTags(run, activities, taggedPageMask);
         }
         run.compareEvery(1);
         int allocations = swapOut(run, activities.begin(new Activity(Kind.SWAP_OUT, MM), run.machine()), failing);
@@ -97,15 +111,18 @@ record FailingSaves(Preset preset) implements ExhaustiveRun {
         return allocations;
     }
 
-    private void storeTags(LiveRun run, Activities activities, int taggedPages) {
+    private void storeTags(LiveRun run, Activities activities, int taggedPageMask) {
         for (int page = 0; page < pages(); page++) {
-            if ((taggedPages >> page & 1) == 1) {
+            if ((taggedPageMask >> page & 1) == 1) {
                 run.reach(activities.enableTags(MM, START.plus(page)));
                 run.reach(activities.write(MM, START.plus(page)));
             }
         }
     }
 
+    /**
+     * Takes reclaim's steps, with the failure injected into each save. Returns the most allocations that a save tried.
+     */
     private static int swapOut(LiveRun run, Goal reclaim, Op.Alloc failing) {
         int allocations = 0;
         boolean goesOn = true;

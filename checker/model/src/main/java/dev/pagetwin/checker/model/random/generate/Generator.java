@@ -19,32 +19,46 @@ import java.util.function.Predicate;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Draws the steps of random runs in one preset, each from the current state. A run depends only on its seed and on the
- * states that it is shown. Thread-safe.
+ * Draws the steps of random runs in one preset (a machine size with a set of allowed operations). Each step is drawn
+ * for the current state of the specification. A run depends only on its seed and on those states. Thread-safe.
  *
- * <p>Each run draws its own configuration, as in swarm testing: which kernel paths are off, how soon calls finish, and
- * how often allocations fail. Single steps seldom carry a page through swap and back, so a run also works towards
- * {@link RandomGoals}, and may leave them half done.
+ * <p>Each run first draws its own configuration, as in swarm testing: which operations are off, how soon calls finish,
+ * and how often allocations fail. Each step then comes from one of three sources:
+ *
+ * <ol>
+ *   <li>The current goal. Independent steps seldom carry a page through swap and back, so a run now and then picks one
+ *       of the {@link RandomGoals}, and follows it for a while. It may leave the goal half done.
+ *   <li>A draw by {@link Weights} among the <em>enabled</em> steps, which are those that the specification accepts in
+ *       this state.
+ *   <li>Rarely, a <em>near miss</em>: a step that the specification rejects, to test that the implementation does too.
+ * </ol>
  */
 public final class Generator {
-    /** The rejections that are tried in each state. */
-    private static final int PROBES = 16;
+    /** Before each step, so many random steps are probed: if the specification rejects one, the implementation must. */
+    private static final int PROBES_PER_STEP = 16;
 
-    private static final int SHORTEST = 15;
-    private static final int LONGEST = 120;
+    private static final int MIN_RUN_LENGTH = 15;
+    private static final int MAX_RUN_LENGTH = 120;
 
-    /** Steps that change nothing, such as loads, are always enabled and would fill half of a run. */
+    /**
+     * Only one in so many steps that change nothing is taken. Loads are always enabled, and would fill half of a run.
+     */
     private static final int UNCHANGED_ONE_IN = 6;
 
     /**
-     * A race needs up to six steps of another task, so its window must stay open longer than the weights would let it.
+     * Only one in so many steps that close a race window is taken. A race needs up to six steps of another task, so its
+     * window must stay open longer than the weights would let it.
      */
     private static final int CLOSES_ONE_IN = 8;
 
     private static final int NEAR_MISS_ONE_IN = 25;
+
+    /** A near miss is the best of at most so many random steps. */
     private static final int NEAR_MISS_SAMPLE = 32;
 
     private final Preset preset;
+
+    /** One table of steps for each kind of operation that the preset allows. */
     private final List<OpTable> tables = new ArrayList<>();
     private final Map<OpKind, OpTable> tablesByKind = new HashMap<>();
 
@@ -53,7 +67,11 @@ public final class Generator {
         this(preset, arg -> arg.domain(preset.bounds()));
     }
 
-    /** Creates a generator of the preset's operations whose arguments have these values, each in a new list. */
+    /**
+     * Creates a generator whose steps take their arguments from given values.
+     *
+     * @param domain returns the possible values of an argument, in a new list that this constructor may change
+     */
     Generator(Preset preset, Function<OpKind.Arg, List<@Nullable Object>> domain) {
         this.preset = preset;
         Set<String> restricted = preset.restrictedArguments();
@@ -115,31 +133,41 @@ public final class Generator {
         private final Predicate<Op> allowed;
         private final RandomGoals goals;
         private final int length;
+
+        /** One in so many weighted draws may inject a failure. */
         private final int failsOneIn;
+
+        /** While there is no current goal, one in so many steps picks a new one. */
         private final int goalOneIn;
+
+        /** The weight in this run of each of the generator's tables; 0 if its kind of operation is off. */
         private final int[] weights = new int[tables.size()];
         private Goal goal = Goal.REACHED;
+
+        /** The number of steps after which the current goal is abandoned. */
         private int goalStepsLeft;
 
         private RandomRun(RandomNumbers random, Predicate<Op> allowed) {
             this.random = random;
             this.allowed = allowed;
             this.goals = new RandomGoals(preset, allowed.and(Generator.this::contains), random);
-            this.length = SHORTEST + random.nextInt(1 + random.nextInt(LONGEST - SHORTEST));
+            this.length = MIN_RUN_LENGTH + random.nextInt(1 + random.nextInt(MAX_RUN_LENGTH - MIN_RUN_LENGTH));
             this.failsOneIn = random.oneIn(4) ? 2 : 8;
-            boolean races = random.oneIn(3);
-            this.goalOneIn = races ? 12 : random.pick(List.of(2, 4, 8));
+            boolean favoursRaces = random.oneIn(3);
+            this.goalOneIn = favoursRaces ? 12 : random.pick(List.of(2, 4, 8));
             boolean dropsKinds = random.oneIn(3);
             boolean dropsPaths = preset.paths().equals(Preset.MORE);
             Map<String, Boolean> droppedPaths = new HashMap<>();
             for (int i = 0; i < weights.length; i++) {
                 OpKind kind = tables.get(i).kind();
-                boolean dropped = dropsKinds && random.oneIn(8)
-                        || dropsPaths
-                                && Preset.MORE.contains(kind.path())
-                                && droppedPaths.computeIfAbsent(kind.path(), path -> random.nextBoolean());
-                if (!dropped) {
-                    weights[i] = races ? Weights.withRaces(kind) : Weights.of(kind);
+                if (dropsKinds && random.oneIn(8)) {
+                    continue;
+                }
+                // A path is a group of operations, such as all steps of migration. Half of the optional ones are off.
+                boolean mayDropPath = dropsPaths && Preset.MORE.contains(kind.path());
+                boolean isPathDropped = mayDropPath && droppedPaths.computeIfAbsent(kind.path(), path -> random.nextBoolean());
+                if (!isPathDropped) {
+                    weights[i] = favoursRaces ? Weights.withRaces(kind) : Weights.of(kind);
                 }
             }
         }
@@ -150,6 +178,8 @@ public final class Generator {
         }
 
         /**
+         * Draws and takes so many steps, or fewer if the run ends.
+         *
          * @param testsRejections whether the implementation must also show that it rejects what the specification does
          */
         public void take(LiveRun run, int steps, boolean testsRejections) {
@@ -157,7 +187,7 @@ public final class Generator {
             for (int step = 0; step < steps && !run.isOver(); step++) {
                 if (testsRejections) {
                     boolean inCall = run.machine().mms().any(mm -> mm.call() != null);
-                    for (int i = 0; i < PROBES; i++) {
+                    for (int i = 0; i < PROBES_PER_STEP; i++) {
                         run.probe(probe(inCall));
                     }
                 }
@@ -165,51 +195,62 @@ public final class Generator {
             }
         }
 
-        /** The next step. If no enabled one is found, any step, which may not even be allowed. */
+        /**
+         * Draws the next step. If no enabled step is found, returns an arbitrary one, which may not even be allowed.
+         */
         public Op next(Machine m) {
             Op op = goalStepsLeft-- > 0 ? goal.next(m) : null;
             if (op == null && random.oneIn(goalOneIn)) {
-                goal = goals.any(m);
+                goal = goals.randomGoal(m);
                 goalStepsLeft = random.nextInt(12 << m.bounds().order());
                 op = goal.next(m);
             }
             if (op == null) {
                 goalStepsLeft = 0;
-                op = weighted(m);
+                op = drawByWeight(m);
             }
-            return op == null ? any() : op;
+            return op == null ? anyStep() : op;
         }
 
         /** Draws kinds by their weights, without replacement, until one has a step that is worth taking. */
-        private @Nullable Op weighted(Machine m) {
+        private @Nullable Op drawByWeight(Machine m) {
             boolean inCall = m.mms().any(mm -> mm.call() != null);
-            int[] left = new int[weights.length];
+            int[] remainingWeights = new int[weights.length];
             int total = 0;
-            for (int i = 0; i < left.length; i++) {
-                left[i] = inCall || !tables.get(i).continuesCall() ? weights[i] : 0;
-                total += left[i];
+            for (int i = 0; i < remainingWeights.length; i++) {
+                remainingWeights[i] = inCall || !tables.get(i).continuesCall() ? weights[i] : 0;
+                total += remainingWeights[i];
             }
             boolean mayFail = random.oneIn(failsOneIn);
-            Op passedOver = null;
+            Op fallback = null;
             while (total > 0) {
-                int kind = 0;
-                for (int ticket = random.nextInt(total); ticket >= left[kind]; kind++) {
-                    ticket -= left[kind];
-                }
+                int kind = indexOfTicket(remainingWeights, random.nextInt(total));
                 Op op = tables.get(kind).enabled(m, allowed, mayFail, random);
                 if (op != null && isWorthTaking(op, m)) {
                     return op;
                 }
-                if (passedOver == null) {
-                    passedOver = op;
+                if (fallback == null) {
+                    fallback = op;
                 }
-                total -= left[kind];
-                left[kind] = 0;
+                total -= remainingWeights[kind];
+                remainingWeights[kind] = 0;
             }
             Op finishing = goals.finish().next(m);
-            return finishing == null ? passedOver : finishing;
+            return finishing == null ? fallback : finishing;
         }
 
+        /** Treats each weight as that many consecutive lottery tickets, and returns the index that holds this one. */
+        private static int indexOfTicket(int[] ticketCounts, int ticket) {
+            int index = 0;
+            int rest = ticket;
+            while (rest >= ticketCounts[index]) {
+                rest -= ticketCounts[index];
+                index++;
+            }
+            return index;
+        }
+
+        /** Thins out the enabled steps that close a race window, and those that change nothing. */
         private boolean isWorthTaking(Op op, Machine m) {
             if (Weights.closesRaceWindow(op, m)) {
                 return random.oneIn(CLOSES_ONE_IN);
@@ -227,9 +268,9 @@ public final class Generator {
 
         /** The step with the most interesting rejection in a small sample. */
         private Op nearMiss(Machine m) {
-            Op best = any();
+            Op best = anyStep();
             for (int i = random.nextInt(NEAR_MISS_SAMPLE); i > 0; i--) {
-                Op op = any();
+                Op op = anyStep();
                 if (Weights.interest(op.guard(m)) > Weights.interest(best.guard(m))) {
                     best = op;
                 }
@@ -238,11 +279,14 @@ public final class Generator {
         }
 
         /** Any step of the preset, enabled or not. */
-        private Op any() {
+        private Op anyStep() {
             return random.pick(tables).any(random);
         }
 
-        /** Any step. One that continues a call is drawn again if there is no call, since it would test little. */
+        /**
+         * Draws a step to probe, enabled or not. If no process is in a call, a step that continues a call would test
+         * little, so its kind is drawn a second time.
+         */
         Op probe(boolean inCall) {
             OpTable table = random.pick(tables);
             return (inCall || !table.continuesCall() ? table : random.pick(tables)).any(random);

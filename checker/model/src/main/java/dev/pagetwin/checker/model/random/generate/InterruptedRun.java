@@ -27,23 +27,34 @@ import java.util.Set;
 import java.util.function.Predicate;
 
 /**
- * A run that tries every short interruption of one activity on one folio, as CHESS does with a bound of one preemption.
- * A race window is the state between two steps of the activity. An interruption is one other whole activity, or two.
- * Random steps hit such a sequence only by luck.
+ * A run that tries every way to interrupt one activity on one folio, as the model checker CHESS does with a bound of
+ * one preemption. Random steps would hit such races only by luck.
  *
- * <p>Each case starts from an empty machine and frees everything again, so one run holds them all.
+ * <p>An activity is a whole action of several steps, such as a swap-out: see {@link Activities}. The interrupted one is
+ * the <em>victim</em>. The state between two of its steps is a <em>race window</em>. For each window and each other
+ * activity there is one case:
  *
- * @param inPairs whether two activities in a row interrupt too
+ * <ol>
+ *   <li>Take the steps from an empty machine to the start state.
+ *   <li>Take the victim's steps up to the window.
+ *   <li>Take all steps of the other activity, and perhaps of a second one.
+ *   <li>Let the victim finish.
+ *   <li>Read back and free everything, so that the next case can follow in the same run.
+ * </ol>
+ *
+ * @param situation the kind of folio and machine
+ * @param start the state in which the victim begins
+ * @param inPairs whether there are also cases with two interrupting activities in a row
  */
 record InterruptedRun(Preset preset, Situation situation, Start start, Activity victim, boolean inPairs)
         implements ExhaustiveRun {
-    private static final MmId FIRST = MmId.of(0);
+    private static final MmId FIRST_MM = MmId.of(0);
 
     /** A start state lies up to so many activities from a folio that was just written. */
-    private static final int HISTORY = 3;
+    private static final int MAX_HISTORY_LENGTH = 3;
 
-    /** The second of two interruptions reuses or changes what the first has freed or mapped. */
-    private static final Set<Kind> SECOND = Set.of(Kind.WRITE, Kind.GUP_WRITE, Kind.SWAP_OUT, Kind.DISCARD);
+    /** The kinds that may be the second of two interruptions. They reuse or change what the first freed or mapped. */
+    private static final Set<Kind> SECOND_INTERRUPTIONS = Set.of(Kind.WRITE, Kind.GUP_WRITE, Kind.SWAP_OUT, Kind.DISCARD);
 
     private static final Set<Kind> FAULTS =
             Set.of(Kind.READ, Kind.READ_BYPASSING_SWAP_CACHE, Kind.READ_FREEING_SLOT, Kind.WRITE);
@@ -52,22 +63,27 @@ record InterruptedRun(Preset preset, Situation situation, Start start, Activity 
     private record Case(List<Op> steps, int window) {}
 
     /**
-     * The runs for a design. They have each pair of values of the {@link Situation}, and of two further dimensions: the
-     * history of the folio, and the victim, an activity that has a race window. A swap fault also meets each
-     * combination of tagging, neighbour and device.
+     * Chooses the runs for a design. All combinations of situation, start state and victim would be too many, so there
+     * are two groups:
+     *
+     * <ol>
+     *   <li>Swap faults on a private page, in each combination of tagging, neighbour and device.
+     *   <li>Enough further runs that each pair of values occurs in some run (pairwise testing). The values are those of
+     *       the {@link Situation}, the folio's history, and the victim.
+     * </ol>
      */
     static List<InterruptedRun> all(Design design) {
         Predicate<Bounds> applies = bounds -> design.skipReason(bounds) == null;
         List<InterruptedRun> swapFaults = Situation.ofPrivatePages(applies).stream()
-                .filter(row -> savesTags(design, row))
-                .flatMap(row -> in(row, design, /* historyLength= */ 1).stream())
+                .filter(dimensions -> savesTags(design, dimensions))
+                .flatMap(dimensions -> runsIn(dimensions, design, /* historyLength= */ 1).stream())
                 .filter(InterruptedRun::suspendsSwapFault)
                 .toList();
         Set<List<Object>> covered = new HashSet<>();
         swapFaults.forEach(run -> covered.addAll(run.pairsFor(design)));
 
         List<InterruptedRun> candidates = Situation.covering(applies).stream()
-                .flatMap(row -> in(row, design, savesTags(design, row) ? HISTORY : 1).stream())
+                .flatMap(dimensions -> runsIn(dimensions, design, savesTags(design, dimensions) ? MAX_HISTORY_LENGTH : 1).stream())
                 .toList();
         List<InterruptedRun> runs = new ArrayList<>(swapFaults);
         runs.addAll(Pairs.choose(
@@ -78,30 +94,35 @@ record InterruptedRun(Preset preset, Situation situation, Start start, Activity 
         return runs;
     }
 
-    /** A design that has only hooks for tag storage cannot see what a page has done in swap. */
-    private static boolean savesTags(Design design, Situation row) {
-        return design.skipReason(row.bounds().withRegions(List.of())) == null;
+    /**
+     * Whether the design takes part in swap. One that has only hooks for tag storage does not, and cannot run without
+     * it. The folio's history in swap makes no difference to such a design.
+     */
+    private static boolean savesTags(Design design, Situation dimensions) {
+        return design.skipReason(dimensions.bounds().withRegions(List.of())) == null;
     }
 
+    /** Whether the victim is a fault on a page that was just swapped out. */
     boolean suspendsSwapFault() {
         return start.history().equals(List.of(Kind.SWAP_OUT)) && FAULTS.contains(victim.kind());
     }
 
-    private static List<InterruptedRun> in(Situation row, Design design, int historyLength) {
-        String name = "races-" + Output.lower(row.memory()).replace('_', '-');
+    /** All runs in a situation: one for each start state and each distinct victim that has more than one step. */
+    private static List<InterruptedRun> runsIn(Situation dimensions, Design design, int historyLength) {
+        String name = "races-" + Output.lower(dimensions.memory()).replace('_', '-');
         Preset preset = DesignPresets.fitting(
-                new Preset(name, "short interruptions", row.bounds(), Preset.MORE, Set.of()), design);
+                new Preset(name, "short interruptions", dimensions.bounds(), Preset.MORE, Set.of()), design);
         Activities activities = new Activities(preset.bounds());
         List<InterruptedRun> runs = new ArrayList<>();
-        for (Start start : row.starts(preset.bounds(), activities, historyLength)) {
-            Set<List<Op>> known = new HashSet<>();
+        for (Start start : dimensions.starts(preset.bounds(), activities, historyLength)) {
+            Set<List<Op>> seenVictimSteps = new HashSet<>();
             for (Activity victim : activities.in(start.state())) {
-                List<Op> alone = new ArrayList<>();
-                if (victim.page() == 0 && !isMirrored(victim, start.state())) {
-                    follow(activities.begin(victim, start.state()), start.state(), MOST_STEPS, alone);
+                List<Op> uninterruptedSteps = new ArrayList<>();
+                if (victim.page() == 0 && !duplicatesFirstProcess(victim, start.state())) {
+                    follow(activities.begin(victim, start.state()), start.state(), MOST_STEPS, uninterruptedSteps);
                 }
-                if (alone.size() > 1 && known.add(alone)) {
-                    runs.add(new InterruptedRun(preset, row, start, victim, getsTwoInterruptions(row, victim, design)));
+                if (uninterruptedSteps.size() > 1 && seenVictimSteps.add(uninterruptedSteps)) {
+                    runs.add(new InterruptedRun(preset, dimensions, start, victim, getsTwoInterruptions(dimensions, victim, design)));
                 }
             }
         }
@@ -109,13 +130,14 @@ record InterruptedRun(Preset preset, Situation situation, Start start, Activity 
     }
 
     /**
-     * Two make three times as many cases. A step of C costs too much for that, and an asynchronous device adds windows
-     * only to a swap-out.
+     * Whether a victim also gets two interruptions in a row. That triples the cases, so only the plainest situation
+     * gets them, and no design written in C, whose steps are slow. An asynchronous device adds race windows only to a
+     * swap-out, so its other victims need none.
      */
-    private static boolean getsTwoInterruptions(Situation row, Activity victim, Design design) {
-        return row.isPlain()
+    private static boolean getsTwoInterruptions(Situation dimensions, Activity victim, Design design) {
+        return dimensions.isPlain()
                 && design.stepCost() == 1
-                && (row.device() == Device.SYNC || victim.kind() == Kind.SWAP_OUT);
+                && (dimensions.device() == Device.SYNC || victim.kind() == Kind.SWAP_OUT);
     }
 
     /** The pairs of values that this run tests. */
@@ -128,8 +150,8 @@ record InterruptedRun(Preset preset, Situation situation, Start start, Activity 
     }
 
     /**
-     * For a change to core mm, the history and the victim together also count as one value, with those that change its
-     * steps.
+     * The pairs to cover for this design. If it changes core mm, each combination of history and victim must also meet
+     * each value that selects a code path there.
      */
     private List<List<Object>> pairsFor(Design design) {
         List<List<Object>> pairs = pairs();
@@ -139,22 +161,24 @@ record InterruptedRun(Preset preset, Situation situation, Start start, Activity 
         return pairs;
     }
 
-    /** Whether the first process does the same in this state, since it has the same page table as the victim's. */
-    private static boolean isMirrored(Activity victim, Machine start) {
-        return !victim.mm().equals(FIRST)
-                && start.mm(victim.mm()).ptes().equals(start.mm(FIRST).ptes());
+    /**
+     * Whether the victim belongs to a second process with the same PTEs as the first, and so would test nothing new.
+     */
+    private static boolean duplicatesFirstProcess(Activity victim, Machine start) {
+        return !victim.mm().equals(FIRST_MM)
+                && start.mm(victim.mm()).ptes().equals(start.mm(FIRST_MM).ptes());
     }
 
-    /** Plans on the specification. Interruptions that take the same steps are one case. */
+    /** Computes the cases on the specification alone. Interruptions that take the same steps make one case. */
     private Set<Case> cases() {
         Activities activities = new Activities(preset.bounds());
         Machine start = this.start.state();
-        List<Op> alone = new ArrayList<>();
-        follow(activities.begin(victim, start), start, MOST_STEPS, alone);
+        List<Op> uninterruptedSteps = new ArrayList<>();
+        follow(activities.begin(victim, start), start, MOST_STEPS, uninterruptedSteps);
         Set<Case> cases = new LinkedHashSet<>();
-        for (int window = 1; window < alone.size(); window++) {
+        for (int window = 1; window < uninterruptedSteps.size(); window++) {
             Machine suspended = follow(activities.begin(victim, start), start, window, new ArrayList<>());
-            for (List<Op> interruption : interruptions(activities, suspended, alone.get(window))) {
+            for (List<Op> interruption : interruptions(activities, suspended, uninterruptedSteps.get(window))) {
                 List<Op> steps = new ArrayList<>();
                 Goal goal = activities.begin(victim, start);
                 Machine m = follow(goal, start, window, steps);
@@ -169,7 +193,11 @@ record InterruptedRun(Preset preset, Situation situation, Start start, Activity 
         return cases;
     }
 
-    /** @param resumption the victim's next step, with which no interruption begins */
+    /**
+     * The steps of each activity, or pair of activities, that changes the state in which the victim is suspended.
+     *
+     * @param resumption the victim's next step. An activity that begins with it is no interruption, and is left out
+     */
     private Set<List<Op>> interruptions(Activities activities, Machine suspended, Op resumption) {
         Set<List<Op>> interruptions = new LinkedHashSet<>();
         for (Activity first : activities.in(suspended)) {
@@ -180,12 +208,12 @@ record InterruptedRun(Preset preset, Situation situation, Start start, Activity 
             }
             interruptions.add(steps);
             for (Activity second : activities.in(between)) {
-                List<Op> pair = new ArrayList<>(steps);
-                if (inPairs
-                        && SECOND.contains(second.kind())
-                        && !follow(activities.begin(second, between), between, MOST_STEPS, pair)
-                                .equals(between)) {
-                    interruptions.add(pair);
+                if (inPairs && SECOND_INTERRUPTIONS.contains(second.kind())) {
+                    List<Op> pair = new ArrayList<>(steps);
+                    Machine afterSecond = follow(activities.begin(second, between), between, MOST_STEPS, pair);
+                    if (!afterSecond.equals(between)) {
+                        interruptions.add(pair);
+                    }
                 }
             }
         }
@@ -197,7 +225,7 @@ record InterruptedRun(Preset preset, Situation situation, Start start, Activity 
         return inPairs ? 2_400 : 1_100;
     }
 
-    /** A step that a design's choices have made impossible is left out. */
+    /** Takes the steps of each case. A step is skipped if the design's own choices have made it impossible. */
     @Override
     public void run(LiveRun run) {
         Cleanup cleanup = new Cleanup(run, new KernelGoals(preset.bounds(), run::allows) {
@@ -208,7 +236,8 @@ record InterruptedRun(Preset preset, Situation situation, Start start, Activity 
         });
         int windowsChecked = 0;
         for (Case interleaving : cases()) {
-            // The steps up to a window get every check once. The cleanup reads all tags back, and compares at its end.
+            // Cases with the same window share the steps before it, so only the first compares the states after each of
+            // those. The cleanup reads all tags back, and compares only at its end.
             run.compareEvery(interleaving.window() > windowsChecked ? 1 : Integer.MAX_VALUE);
             windowsChecked = interleaving.window();
             start.steps().forEach(run::takeIfEnabled);
@@ -216,7 +245,7 @@ record InterruptedRun(Preset preset, Situation situation, Start start, Activity 
             run.compareEvery(1);
             interleaving.steps().stream().skip(interleaving.window()).forEach(run::takeIfEnabled);
             run.compareEvery(Integer.MAX_VALUE);
-            cleanup.appendKeeping(FIRST);
+            cleanup.appendKeeping(FIRST_MM);
             if (run.isOver() || !Cleanup.leftOver(run.machine()).isEmpty()) {
                 return;
             }

@@ -18,8 +18,9 @@ import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The values of arguments around one address of a large machine. Steps with arguments from the whole machine would
- * never meet on a page.
+ * A small set of addresses, lengths, frames, slots and file offsets around one address of a large machine.
+ * {@link StressRun} draws the arguments of its random steps from these. Steps with arguments from the whole machine
+ * would hardly ever touch the same page.
  */
 final class Neighbourhood {
     private final Bounds bounds;
@@ -33,23 +34,27 @@ final class Neighbourhood {
         this.bounds = bounds;
     }
 
-    /** The address, the edges of its block, what they map, and a random place of each kind, which may be free. */
+    /**
+     * Collects the centre, the edges of its contpte block, the start of a random block, and whatever these addresses
+     * map. Adds a few random frames and slots, since steps that allocate need free ones.
+     */
     static Neighbourhood of(Machine m, Va centre, RandomNumbers random) {
         Bounds bounds = m.bounds();
         Neighbourhood near = new Neighbourhood(bounds);
         int block = bounds.contPtes();
-        int first = centre.index() & -block;
+        int blockStart = centre.index() & -block;
+        int randomBlockStart = random.nextInt(bounds.vas()) & -block;
         for (int va : List.of(
-                centre.index(), first, first + block - 1, first + block, random.nextInt(bounds.vas()) & -block)) {
+                centre.index(), blockStart, blockStart + block - 1, blockStart + block, randomBlockStart)) {
             near.add(m, Va.of(va % bounds.vas()));
         }
         for (int length : List.of(1, block, 2 * block, 1 + random.nextInt(2 * block))) {
             near.lengths.add(Math.min(length, bounds.vas()));
         }
-        int alignment = -(1 << bounds.order());
+        int folioAlignmentMask = -(1 << bounds.order());
         for (int i = 0; i < 2; i++) {
-            near.frames.add(Pfn.of(random.nextInt(bounds.pages()) & alignment));
-            near.slots.add(SlotId.of(random.nextInt(bounds.slots()) & alignment));
+            near.frames.add(Pfn.of(random.nextInt(bounds.pages()) & folioAlignmentMask));
+            near.slots.add(SlotId.of(random.nextInt(bounds.slots()) & folioAlignmentMask));
         }
         for (Region region : bounds.regions()) {
             near.frames.add(Pfn.of(region.tagStart() + random.nextInt(region.tagPages())));
@@ -57,6 +62,7 @@ final class Neighbourhood {
         return near;
     }
 
+    /** Adds an address, and the folio, swap slot and file offset that it maps in each process. */
     private void add(Machine m, Va va) {
         addresses.add(va);
         for (MmId mm : m.mms().keys()) {
@@ -75,6 +81,9 @@ final class Neighbourhood {
         }
     }
 
+    /**
+     * The values for an argument, in a new list. An argument of a type that is not collected here gets all its values.
+     */
     List<@Nullable Object> valuesOf(OpKind.Arg arg) {
         Set<? extends Object> near = arg.name().equals("len") || arg.name().equals("size")
                 ? lengths

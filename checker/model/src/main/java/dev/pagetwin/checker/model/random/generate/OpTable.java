@@ -12,15 +12,23 @@ import java.util.function.Predicate;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The operations of one kind that a generator may choose, by number. An operation is built when it is first drawn, so a
- * table costs little however many it has. Thread-safe.
+ * All steps of one kind of operation that a {@link Generator} may choose: one for each combination of argument values.
+ * Thread-safe.
+ *
+ * <p>The steps are numbered in a mixed radix, with one digit for each argument and the first argument as the lowest
+ * digit. With 2 processes and 3 addresses, step 5 = 1 + 2 * 2 has process 1 and address 2. A step is built when it is
+ * first drawn, so a table costs little however many steps it has.
+ *
+ * <p>A step's <em>guard</em> returns the reason why the specification rejects it in a state, or null if it is enabled.
+ * <em>Content</em> arguments, such as the tag to store, do not affect the guard. They have no digit, and are drawn only
+ * once an enabled step has been found.
  */
 final class OpTable {
-    /** The arguments that say what is stored. No guard reads them, so they are drawn last. */
-    private static final Set<String> CONTENT = Set.of("data", "tag", "granule", "granules", "objects");
+    /** The names of the content arguments. */
+    private static final Set<String> CONTENT_ARGUMENTS = Set.of("data", "tag", "granule", "granules", "objects");
 
     /** The most guards that one draw evaluates. */
-    private static final int TRIES = 24;
+    private static final int MAX_TRIES = 24;
 
     private static final int MAX_CACHED = 4096;
 
@@ -28,16 +36,22 @@ final class OpTable {
     private static final long STRIDE = 1_000_003;
 
     private final OpKind kind;
+
+    /** The possible values of each argument. */
     private final List<List<@Nullable Object>> values;
 
-    /** The number of values of each argument, or 1 for content. An operation's number has these as its digits. */
+    /** The radix of each argument's digit: its number of values, or 1 for content. */
     private final int[] radices;
 
     private final int size;
-    private final Set<Rejection> scoped;
+
+    /** The rejections that may depend on the first argument alone: see {@link RejectionScope}. */
+    private final Set<Rejection> firstArgumentRejections;
     private final boolean hasContent;
     private final boolean canFail;
     private final boolean continuesCall;
+
+    /** The steps built so far, by number. Empty if the table is too large to cache. */
     private final @Nullable Op[] cache;
 
     /** @param values the values of each argument; none of the lists is empty */
@@ -48,12 +62,12 @@ final class OpTable {
         long product = 1;
         boolean content = false;
         for (int i = 0; i < radices.length; i++) {
-            boolean isContent = CONTENT.contains(kind.args().get(i).name());
+            boolean isContent = CONTENT_ARGUMENTS.contains(kind.args().get(i).name());
             radices[i] = isContent ? 1 : values.get(i).size();
             product = Math.min(Integer.MAX_VALUE, product * radices[i]);
             content |= isContent;
         }
-        this.scoped = RejectionScope.of(kind);
+        this.firstArgumentRejections = RejectionScope.of(kind);
         this.size = (int) product;
         this.hasContent = content;
         this.canFail = kind.args().stream().anyMatch(Weights::canInjectFailure);
@@ -86,27 +100,33 @@ final class OpTable {
         return get(random.nextInt(size));
     }
 
-    /** An operation that is enabled and allowed, or null if a sample has none. */
+    /**
+     * Searches a sample of the table for a step that is enabled and allowed. Returns null if the sample has none.
+     *
+     * @param mayFail whether the step may inject a failure, such as a failed allocation
+     */
     @Nullable
     Op enabled(Machine m, Predicate<Op> allowed, boolean mayFail, RandomNumbers random) {
-        int subjects = radices[0];
-        long hopeless = 0;
+        int firstValueCount = radices[0];
+        // A bit for each value of the first argument with which every step is known to be rejected.
+        long rejectedFirstValues = 0;
         int number = random.nextInt(size);
-        for (int tries = Math.min(size, TRIES); tries > 0 && Long.bitCount(hopeless) < subjects; tries--) {
+        for (int tries = Math.min(size, MAX_TRIES); tries > 0 && Long.bitCount(rejectedFirstValues) < firstValueCount; tries--) {
             number = (int) ((number + STRIDE) % size);
-            long subject = subjects <= RejectionScope.MAX ? 1L << number % subjects : 0;
-            if ((hopeless & subject) != 0) {
+            long firstValueBit = firstValueCount <= RejectionScope.MAX ? 1L << (number % firstValueCount) : 0;
+            if ((rejectedFirstValues & firstValueBit) != 0) {
                 continue;
             }
             Op op = get(number);
             Rejection rejection = op.guard(m);
             if (rejection == null) {
                 Op complete = withContent(op, random);
-                if ((mayFail || !canFail || !Weights.injectsFailure(op)) && allowed.test(complete)) {
+                boolean injectsUnwantedFailure = !mayFail && canFail && Weights.injectsFailure(op);
+                if (!injectsUnwantedFailure && allowed.test(complete)) {
                     return complete;
                 }
-            } else if (scoped.contains(rejection) && RejectionScope.of(kind, op).contains(rejection)) {
-                hopeless |= subject;
+            } else if (firstArgumentRejections.contains(rejection) && RejectionScope.of(kind, op).contains(rejection)) {
+                rejectedFirstValues |= firstValueBit;
             }
         }
         return null;
@@ -134,6 +154,7 @@ final class OpTable {
         return kind.make(arguments);
     }
 
+    /** Returns the step with random values for its content arguments. */
     private Op withContent(Op op, RandomNumbers random) {
         if (!hasContent) {
             return op;

@@ -11,22 +11,31 @@ import java.util.Map;
 import java.util.function.Function;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** Chooses few combinations of values, such that each pair of values of two dimensions occurs in one of them. */
+/**
+ * Pairwise testing: chooses few test cases such that any two values of two different dimensions occur together in at
+ * least one. Three dimensions of two values each have 8 combinations, but the four rows 000, 011, 101 and 110 contain
+ * every pair.
+ *
+ * <p>Both methods are greedy: they keep adding the case that covers the most pairs that are not covered yet.
+ */
 final class Pairs {
     /** Each combination is the best of so many random ones. More gain little. */
     private static final int CANDIDATES = 200;
 
+    /** The number of values of each dimension. */
     private final int[] sizes;
-    private final int largest;
+    private final int largestSize;
+
+    /** The pairs that no row covers yet, numbered by {@link #pairNumber}. */
     private final BitSet uncovered = new BitSet();
 
     private Pairs(int[] sizes) {
         this.sizes = sizes;
-        this.largest = Arrays.stream(sizes).max().orElse(1);
+        this.largestSize = Arrays.stream(sizes).max().orElse(1);
     }
 
     /**
-     * The combinations, each as the index of a value for each dimension.
+     * Generates rows that cover all pairs. A row holds the index of one value for each dimension.
      *
      * @param sizes the number of values of each dimension
      */
@@ -35,17 +44,18 @@ final class Pairs {
     }
 
     /**
-     * Chooses among given cases, where not all combinations are possible. Each pair of values that some case has, a
-     * chosen one has too.
+     * Chooses a subset of the given cases that covers every pair which any of them has. For use where not all
+     * combinations are possible.
      *
      * @param pairsOf the pairs that a case tests, each as a value with {@code equals}
      */
     static <T> List<T> choose(List<T> cases, Function<T, List<?>> pairsOf) {
-        Map<@Nullable Object, Integer> numbers = new HashMap<>();
+        Map<@Nullable Object, Integer> pairNumbers = new HashMap<>();
+        // For each case, its pairs that no chosen case covers yet.
         List<BitSet> uncovered = new ArrayList<>();
         for (T candidate : cases) {
             BitSet pairs = new BitSet();
-            pairsOf.apply(candidate).forEach(pair -> pairs.set(numbers.computeIfAbsent(pair, key -> numbers.size())));
+            pairsOf.apply(candidate).forEach(pair -> pairs.set(pairNumbers.computeIfAbsent(pair, key -> pairNumbers.size())));
             uncovered.add(pairs);
         }
         List<T> chosen = new ArrayList<>();
@@ -62,7 +72,7 @@ final class Pairs {
         for (int first = 0; first < sizes.length; first++) {
             for (int second = 0; second < first; second++) {
                 for (int values = 0; values < sizes[first] * sizes[second]; values++) {
-                    uncovered.set(pair(first, values % sizes[first], second, values / sizes[first]));
+                    uncovered.set(pairNumber(first, values % sizes[first], second, values / sizes[first]));
                 }
             }
         }
@@ -72,10 +82,10 @@ final class Pairs {
             BitSet gained = new BitSet();
             for (int i = 0; i < CANDIDATES || gained.isEmpty(); i++) {
                 int[] row = Arrays.stream(sizes).map(random::nextInt).toArray();
-                BitSet fresh = uncoveredIn(row);
-                if (fresh.cardinality() > gained.cardinality()) {
+                BitSet newlyCovered = uncoveredIn(row);
+                if (newlyCovered.cardinality() > gained.cardinality()) {
                     best = row;
-                    gained = fresh;
+                    gained = newlyCovered;
                 }
             }
             rows.add(best);
@@ -88,14 +98,15 @@ final class Pairs {
         BitSet pairs = new BitSet();
         for (int first = 0; first < row.length; first++) {
             for (int second = 0; second < first; second++) {
-                pairs.set(pair(first, row[first], second, row[second]));
+                pairs.set(pairNumber(first, row[first], second, row[second]));
             }
         }
         pairs.and(uncovered);
         return pairs;
     }
 
-    private int pair(int first, int firstValue, int second, int secondValue) {
-        return ((first * largest + firstValue) * sizes.length + second) * largest + secondValue;
+    /** A unique number for a pair, which is two dimensions with a value of each. */
+    private int pairNumber(int first, int firstValue, int second, int secondValue) {
+        return ((first * largestSize + firstValue) * sizes.length + second) * largestSize + secondValue;
     }
 }

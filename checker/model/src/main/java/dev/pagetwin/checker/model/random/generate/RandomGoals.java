@@ -38,21 +38,33 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** The goals of one random run: what its programs do, and the kernel's work with random choices. */
+/**
+ * Supplies the goals of one random run. A {@link Goal} is an action of several steps, such as "write to this page" or
+ * "swap this folio out", that yields its next step for each state. {@link KernelGoals} knows how the kernel carries
+ * such actions out. This class adds what user programs do, and makes the kernel's choices at random.
+ *
+ * <p>Three inherited helpers recur. {@code first} returns the first enabled one of some steps. {@code step} is the goal
+ * of taking that one step. {@code finish} is the goal of finishing the work in progress.
+ */
 final class RandomGoals extends KernelGoals {
+    /** The largest number of tagged granules in a striped page: see {@link #stripes}. */
     private static final int MOST_STRIPES = 16;
 
     /** Similar pages differ only in so many adjacent granules. */
-    private static final int WINDOW = 4;
+    private static final int DIFFERING_GRANULES = 4;
 
     private static final int ALLOCATIONS_PER_PAGE = 4;
 
     private final Preset preset;
     private final RandomNumbers random;
-    private final int objectsOfCommonPage;
-    private boolean refines;
 
-    /** Goals that take frames and slots from a random point on. */
+    /** The number of heap objects in the layout that many pages of this run have in common. */
+    private final int objectsOfCommonPage;
+
+    /** Whether the design may allocate more often than the reference does when it saves tags. */
+    private boolean allowsAnyAllocations;
+
+    /** Creates goals that allocate frames and slots from a random position on. */
     RandomGoals(Preset preset, Predicate<Op> allowed, RandomNumbers random) {
         this(
                 preset,
@@ -71,12 +83,15 @@ final class RandomGoals extends KernelGoals {
         this.objectsOfCommonPage = 1 + random.nextInt(preset.bounds().granules());
     }
 
-    /** A goal for a random address, which suits what is mapped there. */
-    Goal any(Machine m) {
+    /**
+     * Picks a random mapped address, and a goal that suits what is there. The special cases come first, each with some
+     * chance. The rest get a read, a write, a migration or a swap-out.
+     */
+    Goal randomGoal(Machine m) {
         MmId mm = random.pick(m.mms().keys());
         List<Va> mapped = m.mm(mm).vmas().keys();
         if (mapped.isEmpty() || m.mmapLocked(mm)) {
-            // Calls on large folios take many steps. Any other call stays open for a race.
+            // Calls on large folios take many steps, so they need a goal to finish. Other calls stay open for a race.
             return m.bounds().order() > 0 ? finishCall(mm) : Goal.REACHED;
         }
         Va va = random.pick(mapped);
@@ -102,14 +117,14 @@ final class RandomGoals extends KernelGoals {
             return tagOnePage(m, mm, va).then(split(m.head(page), m.folio(page).order()));
         }
         if (page != null && m.bounds().cont() > 1 && random.oneIn(3)) {
-            return perhapsClean(
-                    mm,
-                    Va.of(Math.max(0, va.index() - (page.index() - m.head(page).index()))));
+            int indexInFolio = page.index() - m.head(page).index();
+            Va folioStart = Va.of(Math.max(0, va.index() - indexInFolio));
+            return perhapsClean(mm, folioStart);
         }
         if (page == null || random.oneIn(3)) {
             return random.oneIn(3) ? access(mm, va, /* write= */ false) : write(mm, va);
         }
-        if (!preset.swapsOut() || preset.isOn("migrate") && random.oneIn(3)) {
+        if (!preset.swapsOut() || (preset.isOn("migrate") && random.oneIn(3))) {
             return migrate(m.head(page));
         }
         return swapOut(page, () -> random.oneIn(4) ? anyFailure(m.bounds(), random) : Op.Alloc.OK);
@@ -122,6 +137,7 @@ final class RandomGoals extends KernelGoals {
         return access(mm, va, /* write= */ true).then(store(mm, va));
     }
 
+    /** If the page's VMA has no tags, half of the time enables them for this page alone and writes to it. */
     private Goal tagOnePage(Machine m, MmId mm, Va va) {
         return m.mm(mm).vmas().at(va).mte() || random.nextBoolean()
                 ? Goal.REACHED
@@ -130,7 +146,10 @@ final class RandomGoals extends KernelGoals {
                         .then(write(mm, va));
     }
 
-    /** The way to the reuse of a PMD mapping. Single steps nearly always split the mapping on the way. */
+    /**
+     * Forks, lets the child exit, and writes, so that the write fault reuses a PMD mapping. Random single steps nearly
+     * always split the mapping before they get there.
+     */
     private Goal writeAfterChildExits(MmId mm, MmId child, Va va) {
         return step(new Fork(mm, child))
                 .then(finish())
@@ -139,7 +158,10 @@ final class RandomGoals extends KernelGoals {
                 .then(write(mm, va));
     }
 
-    /** Hardware can race only with PTEs that are clean or old, and a fault maps a contpte block dirty and young. */
+    /**
+     * With contpte, half of the time makes the PTEs at an address clean and old by {@code MADV_FREE}. Hardware can race
+     * only with PTEs that are clean or old, and a fault maps a contpte block dirty and young.
+     */
     Goal perhapsClean(MmId mm, Va va) {
         if (preset.bounds().cont() <= 1 || !preset.isOn("batch") || random.nextBoolean()) {
             return Goal.REACHED;
@@ -158,8 +180,9 @@ final class RandomGoals extends KernelGoals {
     }
 
     /**
-     * Most pages get a heap of any density, and a quarter get the same one, as the pages of one slab cache would. The
-     * others get long runs, a single tag, stripes, or tags that differ from other pages' in one small window.
+     * Stores tags in a random pattern. Most pages get the pattern of a heap of objects. About a quarter get the same
+     * heap, as the pages of one slab cache would. The others get a long range of one tag, a single tag, stripes, or
+     * tags that differ from other pages' in only a few granules.
      */
     private Goal storeTags(MmId mm, Va va) {
         int granules = preset.bounds().granules();
@@ -197,11 +220,14 @@ final class RandomGoals extends KernelGoals {
         return stripes;
     }
 
-    /** Pages that are nearly equal defeat weak checksums, and comparisons of only a part. */
+    /**
+     * Tags a few adjacent granules, the same ones throughout the run. The resulting pages are nearly equal, which
+     * defeats weak checksums and partial comparisons.
+     */
     private Goal similarPage(MmId mm, Va va, int highestTag) {
-        int first = objectsOfCommonPage % (preset.bounds().granules() / WINDOW) * WINDOW;
+        int first = objectsOfCommonPage % (preset.bounds().granules() / DIFFERING_GRANULES) * DIFFERING_GRANULES;
         Goal page = Goal.REACHED;
-        for (int granule = first; granule < first + WINDOW; granule++) {
+        for (int granule = first; granule < first + DIFFERING_GRANULES; granule++) {
             int tag = random.pick(List.of(0, Math.min(1, highestTag), highestTag, random.nextInt(highestTag + 1)));
             if (tag != 0) {
                 page = page.then(step(new Stg(mm, va, granule, tag)));
@@ -210,10 +236,12 @@ final class RandomGoals extends KernelGoals {
         return page;
     }
 
+    /** An index below {@code count}: the first, the last or a random one, with equal chance. */
     private int edgeOrAny(int count) {
         return random.pick(List.of(0, count - 1, random.nextInt(count)));
     }
 
+    /** Chooses the memory for a fault: sometimes a page of tag storage, otherwise a large folio if one fits. */
     @Override
     protected @Nullable Op anonymousFault(Machine m, MmId mm, Va va, boolean write) {
         if (m.managed() && !m.mm(mm).vmas().at(va).mte() && random.nextBoolean()) {
@@ -228,17 +256,17 @@ final class RandomGoals extends KernelGoals {
         int largest = preset.isOn("large") ? m.bounds().order() : 0;
         for (int tried = random.oneIn(3) ? random.nextInt(largest + 1) : largest; tried > 0; tried--) {
             int order = tried;
-            Op large =
-                    withFrames(m, order, page -> new Large.Fault(mm, Va.of(va.index() >> order << order), order, page));
+            Va folioStart = Va.of(va.index() - va.index() % (1 << order));
+            Op large = withFrames(m, order, page -> new Large.Fault(mm, folioStart, order, page));
             if (large instanceof Large.Fault fault) {
-                return waitingForStorage(m, fault);
+                return maybeWaitForTagStorage(m, fault);
             }
         }
         return super.anonymousFault(m, mm, va, write);
     }
 
     /** If the frames' tag storage holds data, the allocator may wait for it, or leave that to the first access. */
-    private @Nullable Op waitingForStorage(Machine m, Large.Fault fault) {
+    private @Nullable Op maybeWaitForTagStorage(Machine m, Large.Fault fault) {
         Pfn page = fault.page();
         if (page == null || !m.managed() || !preset.isOn("tagged-alloc") || random.nextBoolean()) {
             return fault;
@@ -281,29 +309,35 @@ final class RandomGoals extends KernelGoals {
         Goal plain = swapOut(page);
         return m -> {
             Op op = plain.next(m);
-            boolean canFail = op instanceof SavesTags save && first(m, save.withTagalloc(Op.Alloc.FAILS)) != null;
-            return canFail && op instanceof SavesTags save ? withFailures(save, failing.get(), m) : op;
+            if (op instanceof SavesTags save && first(m, save.withTagalloc(Op.Alloc.FAILS)) != null) {
+                return withFailures(save, failing.get(), m);
+            }
+            return op;
         };
     }
 
-    /** The strict comparison knows only the reference's allocations, so it gets no failure beyond those. */
+    /**
+     * Injects the failure into a save. If the design must match the reference exactly, a failure of an allocation that
+     * the reference never makes is left out.
+     */
     private Op withFailures(SavesTags save, Op.Alloc failing, Machine m) {
         Op op = save.withTagalloc(failing);
-        return refines || op.step(m).result() instanceof Result.Failed ? op : save.withTagalloc(Op.Alloc.OK);
+        return allowsAnyAllocations || op.step(m).result() instanceof Result.Failed ? op : save.withTagalloc(Op.Alloc.OK);
     }
 
-    /** Most saves make a few allocations for each page. */
+    /** Draws which allocation of a save fails, and whether later ones fail too. Most saves make a few for each page. */
     static Op.Alloc anyFailure(Bounds bounds, RandomNumbers random) {
         int most = Math.min(Op.Alloc.MAX_NTH, ALLOCATIONS_PER_PAGE << bounds.order());
         return new Op.Alloc(random.ofAnyScale(most), random.nextBoolean());
     }
 
-    /** From now on, a design may make any number of allocations. */
+    /** Adapts the injected failures to how strictly the run compares the design with the specification. */
     RandomGoals forComparison(Compare compare) {
-        refines = compare.refines();
+        allowsAnyAllocations = compare.refines();
         return this;
     }
 
+    /** Splits a large folio, into single pages or sometimes into smaller folios of order 2 or more. */
     private Goal split(Pfn head, int order) {
         int into = order > 2 && random.nextBoolean() ? 2 + random.nextInt(order - 2) : 0;
         return freeze(head)

@@ -19,25 +19,39 @@ import java.util.Objects;
 import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** Gives some steps a race: in a contpte block that they change, or for a lock of the design. */
+/**
+ * Attaches random races to the steps of a run. A step is atomic in the specification, but another CPU can act while the
+ * implementation is in the middle of it. There are two kinds of race:
+ *
+ * <ul>
+ *   <li>A {@link PteRace}: while the step changes a contpte block, hardware sets the dirty or access bit of one of its
+ *       PTEs, or a lockless reader (fast GUP) reads one.
+ *   <li>A {@link LockRace}: one of the design's trylocks finds its lock busy.
+ * </ul>
+ */
 record RandomRaces(RandomNumbers random) {
-    /** In a run with busy locks, one step in so many has one. Some bugs need several in a row. */
+    /**
+     * The rates from which a run with busy locks draws one: one step in so many gets a lock race. Some bugs need
+     * several in a row.
+     */
     private static final List<Integer> LOCK_RACE_ONE_IN = List.of(1, 2, 4);
 
+    /** One in so many PTE races is with a lockless reader, not with hardware. */
     private static final int READER_ONE_IN = 4;
 
-    /** An unfold and the change after it write a PTE about so often. */
+    /** Hardware races with one of the first so many writes: about as many as unfolding a block and changing it take. */
     private static final int WRITES = 6;
 
+    /** Hardware races with one of the first so many reads. */
     private static final int READS = 24;
 
-    /** The step, perhaps with a race. */
+    /** Returns the step, perhaps with a race on a PTE near one that the step changes. */
     Op addTo(Op op, Machine before) {
         // A step with a race is compared in full, which costs much in a large machine.
-        boolean races = ModelSize.isLarge(before.bounds())
+        boolean getsRace = ModelSize.isLarge(before.bounds())
                 ? random.oneIn(ModelSize.stepsPerComparison(before.bounds()))
                 : !random.oneIn(3);
-        if (!races || op instanceof Raced || op.guard(before) != null) {
+        if (!getsRace || op instanceof Raced || op.guard(before) != null) {
             return op;
         }
         Machine after = op.step(before).machine();
@@ -61,35 +75,31 @@ record RandomRaces(RandomNumbers random) {
                 .toList();
     }
 
+    /** Draws a race on a PTE in the block of a changed one. Null if hardware would have no bit to set there. */
     private @Nullable PteRace raceNear(Machine before, Machine after, MmId mm, Va changed) {
         List<Va> block = PteRace.blockAround(before.bounds(), changed);
         Va va = random.pick(List.of(changed, block.get(0), block.get(block.size() - 1), random.pick(block)));
-        List<Pte.Present> values = Stream.of(before, after)
+        List<Pte.Present> ptesBeforeAndAfter = Stream.of(before, after)
                 .flatMap(m -> Stream.ofNullable(m.mm(mm).present(va)))
                 .toList();
-        boolean clean = values.stream().anyMatch(pte -> pte.prot().writable() && !pte.dirty());
-        boolean old = values.stream().anyMatch(pte -> pte.age() != AccessFlag.YOUNG);
+        boolean canBecomeDirty = ptesBeforeAndAfter.stream().anyMatch(pte -> pte.prot().writable() && !pte.dirty());
+        boolean canBecomeYoung = ptesBeforeAndAfter.stream().anyMatch(pte -> pte.age() != AccessFlag.YOUNG);
         if (random.oneIn(READER_ONE_IN)) {
-            return random.oneIn(3)
-                    ? new PteRace(
-                            RacingAccess.GUP, mm, va, /* beforeWrite= */ true, 1 + random.nextInt(2 * block.size() + 1))
-                    : new PteRace(
-                            RacingAccess.GUP,
-                            mm,
-                            va,
-                            /* beforeWrite= */ false,
-                            1 + random.ofAnyScale(2 * block.size()));
+            boolean beforeWrite = random.oneIn(3);
+            int accessesOfBlock = 2 * block.size();
+            int number = 1 + (beforeWrite ? random.nextInt(accessesOfBlock + 1) : random.ofAnyScale(accessesOfBlock));
+            return new PteRace(RacingAccess.GUP, mm, va, beforeWrite, number);
         }
-        if (!clean && !old) {
+        if (!canBecomeDirty && !canBecomeYoung) {
             return null;
         }
-        RacingAccess access = clean && !(old && random.oneIn(4)) ? RacingAccess.STORE : RacingAccess.LOAD;
-        // The moment before a write is the one after every read on which it rests.
+        RacingAccess access = canBecomeDirty && !(canBecomeYoung && random.oneIn(4)) ? RacingAccess.STORE : RacingAccess.LOAD;
+        // Most races come just before a write, since that is after all the reads on which the written value depends.
         boolean beforeWrite = !random.oneIn(6);
         return new PteRace(access, mm, va, beforeWrite, random.ofAnyScale(beforeWrite ? WRITES : READS));
     }
 
-    /** Most steps try only one lock. */
+    /** Gives one step in {@code oneIn} a busy lock. Mostly its first trylock fails, since most steps have only one. */
     private Op addLockRaceTo(Op op, int oneIn) {
         return op instanceof Raced || !random.oneIn(oneIn)
                 ? op
@@ -100,17 +110,17 @@ record RandomRaces(RandomNumbers random) {
      * From now on, another CPU may race with the steps of a run, if its machine has contpte or its design tries locks.
      */
     static void enableIn(LiveRun run, RandomNumbers random) {
-        // After a busy lock, a design may have put frees off. So half of the runs have none, and judge every leak.
+        // After a busy lock, a design may defer freeing, which hides leaks. So half of the runs have no busy locks.
         boolean hasBusyLocks = run.triesLocks() && random.nextBoolean();
         if (run.twin().comparison() == Compare.RESULTS) {
             return;
         }
-        RandomRaces races = new RandomRaces(random);
+        RandomRaces racer = new RandomRaces(random);
         boolean hasBlocks = run.machine().bounds().cont() > 1;
         int lockRaceOneIn = hasBusyLocks ? random.pick(LOCK_RACE_ONE_IN) : 0;
         run.withRaces((op, before) -> {
-            Op step = hasBusyLocks ? races.addLockRaceTo(op, lockRaceOneIn) : op;
-            return hasBlocks ? races.addTo(step, before) : step;
+            Op step = hasBusyLocks ? racer.addLockRaceTo(op, lockRaceOneIn) : op;
+            return hasBlocks ? racer.addTo(step, before) : step;
         });
     }
 }

@@ -11,7 +11,10 @@ import dev.pagetwin.spec.op.large.Large;
 import dev.pagetwin.spec.state.MmId;
 import java.util.List;
 
-/** A run of some dozen steps in a small preset: from boot, or around the steps of a seeded bug or of an earlier run. */
+/**
+ * A random run of some dozen steps on a small machine. It either takes random steps from boot, or varies an
+ * <em>original</em>: the steps of a seeded bug's counterexample or of an earlier run.
+ */
 public final class ShortRun {
     private static final int STEPS_AFTER_ORIGINAL = 24;
     private static final int MOST_STEPS_INSERTED = 6;
@@ -38,9 +41,13 @@ public final class ShortRun {
     }
 
     /**
-     * Leaves another run in its second half, since a bug tends to lie near a state that was hard to reach. Or asks the
-     * reviewer's question, "and if this happens just here?": inserts a few steps anywhere, and goes on with the other
-     * run.
+     * Varies the original steps in one of two ways, with equal chance:
+     *
+     * <ul>
+     *   <li>Follows them to a point in their second half, and goes on at random. Bugs tend to lie near states that were
+     *       hard to reach.
+     *   <li>Inserts a few random steps at any point, follows the rest, and adds some more random steps.
+     * </ul>
      */
     public void around(List<Op> original) {
         int size = original.size();
@@ -61,7 +68,9 @@ public final class ShortRun {
         new Cleanup(run, goals).append();
     }
 
-    /** A call that begins here also ends here, or its process could not go on with the other run. */
+    /**
+     * Takes a few random steps. Finishes the calls that they begin, or their processes could not follow the original.
+     */
     private void insertSteps() {
         Machine before = run.machine();
         draws.take(run, random.ofAnyScale(MOST_STEPS_INSERTED), testsRejections);
@@ -72,11 +81,14 @@ public final class ShortRun {
         }
     }
 
-    /** A shrunk run stores at most the tag 1. Here its pages get other tags too, so that there is something to lose. */
+    /**
+     * Takes those of the original's steps that are enabled, and drops half of their races. After most faults and tag
+     * stores it stores random tags: a shrunk run has hardly any tags, so a bug would have none to lose.
+     */
     private void follow(List<Op> steps) {
         for (Op op : steps) {
-            if (!run.takeIfEnabled(op instanceof Raced raced && random.nextBoolean() ? raced.alone() : op)
-                    || random.oneIn(3)) {
+            Op step = op instanceof Raced raced && random.nextBoolean() ? raced.alone() : op;
+            if (!run.takeIfEnabled(step) || random.oneIn(3)) {
                 continue;
             }
             if (op instanceof Stg stg) {

@@ -20,9 +20,15 @@ import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The table of dimensions of an {@link InterruptedRun}: what kind of folio its calls work on, and in what machine.
+ * The setting of an {@link InterruptedRun}: the kind of folio that the racing calls work on, and the machine around it.
+ * Each component is one dimension of a table of test cases, and one situation is a <em>row</em> of that table. There
+ * are too many rows to run, so {@link #covering} picks a few by pairwise testing: see {@link Pairs}.
  *
- * @param neighbour another folio, which can take over a slot or a frame that has just been freed
+ * <p>A situation also builds its machine ({@link #bounds}) and the states in which races begin ({@link #starts}).
+ *
+ * @param device the kind of swap device
+ * @param neighbour where the neighbour is, if {@code tagging} says that there is one. The neighbour is a second folio,
+ *     which can take over a slot or a frame that has just been freed
  */
 record Situation(
         Memory memory, Device device, TagStorage tagStorage, Tagging tagging, Place neighbour, Obstacle obstacle) {
@@ -32,7 +38,10 @@ record Situation(
         LARGE_FOLIO
     }
 
-    /** If it is dynamic, its blocks have two frames, of which one or both have held data just before. */
+    /**
+     * Whether tag storage is fixed or dynamic. A block of dynamic storage has two frames here, and the constant says
+     * which of them held ordinary data just before.
+     */
     enum TagStorage {
         STATIC,
         DATA_WAS_IN_FIRST_FRAME(0),
@@ -47,8 +56,8 @@ record Situation(
     }
 
     /**
-     * Whether the folio has tags, and whether it has a neighbour with tags. An untagged one gets them if a call enables
-     * them.
+     * Whether the folio has tags, and whether it has a neighbour with or without tags. An untagged folio can still get
+     * tags later, from mprotect.
      */
     enum Tagging {
         TAGGED,
@@ -75,7 +84,7 @@ record Situation(
         IN_SWAP
     }
 
-    /** What stops many calls on the folio early. */
+    /** A property of the folio that makes many calls on it give up early. */
     enum Obstacle {
         NONE,
         PROT_NONE,
@@ -91,12 +100,17 @@ record Situation(
         }
     }
 
-    private static final MmId FIRST = MmId.of(0);
+    private static final MmId FIRST_MM = MmId.of(0);
 
     /** The activities that lead from a folio that was just written to a start state. */
-    private static final List<Kind> HISTORY = List.of(Kind.READ, Kind.FORK, Kind.SWAP_OUT);
+    private static final List<Kind> HISTORY_KINDS = List.of(Kind.READ, Kind.FORK, Kind.SWAP_OUT);
 
-    /** A state, with the steps from boot to it, and the folio's activities among those. */
+    /**
+     * A state in which races begin.
+     *
+     * @param steps the steps from boot to the state
+     * @param history the activities that the folio has gone through since it was written
+     */
     record Start(Machine state, List<Op> steps, List<Kind> history) {
         private Start then(Goal goal) {
             List<Op> longer = new ArrayList<>(steps);
@@ -104,7 +118,7 @@ record Situation(
         }
     }
 
-    /** A few of the rows whose machine applies. They have each pair of values that any of those has. */
+    /** Picks a few of the rows whose machine applies, such that each possible pair of values occurs in one of them. */
     static List<Situation> covering(Predicate<Bounds> applies) {
         List<Situation> rows = new ArrayList<>();
         for (Memory memory : Memory.values()) {
@@ -151,10 +165,13 @@ record Situation(
     }
 
     /**
-     * The pairs of values that a run in this row tests. An obstacle would hide what the other pairs test, so with one
-     * only its own count. Two combinations take paths of their own, and so count as values too.
+     * The pairs of values that a run in this row tests. A pair is a list of two, and is only compared for equality.
      *
-     * @param further the run's values in dimensions of its own
+     * <p>An obstacle ends calls before most other values matter, so a row with one counts only the pairs that contain
+     * the obstacle. Two combinations of values take code paths of their own. Each counts as an extra value, for which a
+     * string stands.
+     *
+     * @param further the run's values in further dimensions, which are paired too
      */
     List<List<Object>> pairs(List<Object> further) {
         List<Object> values = new ArrayList<>(values());
@@ -188,7 +205,9 @@ record Situation(
                 && tagging == Tagging.TAGGED;
     }
 
-    /** What decides the paths of core mm, whatever the tags are. */
+    /**
+     * The values that select code paths in core mm, whatever the tags are. Empty if an obstacle cuts those paths short.
+     */
     List<Object> paths() {
         return obstacle == Obstacle.NONE
                 ? List.of(
@@ -215,23 +234,31 @@ record Situation(
         int range = (tagging.hasNeighbour() ? 2 : 1) << order;
         int frames = 4 << order;
         Profile profile = device == Device.SYNC ? Activities.SYNC_DEVICE : Activities.ASYNC_DEVICE;
-        Bounds bounds = new Bounds(tagging.hasNeighbour() ? 1 : 2, 2 * range, frames, 2 << order, 1, 16, 2, profile)
+        int processes = tagging.hasNeighbour() ? 1 : 2;
+        int slots = 2 << order;
+        Bounds bounds = new Bounds(processes, 2 * range, frames, slots, /* granules= */ 1, /* tags= */ 16, /* data= */ 2, profile)
                 .withOrder(order)
                 .withOffsets(memory == Memory.SHMEM ? range : 0);
-        return tagStorage == TagStorage.STATIC
-                ? bounds
-                : bounds.withPages(frames + 4).withRegions(List.of(new Region(0, frames, frames, 4, 2, frames / 4)));
+        if (tagStorage == TagStorage.STATIC) {
+            return bounds;
+        }
+        int tagPages = 4;
+        Region region = new Region(0, frames, frames, tagPages, /* blockPages= */ 2, /* ratio= */ frames / tagPages);
+        return bounds.withPages(frames + tagPages).withRegions(List.of(region));
     }
 
-    /** The states that up to {@code length} activities on the folio reach, each with the obstacle. */
+    /**
+     * The distinct states that up to {@code length} activities reach from a freshly written folio. The obstacle is
+     * added to each at the end.
+     */
     List<Start> starts(Bounds bounds, Activities activities, int length) {
         Map<Machine, Start> starts = new LinkedHashMap<>();
         Start written = written(bounds, activities);
         starts.put(written.state(), written);
         for (int depth = 0; depth < length; depth++) {
             for (Start start : List.copyOf(starts.values())) {
-                for (Kind kind : HISTORY) {
-                    Start next = start.then(activities.begin(new Activity(kind, FIRST), start.state()));
+                for (Kind kind : HISTORY_KINDS) {
+                    Start next = start.then(activities.begin(new Activity(kind, FIRST_MM), start.state()));
                     List<Kind> history = Stream.concat(start.history().stream(), Stream.of(kind))
                             .toList();
                     starts.putIfAbsent(next.state(), new Start(next.state(), next.steps(), history));
@@ -244,34 +271,39 @@ record Situation(
                 .toList();
     }
 
-    /** The folio is the last of the range, and its neighbour the first. */
+    /**
+     * The state after the folio and its neighbour are written. The folio ends the mapped range, and the neighbour
+     * begins it.
+     */
     private Start written(Bounds bounds, Activities activities) {
         int folioPages = 1 << bounds.order();
         int range = bounds.vas() / 2;
         boolean allHaveTags = tagging == Tagging.TAGGED || tagging == Tagging.TAGGED_BESIDE_TAGGED;
-        Op mmap = activities.mmap(FIRST, allHaveTags);
+        Op mmap = activities.mmap(FIRST_MM, allHaveTags);
         Start start = new Start(mmap.step(Machine.boot(bounds)).machine(), List.of(mmap), List.of());
         for (int page = folioPages - 1; page < range; page += folioPages) {
             Va va = Va.of(page);
-            start = start.then(activities.write(FIRST, va));
-            if (!allHaveTags && (page == range - 1 ? tagging.hasTags() : tagging.neighbourHasTags())) {
-                start = start.then(activities.enableTags(FIRST, va)).then(activities.write(FIRST, va));
+            start = start.then(activities.write(FIRST_MM, va));
+            boolean isNeighbour = page != range - 1;
+            boolean needsTags = isNeighbour ? tagging.neighbourHasTags() : tagging.hasTags();
+            if (!allHaveTags && needsTags) {
+                start = start.then(activities.enableTags(FIRST_MM, va)).then(activities.write(FIRST_MM, va));
             }
         }
         return tagging.hasNeighbour() && neighbour == Place.IN_SWAP
-                ? start.then(activities.begin(new Activity(Kind.SWAP_OUT, FIRST, folioPages), start.state()))
+                ? start.then(activities.begin(new Activity(Kind.SWAP_OUT, FIRST_MM, folioPages), start.state()))
                 : start;
     }
 
-    /** Null if the page cannot be pinned in that state. */
+    /** Adds the obstacle to a start state. Returns null if the page cannot be pinned in that state. */
     private @Nullable Start obstructed(Start start, Activities activities, Va va) {
-        Start out = start;
+        Start pinned = start;
         if (obstacle.hasPin()) {
-            out = start.then(activities.pin(FIRST, va));
-            if (out.state().equals(start.state())) {
+            pinned = start.then(activities.pin(FIRST_MM, va));
+            if (pinned.state().equals(start.state())) {
                 return null;
             }
         }
-        return obstacle.hasProtNone() ? out.then(activities.forbidAccess(out.state(), FIRST, va)) : out;
+        return obstacle.hasProtNone() ? pinned.then(activities.forbidAccess(pinned.state(), FIRST_MM, va)) : pinned;
     }
 }

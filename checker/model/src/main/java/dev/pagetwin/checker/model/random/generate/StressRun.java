@@ -32,21 +32,37 @@ import java.util.Collections;
 import java.util.List;
 
 /**
- * A run at a real size. Each round fills a range with tagged pages, disturbs the full machine, and drains all or a part
- * of it. So a design's tables grow, fragment and are reused.
+ * A long random run on a machine of realistic size, which makes a design's tables grow, fragment and be reused. The
+ * {@link StressSize} gives the machine, and says whether the run fills swap or memory. One process, the parent, maps a
+ * range of pages. Each round then has four phases:
+ *
+ * <ol>
+ *   <li><em>Fill</em>: write tags to every page of the range. A run that fills swap swaps each page out at once, in
+ *       some rounds while allocations fail.
+ *   <li><em>Disturb</em>: fork and end children, perhaps move the range, and take bursts of random steps.
+ *   <li><em>Drain</em>: discard, read or rewrite all or about half of the pages.
+ *   <li>If tag storage is dynamic, let ordinary data use its idle blocks.
+ * </ol>
+ *
+ * <p>{@code run.reach(goal)} takes the steps of one of the {@link RandomGoals}. {@code cleanup.call(step)} makes the
+ * whole system call that begins with the step, and returns whether it could.
  */
 public final class StressRun {
-    private static final int RANDOM_STEPS = 20;
+    private static final int STEPS_PER_BURST = 20;
+
+    /** Limits the number of rounds, so that a run ends even if the user has ruled out most of its steps. */
     private static final int FEWEST_STEPS_PER_ROUND = 20;
 
     /** The second round reuses the frames, slots and blocks of the first. */
     private static final int FEWEST_ROUNDS = 2;
 
-    private static final int ROUNDS_PER_CHANGE_OF_USE = 4;
+    /** With dynamic tag storage, one round in so many frees all memory. */
+    private static final int ROUNDS_PER_FULL_TEARDOWN = 4;
 
-    /** Each failed save of a folio starts over, so the cost of trying each allocation is quadratic. */
+    /** The last allocation of a save that is made to fail. Each failed save starts over, so the cost is quadratic. */
     private static final int MOST_FAILURES = 64;
 
+    /** What the drain phase of a round does to the pages. */
     private enum Drain {
         /** The pages are zapped where they are. */
         DISCARD,
@@ -75,7 +91,7 @@ public final class StressRun {
     private final Cleanup cleanup;
 
     /** The first address of the range in the parent. */
-    private int start;
+    private int rangeStart;
 
     /** The process that fills the range, and forks the others. */
     private MmId parent = MmId.of(0);
@@ -99,21 +115,24 @@ public final class StressRun {
                         placement(bounds.slots(), size.pages(), random))
                 .forComparison(run.twin().comparison());
         this.cleanup = new Cleanup(run, goals);
-        this.start = anyStart(size, random);
+        this.rangeStart = randomRangeStart(size, random);
     }
 
     /** Either end of the address space, or any aligned address between. */
-    private static int anyStart(StressSize size, RandomNumbers random) {
+    private static int randomRangeStart(StressSize size, RandomNumbers random) {
         Bounds bounds = size.preset().bounds();
         int last = bounds.vas() - size.pages();
         return random.pick(List.of(0, last, random.nextInt(last + 1) & -(1 << bounds.order())));
     }
 
-    /** Spreads the pages over all frames or slots if there are far more of these, and otherwise packs them. */
+    /**
+     * The allocation policy for {@code count} frames or slots. If there are far more of them than pages, a stride of a
+     * power of two spreads the pages over them all. Otherwise the pages are packed.
+     */
     private static Placement placement(int count, int pages, RandomNumbers random) {
-        int spread = Integer.highestOneBit(Math.max(1, 2 * count / pages - 1));
-        return spread >= 8
-                ? new Placement(count, random.nextInt(count), spread)
+        int stride = Integer.highestOneBit(Math.max(1, 2 * count / pages - 1));
+        return stride >= 8
+                ? new Placement(count, random.nextInt(count), stride)
                 : new Placement(count, random.nextBoolean() ? 0 : random.nextInt(count), random.nextInt(2));
     }
 
@@ -121,28 +140,32 @@ public final class StressRun {
     public void run() {
         RandomRaces.enableIn(run, random);
         run.compareEvery(ModelSize.stepsPerComparison(bounds));
-        MmId heir = random.pick(bounds.mmIds());
-        if (cleanup.call(new Fork(parent, heir)) && cleanup.call(new Exit(parent))) {
-            parent = heir;
+        // Hand the parent's role to a random process, so that it is not always process 0.
+        MmId firstChild = random.pick(bounds.mmIds());
+        if (cleanup.call(new Fork(parent, firstChild)) && cleanup.call(new Exit(parent))) {
+            parent = firstChild;
         }
-        cleanup.call(mmap(Va.of(start), size.pages()));
-        // The limit on the rounds ends a stress run whose steps the user has ruled out.
-        for (int round = 0; round < size.steps() / FEWEST_STEPS_PER_ROUND && needs(round) && !run.isOver(); round++) {
+        cleanup.call(mmap(Va.of(rangeStart), size.pages()));
+        int maxRounds = size.steps() / FEWEST_STEPS_PER_ROUND;
+        for (int round = 0; round < maxRounds && needsRound(round) && !run.isOver(); round++) {
             fill(round);
             run.checkState();
             disturb();
             run.checkState();
-            drain(random.pick(List.of(Drain.values())), /* isLast= */ !needs(round + 1));
+            drain(random.pick(List.of(Drain.values())), /* isLast= */ !needsRound(round + 1));
             giveTagStorageToData(round);
             run.checkState();
         }
         cleanup.append();
     }
 
-    private boolean needs(int round) {
+    private boolean needsRound(int round) {
         return round < FEWEST_ROUNDS || run.ops().size() < size.steps();
     }
 
+    /**
+     * The step that maps a part of the range with tags. On a machine with shmem, the range maps the end of the file.
+     */
     private Op mmap(Va va, int pages) {
         return bounds.offsets() == 0
                 ? new Mmap(parent, va, pages, Prot.RW, /* mte= */ true)
@@ -150,14 +173,17 @@ public final class StressRun {
                         parent,
                         va,
                         pages,
-                        Offset.of(bounds.offsets() - size.pages() + va.index() - start),
+                        Offset.of(bounds.offsets() - size.pages() + va.index() - rangeStart),
                         Prot.RW,
                         /* mte= */ true);
     }
 
     // ---- filling
 
-    /** Lasting pressure keeps swap from filling, so the first round has none. */
+    /**
+     * Chooses how allocations fail, and populates the range. Lasting pressure keeps swap from filling, so the first
+     * round has none.
+     */
     private void fill(int round) {
         pressure = random.oneIn(3) ? Pressure.EACH_NTH : Pressure.NONE;
         if (round > 0 && random.oneIn(3)) {
@@ -169,7 +195,7 @@ public final class StressRun {
     }
 
     private void populate() {
-        List<Va> addresses = new ArrayList<>(bounds.vaIds().subList(start, start + size.pages()));
+        List<Va> addresses = new ArrayList<>(bounds.vaIds().subList(rangeStart, rangeStart + size.pages()));
         if (size.fillsSwap() && random.oneIn(3)) {
             Collections.reverse(addresses);
         }
@@ -185,7 +211,9 @@ public final class StressRun {
         return run.machine().mm(mm).ptes().has(va) || KernelGoals.slotAt(run.machine(), mm, va) != null;
     }
 
-    /** Random steps unmap and protect parts of the range. */
+    /**
+     * Makes the contpte block around an address mapped, writable and tagged again. Random steps may have changed that.
+     */
     private void repairVma(Va va) {
         Va first = Va.of(va.index() & -bounds.contPtes());
         for (int i = 0; i < bounds.contPtes() && bounds.inRange(first, i + 1); i++) {
@@ -198,6 +226,7 @@ public final class StressRun {
         }
     }
 
+    /** Writes to a page. A run that fills swap also writes the rest of its folio, and then swaps everything out. */
     private void write(MmId mm, Va va) {
         run.reach(goals.write(mm, va));
         cleanup.finishCalls();
@@ -213,7 +242,7 @@ public final class StressRun {
         swapOutAll();
     }
 
-    /** A page that the design refuses to save is discarded, since its frame is needed. */
+    /** Swaps out every folio. One that the design refuses to save is discarded, since its frame is needed. */
     private void swapOutAll() {
         for (Pfn page : run.machine().folios().keys()) {
             swapOut(page);
@@ -223,6 +252,7 @@ public final class StressRun {
         }
     }
 
+    /** Swaps out one folio, with the allocation failures that the current {@link Pressure} calls for. */
     private void swapOut(Pfn page) {
         if (pressure == Pressure.LASTING && savesBeforePressure-- <= 0) {
             run.reach(goals.swapOut(page, () -> Op.Alloc.FAILS));
@@ -252,16 +282,18 @@ public final class StressRun {
                 cleanup.call(new Fork(parent, child));
             }
         }
-        int otherEnd = 2 * start < bounds.vas() - size.pages() ? bounds.vas() - size.pages() : 0;
+        int highestStart = bounds.vas() - size.pages();
+        boolean isInLowerHalf = 2 * rangeStart < highestStart;
+        int otherEnd = isInLowerHalf ? highestStart : 0;
         if (random.nextBoolean()
-                && cleanup.call(new Mremap(parent, Va.of(start), size.pages(), size.pages(), Va.of(otherEnd)))) {
-            start = otherEnd;
+                && cleanup.call(new Mremap(parent, Va.of(rangeStart), size.pages(), size.pages(), Va.of(otherEnd)))) {
+            rangeStart = otherEnd;
         }
         for (int bursts = random.nextInt(size.fillsSwap() ? 2 : 5); bursts > 0 && !run.isOver(); bursts--) {
-            Neighbourhood near = Neighbourhood.of(run.machine(), Va.of(start + random.nextInt(size.pages())), random);
+            Neighbourhood near = Neighbourhood.of(run.machine(), Va.of(rangeStart + random.nextInt(size.pages())), random);
             new Generator(size.preset(), near::valuesOf)
                     .randomRun(random.nextLong(), run::allows)
-                    .take(run, RANDOM_STEPS, /* testsRejections= */ false);
+                    .take(run, STEPS_PER_BURST, /* testsRejections= */ false);
             cleanup.finishCalls();
             cleanup.endSwapoff();
         }
@@ -275,18 +307,20 @@ public final class StressRun {
     private void drain(Drain drain, boolean isLast) {
         SwapDeviceId device = random.pick(bounds.deviceIds());
         boolean swapoff = drain == Drain.SWAPOFF && size.fillsSwap() && cleanup.call(new Swapoff(device));
-        // The cleanup reads swap back page by page, but would unmap memory in one call.
+        // The final cleanup would unmap resident memory in one call, so the last round drains all of it piece by piece.
+        // Swap needs no such help: the cleanup reads it back page by page.
         boolean emptiesMemory = !size.fillsSwap() && isLast;
+        // Discarding all of swap would leave no saved tags to read back and check.
         boolean leavesPagesToRead = size.fillsSwap() && drain == Drain.DISCARD;
-        int unit = size.fillsSwap() ? 1 : bounds.contPtes();
-        for (Va va : addressesToDrain(
-                unit, /* everything= */ swapoff || emptiesMemory || !leavesPagesToRead && random.oneIn(3))) {
+        int pagesPerUnit = size.fillsSwap() ? 1 : bounds.contPtes();
+        boolean drainsEverything = swapoff || emptiesMemory || (!leavesPagesToRead && random.oneIn(3));
+        for (Va va : addressesToDrain(pagesPerUnit, drainsEverything)) {
             for (MmId mm : run.machine().mms().keys()) {
                 if (run.isOver()) {
                     return;
                 }
                 if (!size.fillsSwap()) {
-                    drainMemory(drain, mm, va, unit);
+                    drainMemory(drain, mm, va, pagesPerUnit);
                 } else if (isPopulated(mm, va)) {
                     drainSwap(drain, mm, va);
                 }
@@ -304,14 +338,14 @@ public final class StressRun {
     }
 
     /**
-     * A drain seldom leaves a block idle, since one page of any process keeps it, and random steps may have mapped
-     * every address. So some rounds free everything first.
+     * Lets ordinary data use idle blocks of tag storage. A drain seldom leaves a block idle, since one tagged page of
+     * any process keeps it in use. So some rounds free everything first.
      */
     private void giveTagStorageToData(int round) {
-        if (run.machine().managed() && round % ROUNDS_PER_CHANGE_OF_USE == 0) {
+        if (run.machine().managed() && round % ROUNDS_PER_FULL_TEARDOWN == 0) {
             freeEverything();
             cleanup.reuseTagStorage(block -> true);
-            cleanup.call(mmap(Va.of(start), size.pages()));
+            cleanup.call(mmap(Va.of(rangeStart), size.pages()));
         } else {
             cleanup.reuseTagStorage(block -> random.oneIn(3));
         }
@@ -333,9 +367,9 @@ public final class StressRun {
     }
 
     /** The aligned addresses in rising, falling or random order: all, or about half of them. */
-    private List<Va> addressesToDrain(int unit, boolean everything) {
+    private List<Va> addressesToDrain(int pagesPerUnit, boolean everything) {
         List<Va> addresses = new ArrayList<>();
-        for (int va = 0; va + unit <= bounds.vas(); va += unit) {
+        for (int va = 0; va + pagesPerUnit <= bounds.vas(); va += pagesPerUnit) {
             if (everything || random.nextBoolean()) {
                 addresses.add(Va.of(va));
             }
@@ -348,6 +382,7 @@ public final class StressRun {
         return addresses;
     }
 
+    /** Drains so many resident pages at an address: now and then by migrating, and otherwise by discarding them. */
     private void drainMemory(Drain drain, MmId mm, Va va, int pages) {
         Pfn page = run.machine().mm(mm).page(va);
         if (drain == Drain.REWRITE && page != null && random.oneIn(1 + size.pages() / 32)) {
@@ -363,6 +398,7 @@ public final class StressRun {
         }
     }
 
+    /** Drains one page of a run that fills swap. If all frames are in use, it first frees them. */
     private void drainSwap(Drain drain, MmId mm, Va va) {
         if (run.machine().folios().size() == bounds.pages()) {
             cleanup.discardResidentPages();

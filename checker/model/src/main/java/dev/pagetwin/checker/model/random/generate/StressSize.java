@@ -14,9 +14,10 @@ import java.util.Set;
 import java.util.function.ToIntFunction;
 
 /**
- * The machine of a {@link StressRun}.
+ * The size of one {@link StressRun}: its machine, how many pages it fills, and how long it goes on. {@link #ofLap}
+ * lists the sizes for one <em>lap</em>, which is one pass of the search through all kinds of stress machine.
  *
- * @param pages the pages that the stress run fills
+ * @param pages the number of pages that the stress run fills
  * @param steps the number of steps after which no further round begins, once there have been two
  */
 public record StressSize(Preset preset, int pages, int steps) {
@@ -27,14 +28,16 @@ public record StressSize(Preset preset, int pages, int steps) {
     private static final int GRANULES_16K = 1024;
     private static final int GRANULES_64K = 4096;
 
-    /** Page tables and tag storage never see the tags themselves. */
+    /** Enough for machines that test page tables or tag storage, since that code never looks at the tags themselves. */
     private static final int FEW_GRANULES = 2;
 
     /** Enough frames for a few races, since a stress run swaps each page out before it touches the next. */
     private static final int FEW_FRAMES = 6;
 
+    /** The first frames that a region of tagged memory may have. All but 0 are off the alignment of its blocks. */
     private static final List<Integer> REGION_STARTS = List.of(0, 2, 16);
 
+    /** The optional groups of operations that the random steps of a stress run may use. */
     private static final Set<String> PATHS = Set.of(
             "tag-range",
             "tag-heap",
@@ -48,18 +51,25 @@ public record StressSize(Preset preset, int pages, int steps) {
             "large-swap-in",
             "lazy-free",
             "willneed");
+
+    /** Replaces {@link #PATHS} on a machine with contpte. */
     private static final Set<String> CONTPTE_PATHS =
             Set.of("tag-heap", "mremap", "migrate", "large", "split", "age", "batch", "smmu", "collapse");
 
-    /** The stress run itself starts and ends processes. */
+    /** The operations that random steps may not use, since the stress run itself starts and ends processes. */
     private static final Set<String> FROZEN = Set.of("fork", "exit");
 
     /**
-     * The machines of one lap. Those of medium size cover each pair of values of their dimensions. A machine at a limit
-     * is large in one way only, since it would else be too slow. Counts lie above a power of two, where tables and
-     * fields overflow.
+     * The sizes of one lap, in random order. There are two groups:
      *
-     * @param lap from 0; each has other combinations, and every second one has twice the pages and steps at some limits
+     * <ul>
+     *   <li>Machines at a limit. Each is large in one way only, since it would otherwise be too slow. Its counts lie
+     *       just above a power of two, where tables and fields overflow.
+     *   <li>Machines of medium size for swap, contpte and tag storage. They cover each pair of values of their
+     *       dimensions.
+     * </ul>
+     *
+     * @param lap from 0. Each lap has other combinations, and every second one doubles some limits
      */
     public static List<StressSize> ofLap(long lap) {
         RandomNumbers random = RandomNumbers.of(lap);
@@ -72,27 +82,32 @@ public record StressSize(Preset preset, int pages, int steps) {
         return sizes;
     }
 
+    /** A minimal machine with 4 KB pages, which the callers enlarge. */
     private static Bounds base(boolean slotCache, boolean async) {
         Profile profile =
                 new Profile(Profile.SaveAt.WRITEBACK, slotCache, async ? Profile.Device.ASYNC : Profile.Device.SYNC);
         return new Bounds(1, 1, FEW_FRAMES, 1, GRANULES_4K, 16, 1, profile);
     }
 
+    /**
+     * The machines that are large in one way. {@code withSizes} takes processes, addresses and swap slots, and
+     * {@code withPages} takes frames. The last two arguments of {@code sized} are the pages to fill and the steps.
+     */
     private static List<StressSize> atLimits(RandomNumbers random, int scale) {
         Bounds base = base(random.oneIn(3), random.oneIn(3));
         Bounds contpte = base.withGranules(FEW_GRANULES);
         return List.of(
-                of("full-swap", base.withSizes(2, 640, 320), 300, 4500),
-                of("history", base.withSizes(2, 12, 8), 6, 40_000),
-                of("processes", base.withSizes(Bounds.MAX_MMS, 4, 16), 3, 1200),
-                of("high-numbers", base.withSizes(2, Va.MAX, 3 << 15), 24, 100),
-                of("many-pages", base.withSizes(1, 1200 * scale, 2048 * scale), 1200 * scale, 100),
-                of(
+                sized("full-swap", base.withSizes(2, 640, 320), 300, 4500),
+                sized("history", base.withSizes(2, 12, 8), 6, 40_000),
+                sized("processes", base.withSizes(Bounds.MAX_MMS, 4, 16), 3, 1200),
+                sized("high-numbers", base.withSizes(2, Va.MAX, 3 << 15), 24, 100),
+                sized("many-pages", base.withSizes(1, 1200 * scale, 2048 * scale), 1200 * scale, 100),
+                sized(
                         "contpte-history",
                         contpte.withPages(48).withSizes(3, 48, 16).withOrder(4).withCont(16),
                         32,
                         4000 * scale),
-                of(
+                sized(
                         "contpte-blocks",
                         contpte.withPages(1152)
                                 .withSizes(1, 1152, 16)
@@ -100,86 +115,101 @@ public record StressSize(Preset preset, int pages, int steps) {
                                 .withCont(16),
                         1152,
                         200),
-                of(
+                sized(
                         "contpte-16k",
                         contpte.withPages(384).withSizes(2, 384, 1).withOrder(7).withCont(128),
                         256,
                         100),
-                of(
+                sized(
                         "full-tag-blocks",
-                        tagStorage(base.withSizes(1, 544, 4), 2, 9, anyStart(random))
+                        withTagStorage(base.withSizes(1, 544, 4), 2, 9, randomRegionStart(random))
                                 .withOrder(5),
                         544,
                         200),
-                of(
+                sized(
                         "tag-block-history",
-                        tagStorage(base.withSizes(2, 8, 4), 3, 1, anyStart(random))
+                        withTagStorage(base.withSizes(2, 8, 4), 3, 1, randomRegionStart(random))
                                 .withOrder(1),
                         6,
                         4000 * scale),
-                of("many-tag-blocks", tagStorage(base.withSizes(1, 72, 4), 68, 1, anyStart(random)), 72, 100));
+                sized("many-tag-blocks", withTagStorage(base.withSizes(1, 72, 4), 68, 1, randomRegionStart(random)), 72, 100));
     }
 
-    private static int anyStart(RandomNumbers random) {
+    private static int randomRegionStart(RandomNumbers random) {
         return random.pick(REGION_STARTS);
     }
 
-    /**
-     * Pages, processes, page size, kind of memory, devices, spare slots, spare frames, slot cache and asynchronous I/O.
-     */
+    /** Adds machines that fill swap. Each {@code choice} holds the index of a value for each of nine dimensions. */
     private static void addSwapMachines(List<StressSize> sizes, RandomNumbers random) {
         int number = 0;
-        for (int[] row : Pairs.covering(random, 3, 3, 3, 4, 2, 2, 2, 2, 2)) {
-            int pages = List.of(32, 80, 144).get(row[0]);
-            int order = List.of(0, 0, 2, 4).get(row[3]);
-            int slots = row[5] == 0 ? (pages / 32 + 1) * 32 : 4096;
-            Bounds bounds = base(row[7] == 1, row[8] == 1)
-                    .withPages(row[6] == 0 ? Math.max(FEW_FRAMES, 3 << order) : pages + 16)
-                    .withSizes(1 + row[1], 2 * pages, slots)
-                    .withGranules(
-                            List.of(GRANULES_4K, GRANULES_16K, GRANULES_64K).get(row[2]))
-                    .withOffsets(row[3] == 1 ? pages + 3 : 0)
+        for (int[] choice : Pairs.covering(random, 3, 3, 3, 4, 2, 2, 2, 2, 2)) {
+            int pages = List.of(32, 80, 144).get(choice[0]);
+            int processes = 1 + choice[1];
+            int granules = List.of(GRANULES_4K, GRANULES_16K, GRANULES_64K).get(choice[2]);
+            // The kinds of memory are private pages, shmem, and folios of order 2 and 4.
+            int memoryKind = choice[3];
+            boolean isShmem = memoryKind == 1;
+            int order = List.of(0, 0, 2, 4).get(memoryKind);
+            int devices = 1 + choice[4];
+            boolean hasSpareSlots = choice[5] == 1;
+            boolean hasSpareFrames = choice[6] == 1;
+            boolean hasSlotCache = choice[7] == 1;
+            boolean isAsync = choice[8] == 1;
+            int slots = hasSpareSlots ? 4096 : (pages / 32 + 1) * 32;
+            int frames = hasSpareFrames ? pages + 16 : Math.max(FEW_FRAMES, 3 << order);
+            Bounds bounds = base(hasSlotCache, isAsync)
+                    .withPages(frames)
+                    .withSizes(processes, 2 * pages, slots)
+                    .withGranules(granules)
+                    .withOffsets(isShmem ? pages + 3 : 0)
                     .withOrder(order)
-                    .withDevices(1 + row[4]);
-            sizes.add(of("swap-" + ++number, bounds, pages, 1200));
-        }
-    }
-
-    /** Blocks in a folio, folios, processes, and the PTEs in a block: 16 with 4 KB pages, and 32 with 64 KB. */
-    private static void addContpteMachines(List<StressSize> sizes, RandomNumbers random) {
-        int number = 0;
-        for (int[] row : Pairs.covering(random, 2, 2, 2, 2)) {
-            int block = 16 << row[3];
-            int folio = block << row[0];
-            int pages = folio * (2 + row[1]);
-            Bounds bounds = base(/* slotCache= */ false, /* async= */ false)
-                    .withGranules(FEW_GRANULES)
-                    .withPages(pages + folio)
-                    .withSizes(2 + row[2], 2 * pages, folio)
-                    .withOrder(Integer.numberOfTrailingZeros(folio))
-                    .withCont(block);
-            sizes.add(of("contpte-" + ++number, bounds, pages, 300));
+                    .withDevices(devices);
+            sizes.add(sized("swap-" + ++number, bounds, pages, 1200));
         }
     }
 
     /**
-     * Blocks, pages in a block, folio order, processes, and whether the region begins off the alignment of its blocks.
+     * Adds machines that fill memory with contpte blocks. A block has 16 PTEs with 4 KB pages, and 32 with 64 KB pages.
      */
-    private static void addTagStorageMachines(List<StressSize> sizes, RandomNumbers random) {
+    private static void addContpteMachines(List<StressSize> sizes, RandomNumbers random) {
         int number = 0;
-        for (int[] row : Pairs.covering(random, 2, 2, 2, 2, 2)) {
-            int order = List.of(2, 7).get(row[2]);
-            int pages = Math.max(72, 1 << order);
-            Bounds machine =
-                    base(/* slotCache= */ false, /* async= */ false).withSizes(1 + row[3], pages + (1 << order), 4);
-            int start = row[4] == 0 ? 0 : random.pick(REGION_STARTS.subList(1, REGION_STARTS.size()));
-            Bounds bounds = tagStorage(
-                    machine, List.of(8, 18).get(row[0]), List.of(1, 3).get(row[1]), start);
-            sizes.add(of("tag-blocks-" + ++number, bounds.withOrder(order), pages, 2000));
+        for (int[] choice : Pairs.covering(random, 2, 2, 2, 2)) {
+            int blocksPerFolio = 1 + choice[0];
+            int folios = 2 + choice[1];
+            int processes = 2 + choice[2];
+            int blockPtes = List.of(16, 32).get(choice[3]);
+            int folioPages = blockPtes * blocksPerFolio;
+            int pages = folioPages * folios;
+            Bounds bounds = base(/* slotCache= */ false, /* async= */ false)
+                    .withGranules(FEW_GRANULES)
+                    .withPages(pages + folioPages)
+                    .withSizes(processes, 2 * pages, folioPages)
+                    .withOrder(Integer.numberOfTrailingZeros(folioPages))
+                    .withCont(blockPtes);
+            sizes.add(sized("contpte-" + ++number, bounds, pages, 300));
         }
     }
 
-    private static StressSize of(String name, Bounds bounds, int pages, int steps) {
+    /** Adds machines that fill the blocks of dynamic tag storage. */
+    private static void addTagStorageMachines(List<StressSize> sizes, RandomNumbers random) {
+        int number = 0;
+        for (int[] choice : Pairs.covering(random, 2, 2, 2, 2, 2)) {
+            int blocks = List.of(8, 18).get(choice[0]);
+            int blockPages = List.of(1, 3).get(choice[1]);
+            int processes = 1 + choice[3];
+            boolean isAligned = choice[4] == 0;
+            int order = List.of(2, 7).get(choice[2]);
+            int pages = Math.max(72, 1 << order);
+            Bounds machine =
+                    base(/* slotCache= */ false, /* async= */ false).withSizes(processes, pages + (1 << order), 4);
+            int start = isAligned ? 0 : random.pick(REGION_STARTS.subList(1, REGION_STARTS.size()));
+            Bounds bounds = withTagStorage(
+                    machine, blocks, blockPages, start);
+            sizes.add(sized("tag-blocks-" + ++number, bounds.withOrder(order), pages, 2000));
+        }
+    }
+
+    private static StressSize sized(String name, Bounds bounds, int pages, int steps) {
         Set<String> paths = new HashSet<>(bounds.cont() > 1 ? CONTPTE_PATHS : PATHS);
         if (!bounds.regions().isEmpty()) {
             paths.addAll(Set.of("batch", "tagged-alloc"));
@@ -187,8 +217,11 @@ public record StressSize(Preset preset, int pages, int steps) {
         return new StressSize(new Preset(PREFIX + name, "real sizes", bounds, paths, FROZEN), pages, steps);
     }
 
-    /** One region with the ratio of real hardware. It may begin off the alignment of its blocks. */
-    private static Bounds tagStorage(Bounds bounds, int blocks, int blockPages, int start) {
+    /**
+     * Gives the machine one region of dynamic tag storage, with the ratio of real hardware. Its data pages begin at
+     * frame {@code start}.
+     */
+    private static Bounds withTagStorage(Bounds bounds, int blocks, int blockPages, int start) {
         int tagPages = blocks * blockPages;
         int dataPages = tagPages * Region.RATIO;
         return bounds.withGranules(FEW_GRANULES)
@@ -202,7 +235,7 @@ public record StressSize(Preset preset, int pages, int steps) {
         return preset.bounds().cont() == 0 && preset.bounds().regions().isEmpty();
     }
 
-    /** The largest numbers among some sizes. */
+    /** Names, for the report, the largest counts among the sizes: of tagged pages, swap slots, granules and so on. */
     public static String describe(List<StressSize> sizes) {
         List<String> parts = new ArrayList<>();
         addLargest(parts, sizes, "tagged page", StressSize::pages);

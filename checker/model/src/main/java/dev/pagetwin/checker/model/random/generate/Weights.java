@@ -12,17 +12,24 @@ import dev.pagetwin.spec.state.Call.Protecting;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Sampling weights for operations and rejections. Destructive steps (exit, swapoff) are rare
- * and steps that finish in-progress work are common, so that pages complete the round trips that expose bugs.
+ * Rules that steer the {@link Generator}: how often it draws each kind of operation, and which rejected steps are worth
+ * testing. The base weights are in {@link WeightTable}. Destructive steps (exit, swapoff) are rare, and steps that
+ * finish work in progress are common, so that pages complete the round trips that expose bugs.
  */
 public final class Weights {
     private Weights() {}
+
+    /** The {@link #interest} of a step whose object is missing or of the wrong kind. */
+    private static final int MISSING_OBJECT = 1;
 
     /** The {@link #interest} of a step whose objects exist, but do not permit it. */
     public static final int FORBIDDEN = 2;
 
     /** The {@link #interest} of a step that has to wait for another task. */
     public static final int CONTENDED = 3;
+
+    /** The {@link #interest} of a step that meets a lock or a claim on a page's tags, a PTE or a slot. */
+    private static final int CLAIMED = 4;
 
     /** Weight multiplier, in runs that favour races, for operations that do not finish a call. */
     private static final int RACE_FACTOR = 4;
@@ -37,7 +44,10 @@ public final class Weights {
         return ends(kind) ? 1 : RACE_FACTOR * of(kind);
     }
 
-    /** Whether an enabled step ends a window that {@code migrate-alloc} or {@code tag-init} has opened. */
+    /**
+     * Whether an enabled step ends one of two short race windows: a migration has allocated its destination but not yet
+     * copied to it, or mprotect has seen that a page is untagged but not yet initialised its tags.
+     */
     static boolean closesRaceWindow(Op op, Machine m) {
         if (op instanceof Migrate.Unmap unmap) {
             return m.folio(m.mm(unmap.mm()).presentAt(unmap.va()).page()).awaitsCopy();
@@ -75,7 +85,10 @@ public final class Weights {
         return WeightTable.of(kind);
     }
 
-    /** The test value of a rejection: lowest for a missing object, highest for contention with another task. */
+    /**
+     * How valuable it is to test a step that is rejected for this reason: lowest for a missing object, highest for
+     * contention with another task. 0 if the step is not rejected.
+     */
     public static int interest(@Nullable Rejection reason) {
         if (reason == null) {
             return 0;
@@ -110,7 +123,7 @@ public final class Weights {
                     NOT_ZERO_PAGE,
                     NOT_LAZY_FREE,
                     NOT_PMD_MAPPED,
-                    NOT_WAITING -> 1;
+                    NOT_WAITING -> MISSING_OBJECT;
             case MMAP_LOCKED,
                     NOT_PERMITTED,
                     NOT_ACCESSIBLE,
@@ -156,7 +169,7 @@ public final class Weights {
                     NO_STORAGE,
                     BLOCK_IN_USE,
                     STORAGE_LOCKED -> CONTENDED;
-            case TAGS_LOCKED, PTE_LOCKED, SLOT_CLAIMED, HOLDS_TAGS -> 4;
+            case TAGS_LOCKED, PTE_LOCKED, SLOT_CLAIMED, HOLDS_TAGS -> CLAIMED;
         };
     }
 }

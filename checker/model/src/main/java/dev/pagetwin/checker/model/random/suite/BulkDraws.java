@@ -18,9 +18,18 @@ import java.util.List;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/** Draws bulk calls, and the single steps that make room for more of them. */
+/**
+ * Draws random bulk calls. A bulk call is a whole system call on a range of pages, taken as one step. The draws also
+ * include mmap and swapon, which make room for more bulk calls.
+ *
+ * @param places the values from which the arguments are drawn
+ */
 record BulkDraws(Bounds bounds, Places places, RandomNumbers random) {
+    /** How often the arguments of a call without effect are drawn again. */
     private static final int REDRAWS = 12;
+
+    /** One in so many ranges gets a random extra length, with which it may end beyond the address space. */
+    private static final int OVERLONG_ONE_IN = 12;
 
     /**
      * The processes that call, and the numbers at which ranges begin and end. A value may be listed twice to make it
@@ -36,6 +45,7 @@ record BulkDraws(Bounds bounds, Places places, RandomNumbers random) {
                     mostlyFirst(bounds.slots()));
         }
 
+        /** The numbers below {@code count}, with 0 repeated so that it is at least a third of the list. */
         private static List<Integer> mostlyFirst(int count) {
             return IntStream.range(-count / 2 - 1, count)
                     .mapToObj(index -> Math.max(0, index))
@@ -43,6 +53,7 @@ record BulkDraws(Bounds bounds, Places places, RandomNumbers random) {
         }
     }
 
+    /** The kinds of call, each with its relative frequency. */
     private enum Kind {
         FORK(3),
         EXIT(1),
@@ -69,7 +80,7 @@ record BulkDraws(Bounds bounds, Places places, RandomNumbers random) {
         }
     }
 
-    /** Any kind of swap. */
+    /** Draws a swap configuration: when tags are saved, the slot cache, the kind of device, and scrubbing. */
     static Profile profile(RandomNumbers random) {
         return new Profile(
                 random.oneIn(5) ? Profile.SaveAt.UNMAP : Profile.SaveAt.WRITEBACK,
@@ -79,15 +90,14 @@ record BulkDraws(Bounds bounds, Places places, RandomNumbers random) {
     }
 
     /**
-     * A call of a random kind. Most arguments would leave it without effect in this state, so it mostly gets several
-     * draws of them.
+     * Draws a call of a random kind. Most arguments would leave the machine unchanged, so five times in six they are
+     * drawn again until the call has an effect.
      */
     Op call(Machine m) {
         Kind kind = random.pick(Kind.WEIGHTED);
         Op call = call(kind);
-        for (int draws = random.oneIn(6) ? 0 : REDRAWS;
-                draws > 0 && call.apply(m).machine() == m;
-                draws--) {
+        int redraws = random.oneIn(6) ? 0 : REDRAWS;
+        for (int i = 0; i < redraws && call.apply(m).machine() == m; i++) {
             call = call(kind);
         }
         return call;
@@ -99,7 +109,7 @@ record BulkDraws(Bounds bounds, Places places, RandomNumbers random) {
         int to = random.pick(places.addresses);
         Va va = Va.of(Math.min(from, to));
         // Now and then the range ends beyond the address space.
-        int extra = random.nextInt(random.oneIn(REDRAWS) ? bounds.vas() : 2);
+        int extra = random.nextInt(random.oneIn(OVERLONG_ONE_IN) ? bounds.vas() : 2);
         int len = Math.min(bounds.vas(), Math.max(1, Math.abs(to - from) + extra));
         Pfn page = Pfn.of(random.pick(places.frames));
         return switch (kind) {
@@ -120,7 +130,7 @@ record BulkDraws(Bounds bounds, Places places, RandomNumbers random) {
                         len,
                         random.pick(List.of(Prot.RW, Prot.RW, Prot.RO, Prot.NONE)),
                         /* mte= */ random.nextBoolean());
-            // Long ranges nearly always overlap.
+            // A long range nearly always overlaps its destination, so half of the moves have at most 4 pages.
             case MREMAP -> random.nextBoolean() ? mremap(mm, va, len) : mremap(mm, Va.of(from), 1 + random.nextInt(4));
             case POPULATE -> new Bulk.Populate(mm, va, len, page, random.nextInt(bounds.data()));
             case SET_TAGS ->
@@ -132,6 +142,7 @@ record BulkDraws(Bounds bounds, Places places, RandomNumbers random) {
         };
     }
 
+    /** An mremap that shrinks the range, keeps its size or adds a page. One in six names no destination. */
     private Op mremap(MmId mm, Va va, int len) {
         int size = Math.min(bounds.vas(), random.oneIn(3) ? 1 + random.nextInt(len) : len + random.nextInt(2));
         return new Bulk.Mremap(mm, va, len, size, random.oneIn(6) ? null : Va.of(random.pick(places.addresses)));

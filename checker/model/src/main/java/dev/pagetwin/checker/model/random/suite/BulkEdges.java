@@ -20,7 +20,11 @@ import dev.pagetwin.spec.state.SlotId;
 import dev.pagetwin.spec.state.Va;
 import java.util.List;
 
-/** Bulk calls whose ranges lie at the edges of page table blocks, of words of 64 slots and of swap devices. */
+/**
+ * A test script that makes bulk calls (whole system calls on a range of pages) across the boundaries in the
+ * implementation's data structures, where loops go wrong. The boundaries are those of page table blocks, of 64-bit
+ * words in the bitmap of swap slots, and of swap devices. {@link SuitePart} runs it.
+ */
 final class BulkEdges {
     private static final int RANDOM_CALLS = 10;
 
@@ -29,11 +33,16 @@ final class BulkEdges {
     private static final int VAS = 42;
     private static final MmId PARENT = MmId.of(PageTables.BLOCK / VAS);
     private static final MmId CHILD = MmId.of(2 * PageTables.BLOCK / VAS);
+
+    /** The parent's first address in a new page table block. The child's is twice as high. */
     private static final int EDGE = PageTables.BLOCK % VAS;
     private static final int MAPPED_PAGES = 2 * EDGE + 2;
     private static final int FRAMES = Long.SIZE + 8;
+    private static final int SLOTS = Long.SIZE + 8;
     private static final int GRANULES = 3;
+    private static final int HIGHEST_VALUE = 15;
 
+    /** The processes, addresses, frames and slots of the random calls. Most lie at or just before a boundary. */
     private static final BulkDraws.Places PLACES = new BulkDraws.Places(
             List.of(PARENT, PARENT, PARENT, PARENT, PARENT, CHILD),
             List.of(
@@ -55,7 +64,7 @@ final class BulkEdges {
     /** A machine with two devices of {@link #EDGE} slots, or with one that has a second word of slots. */
     static Bounds machine(RandomNumbers random) {
         Bounds bounds = new Bounds(
-                        CHILD.index() + 1, VAS, FRAMES, Long.SIZE + 8, GRANULES, 16, 16, BulkDraws.profile(random))
+                        CHILD.index() + 1, VAS, FRAMES, SLOTS, GRANULES, 16, 16, BulkDraws.profile(random))
                 .withOrder(1);
         return random.nextBoolean()
                 ? bounds
@@ -70,7 +79,10 @@ final class BulkEdges {
         }
     }
 
-    /** Maps the parent's pages. Most stay untagged, as the fast loops of swap require. */
+    /**
+     * Maps and populates the parent's pages, then tags some and swaps some out. Most stay untagged, because the
+     * implementation's fast loops for swap handle only untagged pages.
+     */
     private static void fill(LiveRun run, RandomNumbers random) {
         int firstTagged = random.pick(List.of(MAPPED_PAGES, MAPPED_PAGES, MAPPED_PAGES, EDGE + 2, 0));
         run.take(new Fork(MmId.of(0), PARENT));
@@ -82,14 +94,14 @@ final class BulkEdges {
         while (va < end) {
             // Each piece has data of its own, so that a page in the wrong place shows.
             int len = Math.min(end - va, 1 + random.nextInt(MAPPED_PAGES));
-            run.take(new Bulk.Populate(PARENT, Va.of(va), len, Pfn.of(va), 1 + va % 15));
+            run.take(new Bulk.Populate(PARENT, Va.of(va), len, Pfn.of(va), 1 + va % HIGHEST_VALUE));
             va += len;
             if (va < end && random.oneIn(6)) {
                 run.take(new ZeroPage.Fault(PARENT, Va.of(va++)));
             }
         }
         if (firstWithTags < end) {
-            run.take(new Bulk.SetTags(PARENT, Va.of(firstWithTags), end - firstWithTags, GRANULES, 15));
+            run.take(new Bulk.SetTags(PARENT, Va.of(firstWithTags), end - firstWithTags, GRANULES, HIGHEST_VALUE));
         }
         int swappedPages = random.pick(List.of(0, 0, EDGE, MAPPED_PAGES, MAPPED_PAGES));
         if (swappedPages > 0) {

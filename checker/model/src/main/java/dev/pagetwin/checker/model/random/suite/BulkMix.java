@@ -24,8 +24,9 @@ import dev.pagetwin.spec.tagstorage.Region;
 import java.util.List;
 
 /**
- * Bulk calls between random steps of every kind, so that they meet shmem, pins, large folios, locked pages and calls in
- * progress.
+ * A test script that alternates bulk calls (whole system calls on a range of pages) with random single steps. So the
+ * bulk calls meet shmem, pins, large folios, locked pages and calls in progress. {@link SuitePart} runs it on the
+ * machines defined here.
  */
 final class BulkMix {
     private static final int ROUNDS = 12;
@@ -41,7 +42,7 @@ final class BulkMix {
 
     /** A small machine with shmem and large folios. */
     static Bounds machine(RandomNumbers random) {
-        return new Bounds(MMS, VAS, FRAMES, SLOTS, 3, 16, 16, BulkDraws.profile(random))
+        return new Bounds(MMS, VAS, FRAMES, SLOTS, /* granules= */ 3, /* tags= */ 16, /* data= */ 16, BulkDraws.profile(random))
                 .withOffsets(OFFSETS)
                 .withOrder(random.nextInt(3))
                 .withDevices(1 + random.nextInt(2));
@@ -55,24 +56,44 @@ final class BulkMix {
         return machine(random)
                 .withProfile(Profile.DEFAULT)
                 .withPages(FRAMES + FRAMES / 4)
-                .withRegions(List.of(new Region(0, FRAMES, FRAMES, FRAMES / 4, 1, 4)));
+                .withRegions(List.of(new Region(0, FRAMES, FRAMES, FRAMES / 4, /* blockPages= */ 1, /* ratio= */ 4)));
     }
 
     static void run(LiveRun run, RandomNumbers random) {
-        // The steps stay in a corner of a larger machine, or they would never meet.
+        // On a large machine the steps use only the first few addresses, frames and slots, or they would never touch
+        // the same page.
         Bounds whole = run.machine().bounds();
         Bounds bounds =
                 ModelSize.isLarge(whole) ? whole.withSizes(MMS, VAS, SLOTS).withPages(FRAMES) : whole;
         BulkDraws draws = new BulkDraws(bounds, BulkDraws.Places.anywhere(bounds), random);
         Generator.RandomRun steps = new Generator(SuiteRuns.preset("bulk-mix", bounds)).randomRun(random.nextLong());
         Cleanup cleanup = Cleanup.of(run);
+        leaveStaleTags(run, bounds, random);
+        int privatePages = bounds.vas() - random.nextInt(OFFSETS + 1);
+        fillWithPrivateMemory(run, bounds, privatePages, random);
+        fillWithShmem(run, Va.of(privatePages), VAS - privatePages, random);
+        for (int round = 0; round < ROUNDS; round++) {
+            steps.take(run, random.nextInt(6), /* testsRejections= */ run.twin().comparison() == Compare.STATE);
+            if (random.nextBoolean()) {
+                cleanup.finishCalls();
+            }
+            run.take(draws.call(run.machine()));
+            run.take(round % ROUNDS_PER_SNAPSHOT == 0 ? new Bulk.Snapshot() : draws.call(run.machine()));
+        }
+    }
+
+    /** Tags some frames and frees them, so that their next owner finds stale tags in them. */
+    private static void leaveStaleTags(LiveRun run, Bounds bounds, RandomNumbers random) {
         MmId mm = MmId.of(0);
-        // Frames that are used again hold the tags of their last owner.
         run.take(new Mmap(mm, Va.of(0), VAS, Prot.RW, /* mte= */ true));
-        run.take(new Bulk.Populate(mm, Va.of(0), VAS, Pfn.of(0), 2));
-        run.take(new Bulk.SetTags(mm, Va.of(0), VAS, random.pick(List.of(1, bounds.granules())), 15));
+        run.take(new Bulk.Populate(mm, Va.of(0), VAS, Pfn.of(0), /* data= */ 2));
+        run.take(new Bulk.SetTags(mm, Va.of(0), VAS, random.pick(List.of(1, bounds.granules())), /* tag= */ 15));
         run.take(new Bulk.Munmap(mm, Va.of(0), VAS));
-        int mapped = bounds.vas() - random.nextInt(OFFSETS + 1);
+    }
+
+    /** Maps so many pages from address 0, and populates some of them with large folios or with single pages. */
+    private static void fillWithPrivateMemory(LiveRun run, Bounds bounds, int mapped, RandomNumbers random) {
+        MmId mm = MmId.of(0);
         run.take(new Mmap(mm, Va.of(0), mapped, Prot.RW, /* mte= */ random.nextBoolean()));
         if (bounds.order() > 0 && random.nextBoolean()) {
             // A second folio, if it fits, is in another word or bit of the implementation's tables.
@@ -85,21 +106,12 @@ final class BulkMix {
                                 : new Large.Fault(mm, Va.of(va), bounds.order(), page));
             }
         } else {
-            run.take(new Bulk.Populate(mm, Va.of(0), 1 + random.nextInt(mapped), Pfn.of(0), 1));
-            run.take(new Bulk.SetTags(mm, Va.of(0), mapped, bounds.granules(), 14));
-        }
-        fillWithShmem(run, Va.of(mapped), VAS - mapped, random);
-        for (int round = 0; round < ROUNDS; round++) {
-            steps.take(run, random.nextInt(6), /* testsRejections= */ run.twin().comparison() == Compare.STATE);
-            if (random.nextBoolean()) {
-                cleanup.finishCalls();
-            }
-            run.take(draws.call(run.machine()));
-            run.take(round % ROUNDS_PER_SNAPSHOT == 0 ? new Bulk.Snapshot() : draws.call(run.machine()));
+            run.take(new Bulk.Populate(mm, Va.of(0), 1 + random.nextInt(mapped), Pfn.of(0), /* data= */ 1));
+            run.take(new Bulk.SetTags(mm, Va.of(0), mapped, bounds.granules(), /* tag= */ 14));
         }
     }
 
-    /** Maps the file from any offset. Each page stays a hole, gets tags, or goes to swap with them. */
+    /** Maps the shmem file from a random offset. Each page stays a hole, gets a tag, or goes to swap with a tag. */
     private static void fillWithShmem(LiveRun run, Va start, int pages, RandomNumbers random) {
         MmId mm = MmId.of(0);
         Offset first = Offset.of(random.nextInt(OFFSETS - pages + 1));

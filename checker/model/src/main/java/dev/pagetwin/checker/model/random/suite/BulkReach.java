@@ -18,8 +18,10 @@ import dev.pagetwin.spec.state.SwapDeviceId;
 import dev.pagetwin.spec.state.Va;
 
 /**
- * Bulk calls on plain memory, where the fast loops must do the work. A call falls back to single steps with the same
- * result, so without this count the other runs could pass without entering a loop.
+ * A test script that checks that bulk calls on plain memory use the implementation's fast loops. A bulk call is a whole
+ * system call on a range of pages. If its fast loop does not apply, it falls back to single steps with the same result,
+ * so the other tests could pass without ever entering a loop. This script therefore counts the PTEs that each loop has
+ * handled.
  */
 final class BulkReach {
     private static final MmId MM = MmId.of(0);
@@ -49,7 +51,7 @@ final class BulkReach {
         Pfn frame = Pfn.of(random.nextInt(MOST_PAGES));
         boolean mte = random.nextBoolean();
         run.take(new Mmap(MM, low, pages, Prot.RW, mte));
-        // The first page shows that the VMA allows the fault.
+        // The first page takes the slow path, which checks that the VMA allows the fault.
         expect(new Bulk.Populate(MM, low, pages, frame, 1), FastLoop.POPULATE, pages - 1);
         expect(new Bulk.Mprotect(MM, low, pages, Prot.NONE, mte), FastLoop.PROTECT, pages);
         expect(new Bulk.Mprotect(MM, low, pages, Prot.RW, mte), FastLoop.PROTECT_BY_PAGE, pages);
@@ -74,6 +76,7 @@ final class BulkReach {
         expect(new Bulk.Munmap(MM, start.plus(3), pages - 3), FastLoop.ZAP, pages - 3);
     }
 
+    /** Makes the call, and requires that the loop has handled exactly so many PTEs. */
     private void expect(Bulk call, FastLoop loop, int ptes) {
         Implementation impl = run.twin().implementation();
         long before = impl.batchedPtes(loop);

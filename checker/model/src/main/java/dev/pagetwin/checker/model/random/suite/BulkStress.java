@@ -24,11 +24,15 @@ final class BulkStress {
 
     private BulkStress() {}
 
-    /** A freed slot that waits in the swap slot cache is not allocated again, so there are enough for each round. */
+    /**
+     * Makes machines of this size with a random swap configuration. Each round has slots of its own, because a freed
+     * slot that waits in the swap slot cache is not allocated again.
+     */
     static Function<RandomNumbers, Bounds> machine(int pages, int granules) {
         return random -> new Bounds(2, pages, pages, ROUNDS * pages, granules, 16, 16, BulkDraws.profile(random));
     }
 
+    /** Swaps out a range of tagged pages, replaces a part of it in each round, and finally brings everything back. */
     static void run(LiveRun run, RandomNumbers random) {
         int pages = run.machine().bounds().vas();
         int granules = run.machine().bounds().granules();

@@ -32,9 +32,11 @@ import dev.pagetwin.spec.state.Va;
 import java.util.List;
 
 /**
- * Calls whose ranges begin and end anywhere in a row of large folios. The presets have room for one or two folios, and
- * their random steps soon split those. Here each round builds three new ones, in a random place and state, and then
- * makes its calls.
+ * A test script for system calls whose ranges begin and end anywhere in a row of large folios. Ordinary random runs
+ * seldom test that: their machines have room for one or two folios, and their steps soon split those.
+ *
+ * <p>Each round maps three new folios at a random address, perhaps forks, puts each folio into a random state, makes up
+ * to three calls, and frees everything.
  */
 final class LargeFolioMix {
     private static final int ROUNDS = 4;
@@ -47,7 +49,7 @@ final class LargeFolioMix {
     private final RandomNumbers random;
     private final Cleanup cleanup;
     private final KernelGoals goals;
-    private final Generator.RandomRun steps;
+    private final Generator.RandomRun randomSteps;
     private final int order;
     private final int folioPages;
 
@@ -60,7 +62,7 @@ final class LargeFolioMix {
         this.random = random;
         this.cleanup = Cleanup.of(run);
         this.goals = new KernelGoals(bounds, run::allows);
-        this.steps = new Generator(SuiteRuns.preset("large-folios", bounds)).randomRun(random.nextLong());
+        this.randomSteps = new Generator(SuiteRuns.preset("large-folios", bounds)).randomRun(random.nextLong());
         this.order = bounds.order();
         this.folioPages = 1 << order;
     }
@@ -87,7 +89,7 @@ final class LargeFolioMix {
             cleanup.call(new Fork(owner, owner.equals(PARENT) ? CHILD : PARENT));
         }
         for (int folio = 0; folio < FOLIOS; folio++) {
-            vary(anyProcess(), start.plus(folio * folioPages));
+            randomiseState(anyProcess(), start.plus(folio * folioPages));
         }
         for (int calls = 1 + random.nextInt(3); calls > 0; calls--) {
             MmId mm = anyProcess();
@@ -110,7 +112,7 @@ final class LargeFolioMix {
     }
 
     /** Perhaps pins a folio, begins to migrate it, or takes it through swap. */
-    private void vary(MmId mm, Va first) {
+    private void randomiseState(MmId mm, Va first) {
         Pfn page = run.machine().alive(mm) ? run.machine().mm(mm).page(first) : null;
         Va va = first.plus(random.nextInt(folioPages));
         if (page == null) {
@@ -135,7 +137,8 @@ final class LargeFolioMix {
     }
 
     /**
-     * Reads a large folio for a fault on any of its pages. Other steps may change its swap entries before it is mapped.
+     * Swaps the whole folio in through a fault on one of its pages. Random steps between the read and the mapping may
+     * change its swap entries.
      */
     private void swapIn(MmId mm, Va va, Pfn page) {
         if (run.takeIfEnabled(new SwapIn.Lookup(mm, va))) {
@@ -146,10 +149,16 @@ final class LargeFolioMix {
         }
     }
 
+    /** A random number of pages below the limit. Half of the time it is rounded down to whole folios. */
+    private int randomPageCount(int limit) {
+        int pages = random.nextInt(limit);
+        return random.nextBoolean() ? pages : pages - pages % folioPages;
+    }
+
+    /** Draws a call on a random range within this round's folios. */
     private Op rangeCall(MmId mm) {
         int pages = FOLIOS * folioPages;
-        // Half of the ends lie at the edge of a folio.
-        int from = random.nextInt(pages) & (random.nextBoolean() ? -1 : -folioPages);
+        int from = randomPageCount(pages);
         int len = Math.min(pages - from, random.nextBoolean() ? 1 + random.nextInt(pages) : folioPages);
         Va va = start.plus(from);
         return switch (random.nextInt(8)) {
@@ -159,7 +168,7 @@ final class LargeFolioMix {
             case 3 -> new Mlock(mm, va, len);
             case 4 -> new MadviseFork(mm, va, len, ForkAdvice.DONTFORK);
             default -> {
-                int distance = random.nextInt(VAS) & (random.nextBoolean() ? -1 : -folioPages);
+                int distance = randomPageCount(VAS);
                 int size = random.nextBoolean() ? len : 1 + random.nextInt(len + 1);
                 yield new Mremap(mm, va, len, size, Va.of((va.index() + distance) % VAS));
             }
@@ -167,7 +176,7 @@ final class LargeFolioMix {
     }
 
     private void takeRandomSteps() {
-        steps.take(run, random.nextInt(3), /* testsRejections= */ run.twin().comparison() == Compare.STATE);
+        randomSteps.take(run, random.nextInt(3), /* testsRejections= */ run.twin().comparison() == Compare.STATE);
     }
 
     private MmId anyProcess() {

@@ -28,13 +28,17 @@ import dev.pagetwin.spec.state.Va;
 import java.util.List;
 
 /**
- * Machines just above the sizes at which a data structure of the implementation takes another form. All others lie
- * below them.
+ * Machines and test scripts for the large forms of the implementation's data structures. Some structures switch to
+ * another representation above a size, such as from an array to a hash table. All other test machines lie below these
+ * thresholds, and the ones here lie just above them. {@link SuitePart#SIZE_THRESHOLDS} runs them.
  */
 final class LargeForms {
     static final int GRANULES_64K = 4096;
 
-    /** With so many 64K pages, tag memory is a slab. With all of them tagged, it has a second chunk. */
+    /**
+     * With so many 64K pages, {@link TagMemory} changes from a flat array to a slab. If all of them are tagged, the
+     * slab needs a second chunk.
+     */
     static final int FRAMES_FOR_SLAB = TagMemory.FLAT / (GRANULES_64K / 2) + 4;
 
     private static final int WIDE_ORDER = 7;
@@ -46,8 +50,8 @@ final class LargeForms {
     }
 
     /**
-     * Pins and shmem offsets are in hash tables, and the last process has its PTEs in a second group of page table
-     * blocks.
+     * A machine with so many PTEs that pins and shmem offsets are kept in hash tables, and that the last process has
+     * its PTEs in a second group of page table blocks.
      */
     static Bounds manyPtes(RandomNumbers random) {
         return new Bounds(SparseIntArray.DENSE / Va.MAX + 1, Va.MAX, 8, 8, 1, 16, 16, BulkDraws.profile(random))
@@ -61,6 +65,7 @@ final class LargeForms {
         MmId last = MmId.of(bounds.mms() - 1);
         MmId neighbour = MmId.of(parent.index() - 1);
         Va top = Va.of(bounds.vas() - 1);
+        // The last page of a page table block, so that a range from here crosses into the next block.
         Va inner = Va.of(PageTables.BLOCK * (1 + random.nextInt(4)) - 1);
         List.of(
                         new Bulk.Snapshot(),

@@ -34,38 +34,59 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
- * The runs that verify the reference implementation, in parts. Each part is one property of
- * {@code ReferenceSearchTest}. A default {@code check} runs them too, and mutation analysis measures them.
+ * The test suite of the reference implementation, divided into parts. Each part is a list of runs, in which the
+ * implementation and the specification take the same steps. Each part is one property of {@code ReferenceSearchTest}. A
+ * default {@code check} runs them too, and mutation analysis measures them.
+ *
+ * <p>A part's method lists its runs through {@link SuiteRuns}. The number in each call there is a count of runs:
+ *
+ * <ul>
+ *   <li>{@code search} takes the first runs of a random search;
+ *   <li>{@code sample} takes a search's replays of seeded bugs, and so many of its short runs;
+ *   <li>{@code withSnapshots} takes such runs too, but saves and restores the state every few steps;
+ *   <li>{@code scripted} runs a hand-written script on machines from a factory.
+ * </ul>
  */
 public enum SuitePart {
     /** The search of {@code check}, as far as one stress run of each size. */
     CORE_MM(SuitePart::coreMm),
+    /** The built-in designs that save tags while a page is in swap. */
     TAG_STORES(SuitePart::tagStores),
+    /** The designs that map blocks of contiguous PTEs. */
     CONTPTE(SuitePart::contpte),
+    /** Dynamic tag storage in unusual layouts. */
     TAG_STORAGE(SuitePart::tagStorage),
+    /** System calls on parts of large folios. */
     LARGE_FOLIOS(SuitePart::largeFolios),
+    /** The adapters between the implementation and each kind of user's hooks. */
     HOOK_ADAPTERS(SuitePart::hookAdapters),
+    /** The places at which the implementation calls hooks, under hooks that track their calls. */
     HOOK_CALLS(SuitePart::hookCalls),
+    /** Whole system calls on ranges of pages. */
     BULK_CALLS(SuitePart::bulkCalls),
+    /** Checks that bulk calls do use their fast loops. */
     FAST_LOOPS(SuitePart::fastLoops),
+    /** Saving and restoring the implementation's state. */
     SNAPSHOTS(SuitePart::snapshots),
+    /** Machines above the sizes at which data structures change their form. */
     SIZE_THRESHOLDS(SuitePart::sizeThresholds);
 
     /** The seed of mutation analysis. {@code check} has another by default, and so tests other runs. */
     public static final long SEED = 1;
 
     private static final Predicate<Preset> SWAPS = Preset::swapsOut;
-    private static final Predicate<Preset> FOLDS = preset -> preset.bounds().cont() > 1;
+    private static final Predicate<Preset> HAS_CONTPTE = preset -> preset.bounds().cont() > 1;
     private static final Predicate<Preset> HAS_TAG_STORAGE =
             preset -> !preset.bounds().regions().isEmpty();
     private static final Predicate<Preset> IS_SPARC = preset -> preset.name().contains("adi");
-    /** Many slots, 64 KB pages, and two devices. */
+
+    /** Selects three stress machines: one with many slots, one with 64 KB pages, and one with two swap devices. */
     private static final List<Predicate<Bounds>> SWAP_STRESS_RUNS = List.of(
             bounds -> bounds.slots() == 4096 && bounds.mms() > 1,
             bounds -> bounds.granules() == 4096,
             bounds -> bounds.devices() > 1);
 
-    /** Folios of one contpte block and of several. */
+    /** Selects two stress machines: one whose folios are one contpte block, and one whose folios are several. */
     private static final List<Predicate<Bounds>> CONTPTE_STRESS_RUNS = List.of(
             bounds -> bounds.cont() == 32 && 1 << bounds.order() == bounds.cont(),
             bounds -> bounds.cont() > 1 && 1 << bounds.order() > bounds.cont());
@@ -94,14 +115,15 @@ public enum SuitePart {
         RunSchedule schedule =
                 new RunSchedule(Reference.MTE, Compare.STATE, Presets.forRandomTests(), SeededBugRun.committed());
         runs.search(schedule, 4_000);
-        List<Preset> soleSources = soleSources();
-        runs.search(schedule.onlyFromBootIn(soleSources), 50 * soleSources.size());
+        List<Preset> presetsWithUniqueOperation = presetsWithUniqueOperation();
+        runs.search(schedule.onlyFromBootIn(presetsWithUniqueOperation), 50 * presetsWithUniqueOperation.size());
     }
 
     /**
-     * The small presets with an operation that no other has. Among all presets, only luck would reach that operation.
+     * The small presets that enable an operation which no other small preset has. They get extra runs, since a search
+     * over all presets would reach that operation only by luck.
      */
-    private static List<Preset> soleSources() {
+    private static List<Preset> presetsWithUniqueOperation() {
         List<Preset> small =
                 Presets.forRandomTests().stream().filter(Preset::isTiny).toList();
         List<String> operations =
@@ -114,7 +136,7 @@ public enum SuitePart {
 
     private static void tagStores(SuiteRuns runs) {
         for (Design store : STORES) {
-            runs.sample(strictly(store, SWAPS), 40, SWAP_STRESS_RUNS);
+            runs.sample(comparingFullState(store, SWAPS), 40, SWAP_STRESS_RUNS);
         }
         for (Design design : List.of(StoreDesign.WITH_DATA, StoreDesign.INLINE, Mte2020Design.CACHED)) {
             runs.sample(RunSchedule.focused(design, Compare.REFINEMENT, SWAPS), 30);
@@ -130,12 +152,15 @@ public enum SuitePart {
     }
 
     private static void contpte(SuiteRuns runs) {
-        runs.sample(strictly(ContpteDesign.MERGED, FOLDS), 300, CONTPTE_STRESS_RUNS);
-        runs.sample(strictly(ContpteDesign.BBML3, FOLDS), 75);
-        runs.sample(strictly(ContpteDesign.PER_PAGE, FOLDS), 36);
+        runs.sample(comparingFullState(ContpteDesign.MERGED, HAS_CONTPTE), 300, CONTPTE_STRESS_RUNS);
+        runs.sample(comparingFullState(ContpteDesign.BBML3, HAS_CONTPTE), 75);
+        runs.sample(comparingFullState(ContpteDesign.PER_PAGE, HAS_CONTPTE), 36);
     }
 
-    /** A region that begins at 2, blocks of three pages, folios that lie in two regions, and each policy. */
+    /**
+     * Tests a region that begins at frame 2, blocks of three pages, folios that lie in two regions, and each policy for
+     * claiming tag storage.
+     */
     private static void tagStorage(SuiteRuns runs) {
         List<Preset> layouts = List.of(
                 layout(Claim.ON_DEMAND, new Region(2, 8, 10, 2, 1, 4)),
@@ -156,20 +181,20 @@ public enum SuitePart {
     }
 
     private static void hookAdapters(SuiteRuns runs) {
-        Design buffers = loaded(BufferHooks.class);
+        Design buffers = loadHooks(BufferHooks.class);
         runs.sample(RunSchedule.focused(buffers, Compare.REFINEMENT, preset -> true), 40);
         runs.scripted("bulk-mix", buffers, 30, BulkMix::machine, BulkMix::run);
-        runs.sample(RunSchedule.focused(loaded(FoldingHooks.class), Compare.REFINEMENT, FOLDS), 60);
-        runs.sample(RunSchedule.focused(loaded(MteScrubbing.class), Compare.REFINEMENT, SWAPS), 10);
-        runs.sample(RunSchedule.focused(loaded(EagerBlockHooks.class), Compare.STATE, HAS_TAG_STORAGE), 30);
-        Design lazyBlocks = loaded(LazyBlockHooks.class);
+        runs.sample(RunSchedule.focused(loadHooks(FoldingHooks.class), Compare.REFINEMENT, HAS_CONTPTE), 60);
+        runs.sample(RunSchedule.focused(loadHooks(MteScrubbing.class), Compare.REFINEMENT, SWAPS), 10);
+        runs.sample(RunSchedule.focused(loadHooks(EagerBlockHooks.class), Compare.STATE, HAS_TAG_STORAGE), 30);
+        Design lazyBlocks = loadHooks(LazyBlockHooks.class);
         runs.withSnapshots(RunSchedule.focused(lazyBlocks, Compare.REFINEMENT, HAS_TAG_STORAGE), 80);
         // Only the progress check reclaims all idle blocks at once.
         runs.search(RunSchedule.focused(lazyBlocks, Compare.PROGRESS, HAS_TAG_STORAGE), 4);
     }
 
     private static void hookCalls(SuiteRuns runs) {
-        Design tracking = loaded(TrackingHooks.class);
+        Design tracking = loadHooks(TrackingHooks.class);
         runs.sample(RunSchedule.focused(tracking, Compare.REFINEMENT, preset -> true), 200);
         runs.scripted("large-folios", tracking, 40, LargeFolioMix::machine, LargeFolioMix::run);
         runs.scripted("bulk-mix", tracking, 60, BulkMix::machine, BulkMix::run);
@@ -191,15 +216,15 @@ public enum SuitePart {
         runs.scripted("bulk-edges", Reference.MTE, 120, BulkEdges::machine, BulkEdges::run);
         for (Design store : STORES) {
             runs.scripted("bulk-edges", store, 30, BulkEdges::machine, BulkEdges::run);
-            // A slab's chunk holds the tags of 4 pages of 64K, 16 of 16K or 64 of 4K. The fifth chunk enlarges its
-            // table.
+            // Each size needs five chunks of a slab, which makes its table of chunks grow. A chunk holds the tags of 4
+            // pages of 64K, or 16 of 16K, or 64 of 4K.
             runs.scripted("bulk-stress", store, 1, BulkStress.machine(20, 4096), BulkStress::run);
             runs.scripted("bulk-stress", store, 1, BulkStress.machine(36, 1024), BulkStress::run);
             runs.scripted("bulk-stress", store, 1, BulkStress.machine(80, 256), BulkStress::run);
         }
     }
 
-    /** The loop of swap-in needs a store that can tell which slots have no tags. */
+    /** Uses only stores that can tell which slots have no tags, because the fast loop of swap-in needs that. */
     private static void fastLoops(SuiteRuns runs) {
         for (Design design : List.of(StoreDesign.SLAB, StoreDesign.COMPRESSED)) {
             runs.scripted("bulk-plain", design, 8, BulkReach::machine, BulkReach::run);
@@ -207,18 +232,18 @@ public enum SuitePart {
     }
 
     private static void snapshots(SuiteRuns runs) {
-        runs.withSnapshots(strictly(Reference.MTE, preset -> true), 350);
+        runs.withSnapshots(comparingFullState(Reference.MTE, preset -> true), 350);
         for (Design store : STORES) {
             runs.scripted("bulk-mix", store, 15, BulkMix::machine, BulkMix::run);
         }
         runs.withSnapshots(RunSchedule.focused(Mte2020Design.CACHED, Compare.REFINEMENT, SWAPS), 60);
         runs.scripted("bulk-mix", Mte2020Design.CACHED, 30, BulkMix::machine, BulkMix::run);
-        runs.withSnapshots(strictly(ContpteDesign.MERGED, FOLDS), 30);
+        runs.withSnapshots(comparingFullState(ContpteDesign.MERGED, HAS_CONTPTE), 30);
         runs.withSnapshots(RunSchedule.focused(AdiDesign.REPAIRED, Compare.REFINEMENT, IS_SPARC), 60);
     }
 
     private static void sizeThresholds(SuiteRuns runs) {
-        // The spill store keeps its pages in memory in a queue, which grows at 16.
+        // The spill store lists the pages that it keeps in memory in a queue, which grows beyond 16 entries.
         for (int pagesInMemory : List.of(0, 3, 24)) {
             Design store = SuiteDesigns.load(MteSpilled.class, "(" + pagesInMemory + ")");
             runs.scripted("bulk-stress", store, 2, BulkStress.machine(80, 4), BulkStress::run);
@@ -235,11 +260,11 @@ public enum SuitePart {
         runs.scripted("wide-counts", Reference.MTE, 1, LargeForms::wideCounts, LargeForms::shareWidely);
     }
 
-    private static RunSchedule strictly(Design design, Predicate<Preset> matters) {
+    private static RunSchedule comparingFullState(Design design, Predicate<Preset> matters) {
         return RunSchedule.focused(design, Compare.STATE, matters);
     }
 
-    private static Design loaded(Class<? extends DesignHooks> hooks) {
+    private static Design loadHooks(Class<? extends DesignHooks> hooks) {
         return SuiteDesigns.load(hooks, "");
     }
 }

@@ -27,7 +27,10 @@ final class SuiteRuns {
     private static final int MAX_STEPS = 5_000;
     private static final int STEPS_PER_SNAPSHOT = 3;
 
-    /** A turn of the short runs by which the race sweeps are over. Those replay their steps without a twin. */
+    /**
+     * An index of short runs that lies beyond all race sweeps. Runs with snapshots start here, because a sweep replays
+     * its steps without a twin.
+     */
     private static final int AFTER_SWEEPS = 1_000;
 
     private final long seed;
@@ -41,19 +44,22 @@ final class SuiteRuns {
         return List.copyOf(runs);
     }
 
-    /** A machine with every operation. */
+    /** Returns a preset of these bounds that allows every operation. */
     static Preset preset(String name, Bounds bounds) {
         return new Preset(name, "a machine of the suite", bounds, Preset.MORE, Set.of());
     }
 
-    /** The first runs of a search. */
+    /** Adds the first {@code count} runs of a search. */
     void search(RunSchedule schedule, int count) {
         for (int number = 0; number < count; number++) {
             runs.add(schedule.run(number, nextSeed()));
         }
     }
 
-    /** The replays of a search, so many of its short runs, and its first stress run of each of these kinds. */
+    /**
+     * Adds a search's replays of seeded bugs, its first short runs, and for each predicate its first stress run on a
+     * matching machine.
+     */
     void sample(RunSchedule schedule, int shortRuns, List<Predicate<Bounds>> stressRuns) {
         search(schedule, schedule.replays());
         for (int turn = 0; turn < shortRuns; turn++) {
@@ -68,7 +74,10 @@ final class SuiteRuns {
         sample(schedule, shortRuns, List.of());
     }
 
-    /** The first runs of a search, in which the state goes through a snapshot at boot and after every few steps. */
+    /**
+     * Adds replays and then short runs, {@code count} in all. In each, the implementation's state is saved and restored
+     * at boot and after every few steps.
+     */
     void withSnapshots(RunSchedule schedule, int count) {
         for (int number = 0; number < count; number++) {
             PlannedRun plain = number < schedule.replays()
@@ -82,7 +91,11 @@ final class SuiteRuns {
         }
     }
 
-    /** Runs of a script, each on a machine of its own, with the cleanup. */
+    /**
+     * Adds {@code count} runs of a script. Each draws its own machine, and ends by reading back and freeing all memory.
+     *
+     * @param name the name of the runs' preset in reports
+     */
     void scripted(
             String name,
             Design design,
