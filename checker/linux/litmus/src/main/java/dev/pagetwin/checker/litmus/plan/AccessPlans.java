@@ -40,8 +40,17 @@ import java.util.Set;
 import java.util.function.Function;
 import java.util.function.Predicate;
 
-/** The calls that read, write or populate pages. */
-record AccessPlans(Call call, Span at, FolioSizes sizes) {
+/**
+ * Builds the {@link Plan} of a call that reads, writes or populates pages. See {@link Plans} for the combinators.
+ *
+ * <p>Most plans here have one shape: {@code faults(va, write).thenAccess(access, onSignal)}. That takes page faults
+ * until the PTE permits the access, and then runs {@code access}. If the access is refused, it runs the plan that
+ * {@code onSignal} gives for the signal's name.
+ *
+ * @param span the pages that the call names
+ * @param sizes the folio sizes that a fault may allocate
+ */
+record AccessPlans(Call call, Span span, FolioSizes sizes) {
     /** In these calls the kernel makes the access, and returns an error in place of a signal. */
     private static final Set<CallType> BY_KERNEL = EnumSet.of(
             CallType.VM_READ,
@@ -55,185 +64,207 @@ record AccessPlans(Call call, Span at, FolioSizes sizes) {
 
     private static final Plan NO_SIGNAL = show(Remark.Kind.SIGNAL, "none");
 
+    /** The page faults of one access. After a failed allocation the fault is taken again. */
     private FaultPlans faults(Va va, boolean write) {
-        return new FaultPlans(at.mm(), va, write, sizes, DONE);
+        return new FaultPlans(span.mm(), va, write, sizes, DONE);
     }
 
-    private Plan signal(String name) {
-        return show(Remark.Kind.SIGNAL, BY_KERNEL.contains(call.type()) ? "error" : name);
+    /** Reports a refused access: as a signal, or as an error if the kernel has made the access. */
+    private Plan signal(String signalName) {
+        return show(Remark.Kind.SIGNAL, BY_KERNEL.contains(call.type()) ? "error" : signalName);
     }
 
-    private Function<String, Plan> withoutValue(Remark.Kind kind) {
-        return name -> sequence(signal(name), show(kind, Remark.NOTHING));
+    /** What a refused read reports: its signal, and no value of the given kind. */
+    private Function<String, Plan> signalWithout(Remark.Kind kind) {
+        return signalName -> sequence(signal(signalName), show(kind, Remark.NOTHING));
     }
 
     /** Shows the data and the tag of these granules in each page. */
     Plan read(List<Integer> granules) {
-        return at.eachPage(va -> forEach(m -> granules, granule -> {
-            Plan tag = faults(va, false).then(loadTag(va, granule), name -> show(Remark.Kind.TAG, Remark.NOTHING));
-            return faults(va, false)
-                    .then(
-                            sequence(loadData(va), tag),
-                            name -> sequence(
-                                    signal(name),
-                                    show(Remark.Kind.DATA, Remark.NOTHING),
-                                    show(Remark.Kind.TAG, Remark.NOTHING)));
-        }));
+        return span.eachPage(va -> forEach(m -> granules, granule -> readGranule(va, granule)));
+    }
+
+    /** A load and an {@code ldg}. Each of the two may fault. */
+    private Plan readGranule(Va va, int granule) {
+        Plan noData = show(Remark.Kind.DATA, Remark.NOTHING);
+        Plan noTag = show(Remark.Kind.TAG, Remark.NOTHING);
+        FaultPlans faults = faults(va, /* write= */ false);
+        Plan readTag = faults.thenAccess(loadTag(va, granule), signalName -> noTag);
+        return faults.thenAccess(sequence(loadData(va), readTag), signalName -> sequence(signal(signalName), noData, noTag));
     }
 
     Plan load() {
-        return faults(at.va(), false).then(loadData(at.va()), withoutValue(Remark.Kind.DATA));
+        return faults(span.va(), false).thenAccess(loadData(span.va()), signalWithout(Remark.Kind.DATA));
     }
 
     /** A load through a read-only pin, which needs an exclusive page. */
     Plan pinnedLoad() {
-        FaultPlans faults = faults(at.va(), false);
-        return faults.then(sequence(faults.unshare(), load()), withoutValue(Remark.Kind.DATA));
+        FaultPlans faults = faults(span.va(), false);
+        return faults.thenAccess(sequence(faults.unshare(), load()), signalWithout(Remark.Kind.DATA));
     }
 
+    /** The instruction that loads a granule's allocation tag. */
     Plan ldg() {
-        return faults(at.va(), false)
-                .then(sequence(NO_SIGNAL, loadTag(at.va(), call.get(Arg.GRANULE))), withoutValue(Remark.Kind.TAG));
+        return faults(span.va(), false)
+                .thenAccess(sequence(NO_SIGNAL, loadTag(span.va(), call.get(Arg.GRANULE))), signalWithout(Remark.Kind.TAG));
     }
 
+    /** A load through a tagged pointer. A tag check fault follows if the pointer's tag is not the granule's. */
     Plan checkedLoad() {
-        Op ldg = new Ldg(at.mm(), at.va(), call.get(Arg.GRANULE));
+        Op ldg = new Ldg(span.mm(), span.va(), call.get(Arg.GRANULE));
         Predicate<Machine> mismatch =
                 m -> ldg.apply(m).result() instanceof Result.Value tag && tag.value() != call.get(Arg.TAG);
-        return faults(at.va(), false)
-                .then(sequence(when(mismatch, signal("SEGV_MTESERR"), NO_SIGNAL), attempt(ldg)), this::signal);
+        return faults(span.va(), false)
+                .thenAccess(sequence(when(mismatch, signal("SEGV_MTESERR"), NO_SIGNAL), attempt(ldg)), this::signal);
     }
 
+    /** {@code PTRACE_PEEKMTETAGS}. */
     Plan peek() {
         Plan peek =
-                sequence(NO_SIGNAL, observe(Remark.Kind.TAG, new Ptrace.Peek(at.mm(), at.va(), call.get(Arg.GRANULE))));
-        return faults(at.va(), false).then(peek, withoutValue(Remark.Kind.TAG));
+                sequence(NO_SIGNAL, takeAndShow(Remark.Kind.TAG, new Ptrace.Peek(span.mm(), span.va(), call.get(Arg.GRANULE))));
+        return faults(span.va(), false).thenAccess(peek, signalWithout(Remark.Kind.TAG));
     }
 
     private Plan loadData(Va va) {
-        return sequence(NO_SIGNAL, observe(Remark.Kind.DATA, new Load(at.mm(), va)), touch(va));
+        return sequence(NO_SIGNAL, takeAndShow(Remark.Kind.DATA, new Load(span.mm(), va)), touch(va));
     }
 
     /** Without {@code PROT_MTE} every tag reads as 0. */
     private Plan loadTag(Va va, int granule) {
         return sequence(
-                first(observe(Remark.Kind.TAG, new Ldg(at.mm(), va, granule)), show(Remark.Kind.TAG, 0)), touch(va));
+                first(takeAndShow(Remark.Kind.TAG, new Ldg(span.mm(), va, granule)), show(Remark.Kind.TAG, 0)), touch(va));
     }
 
-    private static Plan observe(Remark.Kind kind, Op op) {
+    /** Takes an operation that reads a value, and reports that value. */
+    private static Plan takeAndShow(Remark.Kind kind, Op op) {
         return given(m -> sequence(
                 op.apply(m).result() instanceof Result.Value read ? show(kind, read.value()) : DONE, take(op)));
     }
 
+    /** Sets the PTE's access flag, if it is not set yet. */
     private Plan touch(Va va) {
         return when(
-                m -> m.mm(at.mm()).ptes().get(va) instanceof Pte.Present pte && pte.age() != AccessFlag.YOUNG,
-                attempt(new Age.Touch(at.mm(), va)));
+                m -> m.mm(span.mm()).ptes().get(va) instanceof Pte.Present pte && pte.age() != AccessFlag.YOUNG,
+                attempt(new Age.Touch(span.mm(), va)));
     }
 
     Plan store() {
-        return at.eachPage(va ->
-                faults(va, true).then(sequence(NO_SIGNAL, take(new Store(at.mm(), va, data(va)))), this::signal));
+        return span.eachPage(va ->
+                faults(va, true).thenAccess(sequence(NO_SIGNAL, take(new Store(span.mm(), va, data(va)))), this::signal));
     }
 
     /** A write by the kernel, through {@code get_user_pages}. */
     Plan kernelStore() {
-        Plan write = first(take(new GupWrite(at.mm(), at.va(), data(at.va()))), WAIT);
-        return faults(at.va(), true).then(sequence(NO_SIGNAL, write), this::signal);
+        Plan write = first(take(new GupWrite(span.mm(), span.va(), data(span.va()))), WAIT);
+        return faults(span.va(), true).thenAccess(sequence(NO_SIGNAL, write), this::signal);
     }
 
+    /** Stores tags into the call's granules of each page. */
     Plan stg() {
-        return at.eachPage(va -> storeTags(va, call.get(Arg.GRANULE)));
+        return span.eachPage(va -> storeTags(va, call.get(Arg.GRANULE)));
     }
 
+    /** Stores the tags of one page, from {@code granule} up to the call's last granule. */
     private Plan storeTags(Va va, int granule) {
         if (granule == call.get(Arg.GRANULE) + call.get(Arg.GRANULES)) {
             return NO_SIGNAL;
         }
-        Op stg = new Stg(at.mm(), va, granule, call.written(va.index() - call.va(), granule));
-        return faults(va, true).then(sequence(attempt(stg), given(m -> storeTags(va, granule + 1))), this::signal);
+        Op stg = new Stg(span.mm(), va, granule, call.written(va.index() - call.va(), granule));
+        return faults(va, true).thenAccess(sequence(attempt(stg), given(m -> storeTags(va, granule + 1))), this::signal);
     }
 
+    /** The model's data value for what the call writes to a page. */
     int data(Va va) {
         return CallPlans.dataValue(call.written(va.index() - call.va(), call.get(Arg.GRANULE)));
     }
 
+    /** {@code PTRACE_POKEMTETAGS}. */
     Plan poke() {
-        Op poke = new Ptrace.Poke(at.mm(), at.va(), call.get(Arg.GRANULE), call.get(Arg.TAG));
-        return faults(at.va(), true)
-                .then(
-                        sequence(NO_SIGNAL, take(poke), take(new Ptrace.Finish(at.mm()))),
-                        name -> when(
-                                m -> m.mm(at.mm()).vmas().has(at.va()),
+        Op poke = new Ptrace.Poke(span.mm(), span.va(), call.get(Arg.GRANULE), call.get(Arg.TAG));
+        return faults(span.va(), true)
+                .thenAccess(
+                        sequence(NO_SIGNAL, take(poke), take(new Ptrace.Finish(span.mm()))),
+                        signalName -> when(
+                                m -> m.mm(span.mm()).vmas().has(span.va()),
                                 lacks("ptrace.poke without write permission"),
-                                signal(name)));
+                                signal(signalName)));
     }
 
     /** {@code MADV_POPULATE_READ} and {@code MADV_POPULATE_WRITE}. */
     Plan populate(boolean write) {
-        return at.untilHole(part -> part.eachPage(va -> new FaultPlans(at.mm(), va, write, sizes, returns("ENOMEM"))
-                .then(write ? touchForWrite(va) : DONE, name -> returns(name.equals("SIGBUS") ? "EFAULT" : "EINVAL"))));
+        return span.untilHole(part -> part.eachPage(va -> new FaultPlans(span.mm(), va, write, sizes, returns("ENOMEM"))
+                .thenAccess(write ? touchForWrite(va) : DONE, signalName -> returns(signalName.equals("SIGBUS") ? "EFAULT" : "EINVAL"))));
     }
 
-    /** {@code FOLL_TOUCH} dirties the folio behind a clean PTE, which is the same as to write its data again. */
+    /**
+     * {@code FOLL_TOUCH} dirties the folio behind a clean PTE. The model gets that effect by writing the same data
+     * again.
+     */
     private Plan touchForWrite(Va va) {
         return given(m -> {
-            Pte.Present pte = m.mm(at.mm()).presentAt(va);
+            Pte.Present pte = m.mm(span.mm()).presentAt(va);
             return pte.dirty()
                     ? DONE
-                    : first(take(new GupWrite(at.mm(), va, m.page(pte.page()).data())), WAIT);
+                    : first(take(new GupWrite(span.mm(), va, m.page(pte.page()).data())), WAIT);
         });
     }
 
-    /** {@code mm_populate}, if the call asks for it: write faults where they break COW, and otherwise read faults. */
+    /**
+     * {@code mm_populate}, if the call has {@code populate=yes}. A writable private VMA gets write faults, and any
+     * other read faults.
+     *
+     * @param refused runs for a page that cannot be faulted in
+     */
     Plan populateIfAsked(Plan refused) {
-        Plan populate = at.eachPage(va -> given(m -> {
-            Vma vma = m.mm(at.mm()).vmas().get(va);
+        Plan populate = span.eachPage(va -> given(m -> {
+            Vma vma = m.mm(span.mm()).vmas().get(va);
             boolean write = vma != null && vma.prot().writable() && !vma.shared();
-            return faults(va, write).then(write ? touchForWrite(va) : DONE, name -> refused);
+            return faults(va, write).thenAccess(write ? touchForWrite(va) : DONE, signalName -> refused);
         }));
         return call.has(Arg.POPULATE) ? populate : DONE;
     }
 
     /**
-     * An mprotect, and the write faults with which it breaks COW in a locked VMA that becomes writable. It takes none
-     * after {@code MLOCK_ONFAULT}, which the model's VMAs do not record.
+     * Runs an mprotect. If that makes a locked private VMA writable, Linux then breaks COW there with write faults,
+     * unless the VMA was locked with {@code MLOCK_ONFAULT}. The model does not record that flag, so both are offered.
      */
     Plan populatingLocked(Plan mprotect) {
         return given(before -> sequence(mprotect, given(m -> {
-            List<Va> pages = at.pages().stream()
+            List<Va> pages = span.pages().stream()
                     .filter(va -> isLockedPrivate(before, va, /* writable= */ false)
                             && isLockedPrivate(m, va, /* writable= */ true))
                     .toList();
-            Plan populate = forEach(now -> pages, va -> faults(va, true).then(touchForWrite(va), name -> DONE));
+            Plan populate = forEach(now -> pages, va -> faults(va, true).thenAccess(touchForWrite(va), signalName -> DONE));
             return pages.isEmpty() ? DONE : either(DONE, populate);
         })));
     }
 
     private boolean isLockedPrivate(Machine m, Va va, boolean writable) {
-        Vma vma = m.mm(at.mm()).vmas().get(va);
+        Vma vma = m.mm(span.mm()).vmas().get(va);
         return vma != null && vma.locked() && !vma.shared() && vma.prot().writable() == writable;
     }
 
+    /** {@code MADV_SOFT_OFFLINE}: faults the page in, and migrates it away from its frame. */
     Plan softOffline() {
         Plan onSmallZeroPage = byRelease(returns("EIO"), returns("ENOTRECOVERABLE"));
         // The huge zero page gives EIO on both releases, and the model does not tell it from the small one.
         Plan onZeroPage = sizes.pmd() ? either(onSmallZeroPage, returns("EIO")) : onSmallZeroPage;
         Plan offline = given(m -> {
-            Pfn page = m.mm(at.mm()).page(at.va());
+            Pfn page = m.mm(span.mm()).page(span.va());
             return page == null ? onZeroPage : MigrationPlans.softOffline(page);
         });
-        // The fault marks a cached page accessed. If it was referenced before, it then waits in a batch to be
-        // activated, and cannot move.
-        return given(m -> faults(at.va(), false)
-                .then(isCachedAndUnmapped(m) ? either(offline, returns("EBUSY")) : offline, name -> returns("EFAULT")));
+        // The fault marks a cached page as accessed. If the page was referenced before, it then waits in a per-CPU
+        // batch for its activation. It cannot be migrated from there, so the call may return EBUSY.
+        return given(m -> faults(span.va(), false)
+                .thenAccess(isCachedAndUnmapped(m) ? either(offline, returns("EBUSY")) : offline, signalName -> returns("EFAULT")));
     }
 
+    /** Whether the page is in the page cache or the swap cache, and this process has no PTE that maps it. */
     private boolean isCachedAndUnmapped(Machine m) {
-        Offset offset = m.offset(at.mm(), at.va());
-        Pte.Swap entry = m.mm(at.mm()).swap(at.va());
+        Offset offset = m.offset(span.mm(), span.va());
+        Pte.Swap entry = m.mm(span.mm()).swap(span.va());
         if (offset != null) {
-            return m.mm(at.mm()).mapped(at.va()) == null && m.file().resident(offset) != null;
+            return m.mm(span.mm()).mapped(span.va()) == null && m.file().resident(offset) != null;
         }
         return entry != null && m.cachedAt(entry.slot()) != null;
     }

@@ -43,119 +43,143 @@ import java.util.ArrayList;
 import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** The calls that ask the kernel to move, free or merge the pages of a range. */
+/**
+ * Builds the {@link Plan}s of the calls that ask the kernel to reclaim, free, split, migrate, collapse or merge the
+ * pages of a {@link Span}. Most are forms of madvise(2). {@link CallPlans} has dealt with holes and with VMAs that
+ * refuse the advice. See {@link Plans} for the combinators.
+ */
 final class AdvicePlans {
     private AdvicePlans() {}
 
-    /** A folio that another process maps too is passed over. */
-    static Plan pageout(Span at) {
+    /** {@code MADV_PAGEOUT}. A folio that another process maps too is skipped. */
+    static Plan pageout(Span span) {
         return sequence(
-                splitPartlyCovered(at),
-                at.eachFolio(folio -> usuallyIf(
-                        m -> !Rmap.of(m, folio).isShared(m) && at.mapsWhole(m, folio), ReclaimPlans.reclaim(folio))));
+                splitPartlyCovered(span),
+                span.eachFolio(folio -> usuallyIf(
+                        m -> !Rmap.of(m, folio).isShared(m) && span.mapsWhole(m, folio), ReclaimPlans.reclaim(folio))));
     }
 
-    /** The executor gives process_madvise(2) the upper half of the range first. */
-    static Plan pageoutHalves(Span at) {
-        int half = at.len() / 2;
+    /**
+     * process_madvise(2) with {@code MADV_PAGEOUT}. The executor, which runs the calls on a real kernel, passes two
+     * ranges: first the upper half of the pages, and then the lower half.
+     */
+    static Plan pageoutHalves(Span span) {
+        int half = span.len() / 2;
         Plan halves = sequence(
-                new Span(at.mm(), at.va().plus(half), at.len() - half).whereMapped(AdvicePlans::pageout),
-                half == 0 ? DONE : new Span(at.mm(), at.va(), half).whereMapped(AdvicePlans::pageout));
+                new Span(span.mm(), span.va().plus(half), span.len() - half).whereMapped(AdvicePlans::pageout),
+                half == 0 ? DONE : new Span(span.mm(), span.va(), half).whereMapped(AdvicePlans::pageout));
         return given(m -> {
-            IdMap<Va, Vma> vmas = m.mm(at.mm()).vmas();
-            boolean succeeds = at.pages().stream()
+            IdMap<Va, Vma> vmas = m.mm(span.mm()).vmas();
+            boolean succeeds = span.pages().stream()
                     .allMatch(va -> vmas.has(va) && !vmas.at(va).locked());
             return succeeds ? halves : lacks("process-madvise on a hole or a locked VMA");
         });
     }
 
-    static Plan cold(Span at) {
+    /** {@code MADV_COLD}. */
+    static Plan cold(Span span) {
         return sequence(
-                splitPartlyCovered(at), at.eachPage(va -> attempt(new Age.Cold(at.mm(), va, /* races= */ false))));
+                splitPartlyCovered(span), span.eachPage(va -> attempt(new Age.Cold(span.mm(), va, /* races= */ false))));
     }
 
-    static Plan free(Span at) {
+    /** {@code MADV_FREE}. A folio that lies wholly in the range is marked in one batch, and other pages singly. */
+    static Plan free(Span span) {
         return sequence(
-                splitPartlyCovered(at),
-                at.eachPage(va -> prefer(freeWholeFolio(at, va), attempt(new LazyFree.Mark(at.mm(), va)))),
-                at.eachFolio(
-                        folio -> when(m -> isMarkedOnlyByLinux(m, at, folio), meets(PlanLimit.FREE_OF_SHARED_PAGE))));
+                splitPartlyCovered(span),
+                span.eachPage(va -> prefer(freeWholeFolio(span, va), attempt(new LazyFree.Mark(span.mm(), va)))),
+                span.eachFolio(
+                        folio -> when(m -> isLazyFreedOnlyByLinux(m, span, folio), meets(PlanLimit.FREE_OF_SHARED_PAGE))));
     }
 
-    private static Plan freeWholeFolio(Span at, Va va) {
+    /** Marks the folio at an address as lazyfree in one batch. Not enabled unless the range maps all of it. */
+    private static Plan freeWholeFolio(Span span, Va va) {
         return given(m -> {
-            Pte.Present pte = m.mm(at.mm()).present(va);
-            if (pte == null || !at.mapsWhole(m, m.head(pte.page()))) {
+            Pte.Present pte = m.mm(span.mm()).present(va);
+            if (pte == null || !span.mapsWhole(m, m.head(pte.page()))) {
                 return NEVER;
             }
-            Plan free = take(new Batch.Free(at.mm(), va));
+            Plan free = take(new Batch.Free(span.mm(), va));
             // Linux 7.3.8 passes over every PMD mapping of a shared folio, and 7.3.11 no longer does.
             Plan freeShared = byRelease(free, either(free, DONE));
-            return m.mm(at.mm()).pmdMapped(va) && Rmap.of(m, pte.page()).isShared(m) ? freeShared : free;
+            return m.mm(span.mm()).pmdMapped(va) && Rmap.of(m, pte.page()).isShared(m) ? freeShared : free;
         });
     }
 
-    /** Linux asks who else maps a folio only if that is dirty or in the swap cache. */
-    private static boolean isMarkedOnlyByLinux(Machine m, Span at, Pfn head) {
+    /**
+     * Whether Linux would mark a shared folio as lazyfree where the model does not. Linux checks for other processes
+     * only if the folio is dirty or in the swap cache.
+     */
+    private static boolean isLazyFreedOnlyByLinux(Machine m, Span span, Pfn head) {
         Folio folio = m.folio(head);
-        boolean isUnchecked = !folio.lazyFree() && !folio.dirty() && !folio.cached();
-        return isUnchecked
-                && !LazyFree.sparesOtherProcesses(m, at.mm(), head)
-                && at.mapsWhole(m, head)
+        boolean skipsSharingCheck = !folio.lazyFree() && !folio.dirty() && !folio.cached();
+        return skipsSharingCheck
+                && !LazyFree.sparesOtherProcesses(m, span.mm(), head)
+                && span.mapsWhole(m, head)
                 && Rmap.of(m, head).isShared(m);
     }
 
-    private static Plan splitPartlyCovered(Span at) {
-        return at.eachFolio(folio -> given(m -> {
+    /** Splits each large folio that lies only partly in the range, unless the kernel takes it for shared. */
+    private static Plan splitPartlyCovered(Span span) {
+        return span.eachFolio(folio -> given(m -> {
             Plan split = MigrationPlans.split(folio, 0);
             Plan keep = prefer(DONE, split);
-            return at.mapsWhole(m, folio) ? keep : Rmap.of(m, folio).ifSeemsShared(keep, prefer(split, DONE));
+            if (span.mapsWhole(m, folio)) {
+                return keep;
+            }
+            return Rmap.of(m, folio).ifSeemsShared(keep, prefer(split, DONE));
         }));
     }
 
     /**
-     * The model's VMAs lack the two flags, so the caller must keep out the large folios that they would change. A PMD
-     * mapping across either end is split.
+     * {@code MADV_HUGEPAGE} and {@code MADV_NOHUGEPAGE}. Their only effect here is to split a PMD mapping that crosses
+     * an end of the range. The model's VMAs lack the two flags, so whoever runs the plan must skip the tests in which
+     * they would matter.
      */
-    static Plan adviseHugePages(Span at) {
-        return at.eachPage(va -> given(m -> {
-            Va pmd = m.mm(at.mm()).leafOf(va);
-            if (pmd == null
-                    || pmd.index() >= at.va().index()
-                            && pmd.index() + m.mm(at.mm()).pagesAt(pmd).size()
-                                    <= at.va().index() + at.len()) {
+    static Plan adviseHugePages(Span span) {
+        return span.eachPage(va -> given(m -> {
+            Va pmdStart = m.mm(span.mm()).leafOf(va);
+            if (pmdStart == null) {
                 return DONE;
             }
-            return take(new Pmd.Split(at.mm(), pmd, /* freeze= */ false));
+            int pmdEnd = pmdStart.index() + m.mm(span.mm()).pagesAt(pmdStart).size();
+            boolean isInsideSpan = pmdStart.index() >= span.va().index() && pmdEnd <= span.va().index() + span.len();
+            return isInsideSpan ? DONE : take(new Pmd.Split(span.mm(), pmdStart, /* freeze= */ false));
         }));
     }
 
-    static Plan willneed(Span at) {
-        return at.eachPage(va -> given(m -> {
-            SlotId slot = Willneed.slotAt(m, at.mm(), va);
+    /** {@code MADV_WILLNEED}: reads the swapped pages into the swap cache. */
+    static Plan willneed(Span span) {
+        return span.eachPage(va -> given(m -> {
+            SlotId slot = Willneed.slotAt(m, span.mm(), va);
             return slot == null
                     ? DONE
-                    : first(Allocation.forSwapRead(slot, 0, page -> new Willneed(at.mm(), va, page)), DONE);
+                    : first(Allocation.forSwapRead(slot, 0, page -> new Willneed(span.mm(), va, page)), DONE);
         }));
     }
 
-    static Plan split(Span at, int order) {
+    /** Splits each folio into folios of an order. Does nothing for order 1, which anonymous memory cannot have. */
+    static Plan split(Span span, int order) {
         boolean exists = order == 0 || order >= FolioSizes.LEAST_ORDER;
-        return exists ? at.eachFolio(folio -> prefer(MigrationPlans.split(folio, order), DONE)) : DONE;
-    }
-
-    /** If a folio stays, the result of move_pages(2) depends on the reason and on its batches. */
-    static Plan migrate(Span at, int node, boolean onlyExclusive) {
-        return sequence(
-                onlyExclusive ? at.eachFolio(AdvicePlans::needsExactSharing) : DONE,
-                new MovePagesPlans(at, node, onlyExclusive).all());
+        return exists ? span.eachFolio(folio -> prefer(MigrationPlans.split(folio, order), DONE)) : DONE;
     }
 
     /**
-     * Linux 7.3 tracks two processes for each large folio. After a third, it may take the folio for shared when it is
-     * not.
+     * move_pages(2) to a NUMA node.
+     *
+     * @param onlyExclusive whether folios that another process maps too must stay
      */
-    private static Plan needsExactSharing(Pfn folio) {
+    static Plan migrate(Span span, int node, boolean onlyExclusive) {
+        return sequence(
+                onlyExclusive ? span.eachFolio(AdvicePlans::skipIfSharingIsInDoubt) : DONE,
+                new MovePagesPlans(span, node, onlyExclusive).all());
+    }
+
+    /**
+     * Ends the call as unsupported if the model cannot tell whether Linux takes a folio for shared. Linux 7.3 tracks
+     * only two processes for each large folio. Once a third has mapped it, the folio may seem shared when it no longer
+     * is.
+     */
+    private static Plan skipIfSharingIsInDoubt(Pfn folio) {
         return (m, choosing) -> {
             boolean isInDoubt = m.pagesOf(folio).size() > 1
                     && choosing.mayHaveHadThreeProcesses(m, folio)
@@ -164,18 +188,25 @@ final class AdvicePlans {
         };
     }
 
-    /** Collapses each aligned range of a PMD's size. The model does not tell Linux's reasons for a refusal apart. */
-    static Plan collapse(Span at, FolioSizes sizes) {
+    /**
+     * {@code MADV_COLLAPSE} on each aligned range of a PMD's size. The result is reported as unknown, since the model
+     * does not tell Linux's reasons for a refusal apart.
+     */
+    static Plan collapse(Span span, FolioSizes sizes) {
         int order = sizes.pmd() ? sizes.order() : Bounds.MAX_ORDER;
-        List<Va> starts = at.pages().stream()
-                .filter(va -> Bounds.aligned(va.index(), order, at.va().index() + at.len()))
+        List<Va> starts = span.pages().stream()
+                .filter(va -> Bounds.aligned(va.index(), order, span.va().index() + span.len()))
                 .toList();
         return sequence(
                 show(Remark.Kind.RESULT, Remark.UNKNOWN),
-                forEach(m -> starts, va -> prefer(collapse(at.mm(), va, order, sizes), DONE)));
+                forEach(m -> starts, va -> prefer(collapse(span.mm(), va, order, sizes), DONE)));
     }
 
-    /** Linux 6.12 passes over a range without a writable PTE, such as one that is in swap or was just forked. */
+    /**
+     * Collapses one aligned range. The pages are swapped in and copied to a large folio, or the collapse gives up at a
+     * page that needs I/O. Linux 6.12 also skips a range without a writable PTE, such as one that is in swap or was
+     * just forked.
+     */
     private static Plan collapse(MmId mm, Va start, int order, FolioSizes sizes) {
         List<Va> pages = new Span(mm, start, 1 << order).pages();
         return given(m -> {
@@ -184,7 +215,7 @@ final class AdvicePlans {
             }
             List<Plan> endings = new ArrayList<>();
             endings.add(sequence(swapIn(mm, pages, sizes), copyToLargeFolio(mm, start, order)));
-            for (Va awaited : firstAndLastAwaited(m, mm, pages)) {
+            for (Va awaited : firstAndLastNeedingIo(m, mm, pages)) {
                 endings.add(
                         sequence(swapIn(mm, pages.subList(0, pages.indexOf(awaited)), sizes), startRead(mm, awaited)));
             }
@@ -201,17 +232,18 @@ final class AdvicePlans {
     }
 
     /**
-     * A collapse gives up at a page whose read from an asynchronous device has not ended. That can be any of them. Each
-     * costs a run with a THP, so only the first and the last are tried.
+     * The pages at which a collapse is tried to give up. Linux may give up at any page whose read from an asynchronous
+     * device has not ended. Each alternative costs an expensive run with a THP, so only the first and the last such
+     * page are tried.
      */
-    private static List<Va> firstAndLastAwaited(Machine m, MmId mm, List<Va> pages) {
+    private static List<Va> firstAndLastNeedingIo(Machine m, MmId mm, List<Va> pages) {
         List<Va> awaited =
-                pages.stream().filter(va -> awaitedSlot(m, mm, va) != null).toList();
+                pages.stream().filter(va -> slotNeedingIo(m, mm, va) != null).toList();
         return awaited.size() <= 2 ? awaited : List.of(awaited.get(0), awaited.get(awaited.size() - 1));
     }
 
     /** The slot of a page, if a fault would have to wait for its I/O. A page of zeros needs none. */
-    private static @Nullable SlotId awaitedSlot(Machine m, MmId mm, Va va) {
+    private static @Nullable SlotId slotNeedingIo(Machine m, MmId mm, Va va) {
         Pte.Swap entry = m.mm(mm).swap(va);
         if (entry == null || m.bounds().profile().device() == Profile.Device.SYNC) {
             return null;
@@ -222,7 +254,7 @@ final class AdvicePlans {
     /** Reads a page into the swap cache, and does not map it. */
     private static Plan startRead(MmId mm, Va va) {
         return given(m -> {
-            SlotId slot = awaitedSlot(m, mm, va);
+            SlotId slot = slotNeedingIo(m, mm, va);
             if (slot == null) {
                 return DONE;
             }
@@ -231,14 +263,16 @@ final class AdvicePlans {
         });
     }
 
+    /** Takes a read fault on each of the pages that is in swap. */
     private static Plan swapIn(MmId mm, List<Va> pages, FolioSizes sizes) {
         return forEach(
                 start -> pages,
                 va -> when(
                         m -> m.mm(mm).swap(va) != null,
-                        new FaultPlans(mm, va, /* write= */ false, sizes, DONE).then(DONE, signal -> DONE)));
+                        new FaultPlans(mm, va, /* write= */ false, sizes, DONE).thenAccess(DONE, signal -> DONE)));
     }
 
+    /** Allocates the large folio, copies the pages into it, and maps it. The allocation may fail by injection. */
     private static Plan copyToLargeFolio(MmId mm, Va start, int order) {
         return sequence(
                 orFailing(
@@ -251,25 +285,28 @@ final class AdvicePlans {
                 first(sequence(take(new Collapse.Install(mm)), meets(PlanLimit.COLLAPSE_TO_PMD)), DONE));
     }
 
-    /** ksmd keeps the second of some equal pages, at which it finds the first, and merges the others into it. */
-    static Plan merge(Span at) {
-        MmId mm = at.mm();
+    /**
+     * One KSM scan: write-protects the pages that have equal data, and merges them. ksmd notices a duplicate when it
+     * comes to the second of the equal pages, so that page is the one that it keeps.
+     */
+    static Plan merge(Span span) {
+        MmId mm = span.mm();
         return sequence(
-                at.eachFolio(folio -> usuallyIf(m -> m.pagesOf(folio).size() > 1, lacks("KSM on large folios"))),
-                at.eachPage(va -> usuallyIf(
-                        m -> equalPages(m, at, va).size() > 1, take(new Ksm.Protect(mm, va, /* busy= */ false)))),
-                at.eachPage(va -> given(m -> {
-                    List<Pfn> equal = equalPages(m, at, va);
+                span.eachFolio(folio -> usuallyIf(m -> m.pagesOf(folio).size() > 1, lacks("KSM on large folios"))),
+                span.eachPage(va -> usuallyIf(
+                        m -> equalPages(m, span, va).size() > 1, take(new Ksm.Protect(mm, va, /* busy= */ false)))),
+                span.eachPage(va -> given(m -> {
+                    List<Pfn> equal = equalPages(m, span, va);
                     return equal.size() < 2 ? DONE : prefer(take(new Ksm.Merge(mm, va, equal.get(1))), DONE);
                 })));
     }
 
     /** The untagged pages of the range with the data of one address, including its own. */
-    private static List<Pfn> equalPages(Machine m, Span at, Va va) {
-        Page own = m.mappedContent(at.mm(), va);
+    private static List<Pfn> equalPages(Machine m, Span span, Va va) {
+        Page own = m.mappedContent(span.mm(), va);
         List<Pfn> equal = new ArrayList<>();
-        for (Va other : at.pages()) {
-            Pfn page = m.mm(at.mm()).page(other);
+        for (Va other : span.pages()) {
+            Pfn page = m.mm(span.mm()).page(other);
             if (page != null
                     && !own.tagged()
                     && !m.page(page).tagged()
@@ -280,11 +317,12 @@ final class AdvicePlans {
         return equal;
     }
 
-    static Plan unmerge(Span at, FolioSizes sizes) {
-        return at.eachPage(va -> given(m -> {
-            Pfn page = m.mm(at.mm()).page(va);
+    /** {@code MADV_UNMERGEABLE}: gives each address that maps a KSM page a copy of its own. */
+    static Plan unmerge(Span span, FolioSizes sizes) {
+        return span.eachPage(va -> given(m -> {
+            Pfn page = m.mm(span.mm()).page(va);
             return page != null && m.folio(page).ksm()
-                    ? new FaultPlans(at.mm(), va, /* write= */ false, sizes, returns("ENOMEM")).unshare()
+                    ? new FaultPlans(span.mm(), va, /* write= */ false, sizes, returns("ENOMEM")).unshare()
                     : DONE;
         }));
     }

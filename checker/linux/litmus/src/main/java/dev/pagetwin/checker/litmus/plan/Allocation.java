@@ -21,16 +21,20 @@ import java.util.function.IntBinaryOperator;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Chooses frames and swap slots, as a rule the lowest that fit. The lower half of the frames is NUMA node 0, and the
- * upper half node 1.
+ * Chooses the page frames and swap slots that the operations of a {@link Plan} allocate. The specification allows any
+ * free frame or slot. A plan takes just one, usually the lowest that fits, so that a test has few runs.
+ *
+ * <p>Each method gets a function that makes the operation for a candidate frame or slot. The lower half of the frames
+ * is NUMA node 0, and the upper half is node 1.
  */
 public final class Allocation {
-    /** The rejections after which another frame or slot may do. */
+    /** The rejections that concern only the candidate frame or slot, so that the search goes on with the next. */
     private static final Set<Rejection> UNSUITABLE =
             EnumSet.of(Rejection.PAGE_IN_USE, Rejection.NOT_TAGGABLE, Rejection.HOLDS_TAGS, Rejection.SLOT_IN_USE);
 
     private Allocation() {}
 
+    /** The NUMA node of a frame: 0 or 1. */
     public static int nodeOf(Machine m, Pfn page) {
         return 2 * page.index() / m.bounds().pages();
     }
@@ -44,7 +48,11 @@ public final class Allocation {
         return search(order, (folios, attempt) -> attempt, wanted, operation);
     }
 
-    /** @param numbering gives the number of the folio to try, from the number of folios and of earlier attempts */
+    /**
+     * Takes the operation with the first aligned, free frame that is wanted and suitable.
+     *
+     * @param numbering gives the index of the aligned block to try, from the number of blocks and of earlier attempts
+     */
     private static Plan search(
             int order, IntBinaryOperator numbering, BiPredicate<Machine, Pfn> wanted, Function<Pfn, Op> operation) {
         return given(m -> {
@@ -60,16 +68,19 @@ public final class Allocation {
     }
 
     /**
-     * As {@link #folio(int, Function)}, for a read from swap, which takes the highest frames. The lowest are those that
-     * the page has just left, and their stale tags would pass for restored ones. Each slot prefers another frame, so
-     * the order of reads does not show in the state.
+     * Takes an operation that allocates a folio on node 0 for a read from swap.
+     *
+     * <p>The search runs down from the highest frames. The lowest are those that the page has just left, and their
+     * stale tags would pass for restored ones. Each slot starts at another frame, so the order of the reads does not
+     * show in the state.
      */
     static Plan forSwapRead(SlotId slot, int order, Function<Pfn, Op> operation) {
-        return search(
-                order,
-                (folios, attempt) -> Math.floorMod((folios + 1) / 2 - 1 - (slot.index() >> order) - attempt, folios),
-                (m, page) -> nodeOf(m, page) == 0,
-                operation);
+        IntBinaryOperator downwards = (folios, attempt) -> {
+            int highestOnNode0 = (folios + 1) / 2 - 1;
+            int start = highestOnNode0 - (slot.index() >> order);
+            return Math.floorMod(start - attempt, folios);
+        };
+        return search(order, downwards, (m, page) -> nodeOf(m, page) == 0, operation);
     }
 
     /** Takes an operation that allocates one page. If that fails by injection, {@code afterFailure} follows. */
@@ -78,16 +89,21 @@ public final class Allocation {
     }
 
     /**
-     * Whether a slot is among those that small folios prefer. As in Linux, they keep out of the clusters of large
+     * Whether a slot is among those that small folios prefer. As in Linux, they keep away from the slots of large
      * folios.
      */
     static boolean isForSmallFolios(Machine m, SlotId slot) {
         return slot.index() >= firstSlot(m, 0);
     }
 
+    /** Where the search for slots begins. If the machine has large folios, small ones begin in the upper half. */
     private static int firstSlot(Machine m, int order) {
-        int largest = m.bounds().order();
-        return order == 0 && largest > 0 ? m.bounds().slots() / 2 >> largest << largest : 0;
+        int largestOrder = m.bounds().order();
+        if (order != 0 || largestOrder <= 0) {
+            return 0;
+        }
+        int half = m.bounds().slots() / 2;
+        return (half >> largestOrder) << largestOrder;
     }
 
     /** Takes an operation that allocates the slots of a folio. Not enabled if swap is full. */
@@ -96,8 +112,10 @@ public final class Allocation {
     }
 
     /**
-     * @param place where a small page beside large folios begins to look, such as its address. Neighbours then get
-     *     adjacent slots
+     * Takes an operation that allocates the slots of a folio. Not enabled if swap is full.
+     *
+     * @param place shifts the start of the search for a small page. Callers pass its address, so that neighbouring
+     *     pages get adjacent slots
      */
     static Plan slots(int order, int place, Function<SlotId, Op> operation) {
         return given(m -> {

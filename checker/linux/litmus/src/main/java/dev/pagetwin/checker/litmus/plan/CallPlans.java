@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.litmus.plan;
 
+import java.util.function.Predicate;
 import static dev.pagetwin.checker.litmus.plan.Plans.DONE;
 import static dev.pagetwin.checker.litmus.plan.Plans.WAIT;
 import static dev.pagetwin.checker.litmus.plan.Plans.first;
@@ -24,9 +25,14 @@ import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The table of calls. A call gets only the operations of its own kernel path, on its own pages, so a load cannot be
- * explained by a write fault. {@link OpCalls} reads it from right to left.
+ * Maps each call of a litmus test to its {@link Plan}: the operations of the specification that Linux takes for that
+ * call.
  *
+ * <p>A call gets only the operations of its own kernel path, on its own pages. So a load, for example, can never be
+ * explained by a write fault. A call or an argument that the model does not support gets a plan that only names what is
+ * lacking, and the test is skipped. {@link OpCalls} has the reverse mapping.
+ *
+ * @param sizes the folio sizes that are enabled
  * @param shownGranules the granules that {@code read} shows
  */
 public record CallPlans(FolioSizes sizes, List<Integer> shownGranules) {
@@ -36,7 +42,10 @@ public record CallPlans(FolioSizes sizes, List<Integer> shownGranules) {
     /** The most pages of the model's file. */
     public static final int MOST_OFFSETS = 1024;
 
-    /** The arguments that the table follows with every value. Races and failures are for whoever runs the plans. */
+    /**
+     * The arguments that the plans support with every value. Whoever runs the plans takes care of races and injected
+     * failures.
+     */
     private static final Set<Arg> FOLLOWED = EnumSet.of(
             Arg.MM,
             Arg.CHILD,
@@ -65,29 +74,36 @@ public record CallPlans(FolioSizes sizes, List<Integer> shownGranules) {
             Arg.RACE,
             Arg.DELAY);
 
-    /** The values of other arguments that the table follows, besides their defaults. */
+    /** The values of other arguments that the plans support, besides their defaults. */
     private static final Set<String> FOLLOWED_VALUES = Set.of("prot=ro", "prot=none", "map=shared", "view=each");
 
+    /** For {@link Span#advise}: no VMA refuses the advice. */
+    private static final Predicate<Vma> NEVER_REFUSED = vma -> false;
+
     /**
-     * The model's data value for a byte that a call writes. Only 0 gives 0, since the kernel tells zero-filled pages
-     * apart.
+     * Folds a byte that a call writes into the model's few data values. Only 0 gives 0, since the kernel treats
+     * zero-filled pages specially.
      */
     public static int dataValue(int written) {
         return written == 0 ? 0 : 1 + (written - 1) % (DATA_VALUES - 1);
     }
 
-    /** The plan of a call. If the model lacks the call or one of its arguments, the first move says so. */
+    /**
+     * The plan of a call. The plan waits until the calling process exists and has been forked completely. If the model
+     * lacks the call or one of its arguments, the first move says so.
+     */
     public Plan of(Call call) {
         MmId mm = MmId.of(call.mm());
-        return when(m -> m.alive(mm) && !m.beingForked(mm), row(call), WAIT);
+        return when(m -> m.alive(mm) && !m.beingForked(mm), planOf(call), WAIT);
     }
 
     /** What the model lacks of a call in every state, such as {@code mmap map=private}; null if nothing. */
     public static @Nullable String lacking(Call call) {
-        return new CallPlans(FolioSizes.SMALL, List.of()).row(call) instanceof Plans.Lack lack ? lack.feature() : null;
+        return new CallPlans(FolioSizes.SMALL, List.of()).planOf(call) instanceof Plans.Lack lack ? lack.feature() : null;
     }
 
-    private Plan row(Call call) {
+    /** Checks that the model supports the call's arguments, and looks the call up in the three tables below. */
+    private Plan planOf(Call call) {
         for (Arg arg : call.type().args()) {
             if (call.has(arg) && !FOLLOWED.contains(arg)) {
                 String written = arg.text() + "=" + call.word(arg);
@@ -103,83 +119,86 @@ public record CallPlans(FolioSizes sizes, List<Integer> shownGranules) {
         if (call.get(Arg.OFF) >= MOST_OFFSETS) {
             return lacks("file offsets from page " + MOST_OFFSETS + " on");
         }
-        Span at = Span.of(call);
-        return access(call, at, new AccessPlans(call, at, sizes));
+        Span span = Span.of(call);
+        return accessPlan(call, span, new AccessPlans(call, span, sizes));
     }
 
-    private Plan access(Call call, Span at, AccessPlans pages) {
+    /** The first table: calls that read, write or pin memory. */
+    private Plan accessPlan(Call call, Span span, AccessPlans accesses) {
         return switch (call.type()) {
-            case READ -> pages.read(shownGranules);
-            case LOAD, MEM_READ -> pages.load();
-            case VM_READ, DIRECT_WRITE -> pages.pinnedLoad();
-            case LDG -> pages.ldg();
-            case CHECKED_LOAD -> pages.checkedLoad();
-            case STORE -> pages.store();
-            case VM_WRITE, MEM_WRITE, DIRECT_READ -> pages.kernelStore();
-            case STG -> pages.stg();
-            case PTRACE_PEEK -> pages.peek();
-            case PTRACE_POKE -> pages.poke();
-            case PIN -> new PinPlans(at, sizes).pin();
-            case DMA -> new PinPlans(at, sizes).dma(pages.data(at.va()));
-            case UNPIN -> new PinPlans(at, sizes).unpin();
+            case READ -> accesses.read(shownGranules);
+            case LOAD, MEM_READ -> accesses.load();
+            case VM_READ, DIRECT_WRITE -> accesses.pinnedLoad();
+            case LDG -> accesses.ldg();
+            case CHECKED_LOAD -> accesses.checkedLoad();
+            case STORE -> accesses.store();
+            case VM_WRITE, MEM_WRITE, DIRECT_READ -> accesses.kernelStore();
+            case STG -> accesses.stg();
+            case PTRACE_PEEK -> accesses.peek();
+            case PTRACE_POKE -> accesses.poke();
+            case PIN -> new PinPlans(span, sizes).pin();
+            case DMA -> new PinPlans(span, sizes).dma(accesses.data(span.va()));
+            case UNPIN -> new PinPlans(span, sizes).unpin();
             case FILE_READ, FILE_SPLICE -> FilePlans.read(call);
-            default -> mapping(call, at, pages);
+            default -> mappingPlan(call, span, accesses);
         };
     }
 
-    private Plan mapping(Call call, Span at, AccessPlans pages) {
-        MmId mm = at.mm();
+    /** The second table: calls that change VMAs, processes or the file. */
+    private Plan mappingPlan(Call call, Span span, AccessPlans accesses) {
+        MmId mm = span.mm();
         return switch (call.type()) {
-            case MMAP -> sequence(VmaPlans.mmap(call, at), pages.populateIfAsked(DONE));
-            case MUNMAP -> VmaPlans.munmap(at);
+            case MMAP -> sequence(VmaPlans.mmap(call, span), accesses.populateIfAsked(DONE));
+            case MUNMAP -> VmaPlans.munmap(span);
             case MUNMAP_ALL -> VmaPlans.munmapAll(mm);
             case MPROTECT ->
-                pages.populatingLocked(
-                        at.untilHole(part -> VmaPlans.mprotect(part, VmaPlans.prot(call), call.has(Arg.MTE))));
+                accesses.populatingLocked(
+                        span.untilHole(part -> VmaPlans.mprotect(part, VmaPlans.prot(call), call.has(Arg.MTE))));
             // A KSM page is found by its address, so a move unmerges it.
             case MREMAP ->
                 sequence(
-                        call.get(Arg.TO) == call.va() ? DONE : AdvicePlans.unmerge(at, sizes),
-                        VmaPlans.mremap(call, at));
+                        call.get(Arg.TO) == call.va() ? DONE : AdvicePlans.unmerge(span, sizes),
+                        VmaPlans.mremap(call, span));
             case MLOCK ->
                 sequence(
-                        at.untilHole(part -> take(new Mlock(mm, part.va(), part.len()))),
-                        pages.populateIfAsked(returns("ENOMEM")));
-            case MUNLOCK -> at.untilHole(part -> take(new Munlock(mm, part.va(), part.len())));
+                        span.untilHole(part -> take(new Mlock(mm, part.va(), part.len()))),
+                        accesses.populateIfAsked(returns("ENOMEM")));
+            case MUNLOCK -> span.untilHole(part -> take(new Munlock(mm, part.va(), part.len())));
             case VMLCK -> given(m -> returns(m.mm(mm).vmas().count(Vma::locked)));
             case FORK -> VmaPlans.fork(mm, MmId.of(call.get(Arg.CHILD)));
             case EXIT -> VmaPlans.exit(mm);
             case DONTFORK, DOFORK, WIPEONFORK, KEEPONFORK ->
-                VmaPlans.adviseFork(at, ForkAdvice.valueOf(call.type().name()));
-            case DONTNEED -> at.advise(Vma::locked, VmaPlans::dontneed);
+                VmaPlans.adviseFork(span, ForkAdvice.valueOf(call.type().name()));
+            case DONTNEED -> span.advise(Vma::locked, VmaPlans::dontneed);
             case DONTNEED_LOCKED ->
-                at.advise(vma -> false, part -> first(VmaPlans.dontneed(part), lacks("zapping in a locked VMA")));
-            case REMOVE -> at.advise(vma -> vma.locked() || !vma.shared(), FilePlans::remove);
+                span.advise(NEVER_REFUSED, part -> first(VmaPlans.dontneed(part), lacks("zapping in a locked VMA")));
+            case REMOVE -> span.advise(vma -> vma.locked() || !vma.shared(), FilePlans::remove);
             case PUNCH -> FilePlans.punch(call, call.len());
             case TRUNCATE -> FilePlans.punch(call, Integer.MAX_VALUE);
             case FALLOCATE -> FilePlans.fallocate(call);
-            default -> paging(call, at, pages);
+            default -> pagingPlan(call, span, accesses);
         };
     }
 
-    private Plan paging(Call call, Span at, AccessPlans pages) {
+    /** The third table: calls that populate, reclaim, migrate or merge pages. */
+    private Plan pagingPlan(Call call, Span span, AccessPlans accesses) {
         return switch (call.type()) {
-            case POPULATE_READ -> pages.populate(/* write= */ false);
-            case POPULATE_WRITE -> pages.populate(/* write= */ true);
-            case FREE -> at.advise(vma -> vma.locked() || vma.shared(), AdvicePlans::free);
-            case COLD -> at.advise(Vma::locked, AdvicePlans::cold);
-            case PAGEOUT -> at.advise(Vma::locked, AdvicePlans::pageout);
-            case PROCESS_MADVISE -> AdvicePlans.pageoutHalves(at);
-            case WILLNEED -> at.advise(vma -> false, AdvicePlans::willneed);
+            case POPULATE_READ -> accesses.populate(/* write= */ false);
+            case POPULATE_WRITE -> accesses.populate(/* write= */ true);
+            case FREE -> span.advise(vma -> vma.locked() || vma.shared(), AdvicePlans::free);
+            case COLD -> span.advise(Vma::locked, AdvicePlans::cold);
+            case PAGEOUT -> span.advise(Vma::locked, AdvicePlans::pageout);
+            case PROCESS_MADVISE -> AdvicePlans.pageoutHalves(span);
+            case WILLNEED -> span.advise(NEVER_REFUSED, AdvicePlans::willneed);
             case RECLAIM -> ReclaimPlans.reclaimAll(call.len(), call.get(Arg.WAIT), sizes);
             case SWAPOFF -> ReclaimPlans.swapoff();
-            case MIGRATE -> AdvicePlans.migrate(at, call.get(Arg.NODE), call.has(Arg.MOVE));
-            case SOFT_OFFLINE -> pages.softOffline();
-            case SPLIT -> AdvicePlans.split(at, call.get(Arg.ORDER));
-            case COLLAPSE -> AdvicePlans.collapse(at, sizes);
-            case KSM -> at.advise(vma -> false, AdvicePlans::merge);
-            case UNMERGEABLE -> at.advise(vma -> false, part -> AdvicePlans.unmerge(part, sizes));
-            case HUGEPAGE, NOHUGEPAGE -> at.advise(vma -> false, AdvicePlans::adviseHugePages);
+            case MIGRATE -> AdvicePlans.migrate(span, call.get(Arg.NODE), call.has(Arg.MOVE));
+            case SOFT_OFFLINE -> accesses.softOffline();
+            case SPLIT -> AdvicePlans.split(span, call.get(Arg.ORDER));
+            case COLLAPSE -> AdvicePlans.collapse(span, sizes);
+            case KSM -> span.advise(NEVER_REFUSED, AdvicePlans::merge);
+            case UNMERGEABLE -> span.advise(NEVER_REFUSED, part -> AdvicePlans.unmerge(part, sizes));
+            case HUGEPAGE, NOHUGEPAGE -> span.advise(NEVER_REFUSED, AdvicePlans::adviseHugePages);
             // Each call completes its own I/O, and thp only changes the sizes for later calls.
             case OBSERVE, SLEEP, THP -> DONE;
             default -> lacks(call.type().text());

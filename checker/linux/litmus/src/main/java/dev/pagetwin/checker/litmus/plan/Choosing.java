@@ -6,7 +6,11 @@ import dev.pagetwin.spec.state.Pfn;
 import java.util.List;
 import java.util.function.Predicate;
 
-/** Says which of a plan's choices are open. */
+/**
+ * Tells a {@link Plan} which alternatives to offer where Linux has a choice: by its release, by its policy, or by state
+ * that the model does not have. A litmus test follows the usual policy of one release. The command {@code conform},
+ * which checks a real kernel against the model, allows every policy.
+ */
 public interface Choosing {
     /** Which pages a swap fault may read along with its own. Shmem has no readahead by address. */
     enum ReadaheadMode {
@@ -18,7 +22,7 @@ public interface Choosing {
     /** Whether the kernel has the operation. */
     boolean takes(Op op);
 
-    /** Whether each choice of policy is made, such as to pass a folio over. If not, a call does what it asks for. */
+    /** Whether every choice of policy is offered, such as to skip a folio. If not, a call does what it asks for. */
     boolean triesEveryPolicy();
 
     /** Whether the kernel's policy is that of Linux 7.3 and not that of 6.12. */
@@ -27,6 +31,7 @@ public interface Choosing {
     /** Whether an allocation may fail now. */
     boolean injectsFailure();
 
+    /** The swap readahead that the kernel is set up for. */
     default ReadaheadMode readahead() {
         return ReadaheadMode.NONE;
     }
@@ -37,15 +42,16 @@ public interface Choosing {
     }
 
     /**
-     * The options that are open where Linux decides by state that the model lacks.
+     * Returns the options to offer where Linux decides by state that the model lacks, such as the order of an rmap
+     * walk.
      *
-     * @param state stands for that state. Within one call, Linux decides alike wherever it is equal
+     * @param state a key for that state. Within one call, Linux makes the same decision for equal keys
      */
     default <T> List<T> hiddenChoice(Object state, List<T> options) {
         return options;
     }
 
-    /** Whether the run may have had a page before, which the machine does not remember. */
+    /** Whether the run may have allocated a page earlier. The machine does not remember that. */
     default boolean hasAllocatedPages() {
         return true;
     }
@@ -56,14 +62,18 @@ public interface Choosing {
     }
 
     /**
-     * Whether the run has met this limit before. A choice that changes only what the limit makes unknown need not be
-     * made then.
+     * Whether the run has met this limit before. If so, a plan can skip a choice that only affects facts that are
+     * unknown anyway.
      */
     default boolean hasMet(PlanLimit limit) {
         return false;
     }
 
-    /** Every policy of a kernel that has these operations, and no failures. */
+    /**
+     * Offers every policy, and injects no failures.
+     *
+     * @param release whether the kernel has an operation
+     */
     static Choosing everyPolicy(Predicate<Op> release) {
         return new Choosing() {
             @Override

@@ -40,22 +40,30 @@ import java.util.Objects;
 import java.util.function.Function;
 
 /**
- * The page faults of one access ({@code handle_mm_fault}).
+ * Builds the {@link Plan} for the page faults of one memory access, as {@code handle_mm_fault} takes them. See
+ * {@link Plans} for the combinators.
  *
- * @param outOfMemory what follows a failed allocation; if nothing, the fault is taken again
+ * <p>{@link #thenAccess} is the entry point. It loops: if the PTE permits the access, the access follows; if the VMA
+ * forbids it, a signal follows; otherwise the handler for this kind of PTE runs, and the access is tried again.
+ *
+ * @param write whether the access is a write
+ * @param sizes the folio sizes that a fault may allocate
+ * @param outOfMemory runs after a failed allocation. Unless it ends the call, the fault is taken again
  */
 record FaultPlans(MmId mm, Va va, boolean write, FolioSizes sizes, Plan outOfMemory) {
     /** The default of {@code fault_around_bytes} is 16 pages. */
     private static final int FAULT_AROUND_ORDER = 4;
 
     /**
-     * Faults until the PTE permits the access, which then follows at once. {@code refused} gets the name of the signal.
+     * Takes faults until the PTE permits the access, and then runs {@code access} at once.
+     *
+     * @param refused gives the plan for a refused access, from the name of the signal
      */
-    Plan then(Plan access, Function<String, Plan> refused) {
-        return sequence(when(m -> !ptePermits(m), show(Remark.Kind.FAULT, "")), resolve(access, refused));
+    Plan thenAccess(Plan access, Function<String, Plan> refused) {
+        return sequence(when(m -> !ptePermits(m), show(Remark.Kind.FAULT, "")), faultUntilPermitted(access, refused));
     }
 
-    private Plan resolve(Plan access, Function<String, Plan> refused) {
+    private Plan faultUntilPermitted(Plan access, Function<String, Plan> refused) {
         return given(m -> {
             if (ptePermits(m)) {
                 return access;
@@ -67,12 +75,13 @@ record FaultPlans(MmId mm, Va va, boolean write, FolioSizes sizes, Plan outOfMem
             if (vma == null || !permits(vma.prot())) {
                 return refused.apply("SIGSEGV");
             }
-            Plan again = resolve(access, refused);
+            Plan again = faultUntilPermitted(access, refused);
             Pte.Present pte = m.mm(mm).present(va);
+            // The PTE is inaccessible until its page has tag storage.
             if (pte != null && pte.waits()) {
                 return new StoragePlans(mm, va, pte.page()).fault(again, refused.apply("SIGBUS"));
             }
-            return sequence(handler(m, vma), again);
+            return sequence(handleFault(m, vma), again);
         });
     }
 
@@ -85,7 +94,8 @@ record FaultPlans(MmId mm, Va va, boolean write, FolioSizes sizes, Plan outOfMem
         return write ? prot.writable() : prot.readable();
     }
 
-    private Plan handler(Machine m, Vma vma) {
+    /** Chooses the handler by the kind of PTE, as {@code handle_pte_fault} does. */
+    private Plan handleFault(Machine m, Vma vma) {
         Pte pte = m.mm(mm).ptes().get(va);
         Offset offset = vma.offset();
         if (pte instanceof Pte.Migration) {
@@ -102,23 +112,33 @@ record FaultPlans(MmId mm, Va va, boolean write, FolioSizes sizes, Plan outOfMem
         return write ? firstWrite() : firstRead();
     }
 
+    /** A read of empty anonymous memory maps the zero page. The model has no huge zero page. */
     private Plan firstRead() {
         return sequence(
                 when(m -> sizes.pmd() && isInEmptyPmd(m), meets(PlanLimit.HUGE_ZERO_PAGE)),
                 take(new ZeroPage.Fault(mm, va)));
     }
 
+    /** Whether the PMD-sized range around the address lies in one VMA and has no PTEs. */
     private boolean isInEmptyPmd(Machine m) {
         Va first = FolioSizes.alignDown(va, sizes.order());
+        int pmdPages = 1 << sizes.order();
         Vma vma = m.mm(mm).vmas().at(va);
-        return m.bounds().inRange(first, 1 << sizes.order())
-                && new Span(mm, first, 1 << sizes.order())
-                        .pages().stream()
-                                .allMatch(page ->
-                                        Objects.equals(vma, m.mm(mm).vmas().get(page))
-                                                && !m.mm(mm).ptes().has(page));
+        if (!m.bounds().inRange(first, pmdPages)) {
+            return false;
+        }
+        for (Va page : new Span(mm, first, pmdPages).pages()) {
+            if (!Objects.equals(vma, m.mm(mm).vmas().get(page)) || m.mm(mm).ptes().has(page)) {
+                return false;
+            }
+        }
+        return true;
     }
 
+    /**
+     * A write to empty anonymous memory allocates a THP, a large folio or a small page, in that order of preference. An
+     * operation with a null frame stands for a failed allocation, after which the next smaller size is tried.
+     */
     private Plan firstWrite() {
         Plan small = Allocation.page(page -> new Fault(mm, va, /* write= */ true, page), outOfMemory);
         Plan large = sizes.largest(order -> orFailing(
@@ -131,6 +151,7 @@ record FaultPlans(MmId mm, Va va, boolean write, FolioSizes sizes, Plan outOfMem
         return prefer(sizes.pmd() ? huge : NEVER, large, small);
     }
 
+    /** A write to a read-only page reuses it if possible. Otherwise a PMD mapping is split, and a page is copied. */
     private Plan copyOnWrite(Machine m) {
         Va pmd = m.mm(mm).leafOf(va);
         if (pmd != null) {
@@ -142,11 +163,14 @@ record FaultPlans(MmId mm, Va va, boolean write, FolioSizes sizes, Plan outOfMem
         return first(take(new Cow.Reuse(mm, va)), prefer(take(new LargeReuse(mm, va)), copy));
     }
 
-    /** A read maps the resident neighbours too ({@code do_fault_around}). */
+    /**
+     * A fault on the shmem file. The page is mapped from the page cache, after it has been allocated or swapped in if
+     * necessary. A read maps the resident neighbours too ({@code do_fault_around}).
+     */
     private Plan shmem(Offset offset, Vma vma) {
         Op map = new Shmem.Fault(mm, va, write);
         Plan around = forEach(
-                m -> neighbours(m, offset, vma), page -> attempt(new Shmem.Fault(mm, page, /* write= */ false)));
+                m -> faultAroundAddresses(m, offset, vma), page -> attempt(new Shmem.Fault(mm, page, /* write= */ false)));
         Plan fault = first(
                 take(map),
                 sequence(Allocation.page(page -> new Shmem.Add(offset, page), outOfMemory), attempt(map)),
@@ -154,13 +178,15 @@ record FaultPlans(MmId mm, Va va, boolean write, FolioSizes sizes, Plan outOfMem
         if (write) {
             return fault;
         }
-        // set_pte_range() of Linux 7.3 saves the hardware an update if the folio is dirty anyway.
-        return given(before -> sequence(fault, prefer(around, DONE), given(m -> {
-            List<Va> ofDirtyFolios = newCleanPtes(mm, before, m).stream()
-                    .filter(page -> m.folio(m.mm(mm).presentAt(page).page()).dirty())
-                    .toList();
-            return ofDirtyFolios.isEmpty() ? DONE : byRelease(DONE, dirty(mm, ofDirtyFolios));
-        })));
+        return given(before -> sequence(fault, prefer(around, DONE), given(m -> dirtyPtesOfDirtyFolios(before, m))));
+    }
+
+    /** In Linux 7.3, {@code set_pte_range} makes a new PTE dirty at once if its folio is dirty anyway. */
+    private Plan dirtyPtesOfDirtyFolios(Machine before, Machine after) {
+        List<Va> ofDirtyFolios = newCleanPtes(mm, before, after).stream()
+                .filter(page -> after.folio(after.mm(mm).presentAt(page).page()).dirty())
+                .toList();
+        return ofDirtyFolios.isEmpty() ? DONE : byRelease(DONE, dirty(mm, ofDirtyFolios));
     }
 
     /** The addresses at which a fault has installed a clean, writable PTE. */
@@ -178,23 +204,24 @@ record FaultPlans(MmId mm, Va va, boolean write, FolioSizes sizes, Plan outOfMem
         return pages;
     }
 
+    /** Marks the PTEs at these addresses dirty. */
     static Plan dirty(MmId mm, List<Va> pages) {
         return forEach(m -> pages, page -> attempt(new DirtyPte(mm, page)));
     }
 
-    private List<Va> neighbours(Machine m, Offset offset, Vma vma) {
-        List<Va> neighbours = new ArrayList<>();
+    /** The addresses that fault-around covers: those in the same aligned window and the same VMA. */
+    private List<Va> faultAroundAddresses(Machine m, Offset offset, Vma vma) {
+        List<Va> addresses = new ArrayList<>();
         for (Va page : m.mm(mm).vmas().keys()) {
             int distance = page.index() - va.index();
-            int inFile = offset.index() + distance;
-            if (page.index() >> FAULT_AROUND_ORDER == va.index() >> FAULT_AROUND_ORDER
-                    && inFile >= 0
-                    && inFile < m.bounds().offsets()
-                    && m.mm(mm).vmas().at(page).equals(vma.plus(distance))) {
-                neighbours.add(page);
+            int fileIndex = offset.index() + distance;
+            boolean isInWindow = page.index() >> FAULT_AROUND_ORDER == va.index() >> FAULT_AROUND_ORDER;
+            boolean isInFile = fileIndex >= 0 && fileIndex < m.bounds().offsets();
+            if (isInWindow && isInFile && m.mm(mm).vmas().at(page).equals(vma.plus(distance))) {
+                addresses.add(page);
             }
         }
-        return neighbours;
+        return addresses;
     }
 
     /** Makes the page exclusive without making it writable, if it is mapped and shared. */

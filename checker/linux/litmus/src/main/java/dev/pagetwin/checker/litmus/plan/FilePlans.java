@@ -23,10 +23,11 @@ import dev.pagetwin.spec.state.Va;
 import java.util.Objects;
 import java.util.function.Function;
 
-/** The calls on the shmem file. */
+/** Builds the {@link Plan}s of the calls on the test's shmem file. See {@link Plans} for the combinators. */
 final class FilePlans {
     private FilePlans() {}
 
+    /** Runs a plan for {@code len} pages of the file from the call's offset on, or up to the end of the file. */
     private static Plan eachOffset(Call call, int len, Function<Offset, Plan> plan) {
         return forEach(
                 m -> m.bounds().offsetIds().stream()
@@ -36,32 +37,31 @@ final class FilePlans {
                 plan);
     }
 
+    /** Punches a hole of {@code len} pages. */
     static Plan punch(Call call, int len) {
         return call.has(Arg.GRANULE)
                 ? lacks("holes in part of a page")
                 : eachOffset(call, len, offset -> take(new Punch(offset)));
     }
 
-    static Plan remove(Span at) {
-        return at.eachPage(va -> given(m -> {
-            Offset offset = m.offset(at.mm(), va);
+    /** {@code MADV_REMOVE}: punches out the file's pages that a range maps. */
+    static Plan remove(Span span) {
+        return span.eachPage(va -> given(m -> {
+            Offset offset = m.offset(span.mm(), va);
             return offset == null ? DONE : take(new Punch(offset));
         }));
     }
 
+    /** Makes each page resident: swaps it in, or allocates it if it is a hole. */
     static Plan fallocate(Call call) {
-        return eachOffset(
-                call,
-                call.len(),
-                offset -> sequence(
-                        swapIn(offset),
-                        first(
-                                sequence(
-                                        Allocation.page(page -> new Shmem.Add(offset, page), returns("ENOMEM")),
-                                        meets(PlanLimit.FALLOCATED_PAGE)),
-                                DONE)));
+        return eachOffset(call, call.len(), offset -> {
+            Plan allocate = Allocation.page(page -> new Shmem.Add(offset, page), returns("ENOMEM"));
+            Plan fillHole = sequence(allocate, meets(PlanLimit.FALLOCATED_PAGE));
+            return sequence(swapIn(offset), first(fillHole, DONE));
+        });
     }
 
+    /** read(2) of one page. A hole reads as 0. */
     static Plan read(Call call) {
         return eachOffset(
                 call,
@@ -73,7 +73,10 @@ final class FilePlans {
                 })));
     }
 
-    /** The model swaps a page of the file in only through a VMA. No PTE is set. */
+    /**
+     * Brings a page of the file back from swap, and sets no PTE. The model can do that only through a readable VMA of
+     * the page, so any process that has one is used.
+     */
     private static Plan swapIn(Offset offset) {
         return repeatWhile(m -> m.file().swapped(offset) != null, given(m -> {
             for (MmId mm : m.mms().keys()) {

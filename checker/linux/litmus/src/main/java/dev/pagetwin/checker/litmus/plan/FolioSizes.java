@@ -30,7 +30,10 @@ public record FolioSizes(int order, boolean smaller, boolean pmd) {
         return new FolioSizes(order < LEAST_ORDER ? 0 : order, call.has(Arg.SMALLER), order == Bounds.MAX_ORDER);
     }
 
-    /** The plan of the largest enabled order that is mapped with PTEs, and for which the plan is enabled. */
+    /**
+     * Tries a plan with each enabled order, from the largest down, and runs the first that can run. The PMD order is
+     * left out.
+     */
     Plan largest(IntFunction<Plan> plan) {
         List<Plan> plans = new ArrayList<>();
         if (order > 0 && !pmd) {

@@ -6,11 +6,12 @@ import java.util.HashSet;
 import java.util.Set;
 
 /**
- * The operations of the specification that {@code pagetwin linux} has entries for. The specification may have newer
- * ones. A counterexample with such a step gives SKIP on a kernel, and the tests of the entries report the operation as
- * skipped.
+ * The names of the specification's operations that {@code pagetwin linux} knows how to translate for a real kernel. The
+ * specification may have newer operations. A counterexample with such a step gives SKIP on a kernel, and the tests of
+ * the translation tables report the operation as skipped.
  *
- * <p>The names are listed, and not derived from the entries, so that a lost entry fails a test instead of giving SKIP.
+ * <p>The names are listed by hand, and not derived from those tables, so that a lost table entry fails a test instead
+ * of giving SKIP.
  */
 public record KnownOperations(Set<String> names) {
     public static final KnownOperations LISTED = new KnownOperations(Set.of("""

@@ -25,7 +25,10 @@ import dev.pagetwin.spec.op.migrate.SoftOffline;
 import dev.pagetwin.spec.state.Pfn;
 import java.util.function.BiPredicate;
 
-/** Migration and splitting of one folio. Each plan ends with the folio unlocked. */
+/**
+ * Builds the {@link Plan}s that migrate or split one folio. Each plan isolates the folio, replaces its PTEs with
+ * migration entries, moves or splits it, restores the PTEs, and unlocks it. See {@link Plans} for the combinators.
+ */
 final class MigrationPlans {
     private MigrationPlans() {}
 
@@ -62,13 +65,20 @@ final class MigrationPlans {
         return sequence(first(split(page, 0), DONE), when(m -> !m.free(page), first(migration, returns("EBUSY"))));
     }
 
-    /** Migrates an isolated folio to frames whose tag storage holds no data. */
+    /**
+     * Migrates an isolated folio to frames that can be tagged, and whose block of tag storage is not being used for
+     * data.
+     */
     static Plan evacuate(Pfn folio) {
         return sequence(
                 move(folio, (m, page) -> m.taggable(page) && m.empty(m.block(page))), take(new Migrate.Finish(folio)));
     }
 
-    /** The steps between isolation and the end of a migration. */
+    /**
+     * The steps between isolation and the end of a migration: unmap, copy, move or undo, and remap.
+     *
+     * @param wanted whether a frame may be the destination
+     */
     private static Plan move(Pfn folio, BiPredicate<Machine, Pfn> wanted) {
         return given(m -> {
             Rmap rmap = Rmap.of(m, folio);
@@ -83,8 +93,8 @@ final class MigrationPlans {
     }
 
     /**
-     * Splits a folio into folios of an order; zero-filled pages give way to the zero page. Not enabled unless it is
-     * larger.
+     * Splits a folio into folios of an order. Zero-filled pages are then replaced by the zero page. Not enabled if the
+     * folio is free, pinned, or no larger than that order.
      */
     static Plan split(Pfn page, int order) {
         return given(m -> {
@@ -109,16 +119,21 @@ final class MigrationPlans {
                 .anyMatch(page -> m.page(page).tagged() != m.page(head).tagged());
     }
 
+    /** Turns each PMD mapping of a folio into PTEs. */
     static Plan splitPmds(Rmap rmap) {
         return rmap.walk((mm, va) -> attempt(new Pmd.Split(mm, va, /* freeze= */ false)));
     }
 
-    /** A pin fails the unmapping, so a pinned folio gets only one attempt. */
+    /**
+     * Replaces the folio's mappings with migration entries, one by one. A pin fails the unmapping, so a pinned folio
+     * gets only one attempt.
+     */
     private static Plan unmap(Rmap rmap) {
-        Plan next = rmap.atFirst((mm, va) -> first(take(new Pmd.Unmap(mm, va)), take(new Migrate.Unmap(mm, va))));
-        return sequence(repeat(when(m -> m.pinsOfFolio(rmap.head()) == 0, next, NEVER)), first(next, DONE));
+        Plan unmapNext = rmap.atFirst((mm, va) -> first(take(new Pmd.Unmap(mm, va)), take(new Migrate.Unmap(mm, va))));
+        return sequence(repeat(when(m -> m.pinsOfFolio(rmap.head()) == 0, unmapNext, NEVER)), first(unmapNext, DONE));
     }
 
+    /** Replaces all migration entries of the folio with mappings again. */
     private static Plan remap(Rmap rmap) {
         return repeatWhile(
                 rmap::hasMigrationEntries,

@@ -13,41 +13,47 @@ import dev.pagetwin.spec.state.Va;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * move_pages(2). It collects folios until it meets a page that it does not add, and then migrates them. If one of them
- * stays, the call ends there.
+ * Builds the {@link Plan} of move_pages(2). Linux collects folios into a batch until it meets an address that it skips,
+ * and then migrates the batch. If a folio of the batch cannot be moved, the call ends there.
+ *
+ * @param span the pages that the call names
+ * @param node the NUMA node to move to
+ * @param onlyExclusive whether folios that another process maps too are skipped
  */
-record MovePagesPlans(Span at, int node, boolean onlyExclusive) {
-    /** The executor gives the call at most this many addresses, spread over the range. */
+record MovePagesPlans(Span span, int node, boolean onlyExclusive) {
+    /** On a real kernel, the test passes at most this many addresses, spread evenly over the range. */
     private static final int MOST_ADDRESSES = 32;
 
+    /** The plan of the whole call. */
     Plan all() {
         return from(0, null, /* hasFailed= */ false);
     }
 
     /**
-     * The rest of the call.
+     * The plan of the call from one of its addresses on.
      *
-     * @param previous the folio at the address before, if the batch has it
-     * @param hasFailed whether a folio of the batch has stayed
+     * @param previous the folio at the address before, if it is in the current batch
+     * @param hasFailed whether a folio of the current batch could not be moved
      */
     private Plan from(int index, @Nullable Pfn previous, boolean hasFailed) {
-        int count = Math.min(at.len(), MOST_ADDRESSES);
+        int count = Math.min(span.len(), MOST_ADDRESSES);
         if (index == count) {
             return DONE;
         }
-        Va va = at.va().plus(index * at.len() / count);
+        Va va = span.va().plus(index * span.len() / count);
         return given(m -> {
             Pfn folio = folioAt(m, va);
-            Plan afterBatch = hasFailed ? DONE : from(index + 1, null, /* hasFailed= */ false);
+            // Skipping an address ends the batch, and also the call if the batch has failed.
+            Plan skip = hasFailed ? DONE : from(index + 1, null, /* hasFailed= */ false);
             if (folio == null || folio.equals(previous)) {
-                return afterBatch;
+                return skip;
             }
             Plan migration = sequence(
                     MigrationPlans.migrateOrSplit(folio, node, show(Remark.Kind.RESULT, Remark.UNKNOWN)),
                     given(after -> from(index + 1, folio, hasFailed || staysElsewhere(after, va))));
-            Plan passedOver = prefer(afterBatch, migration);
-            Plan ifElsewhere = Allocation.nodeOf(m, folio) == node ? passedOver : prefer(migration, afterBatch);
-            return onlyExclusive ? Rmap.of(m, folio).ifSeemsShared(passedOver, ifElsewhere) : ifElsewhere;
+            Plan preferSkip = prefer(skip, migration);
+            Plan byNode = Allocation.nodeOf(m, folio) == node ? preferSkip : prefer(migration, skip);
+            return onlyExclusive ? Rmap.of(m, folio).ifSeemsShared(preferSkip, byNode) : byNode;
         });
     }
 
@@ -57,7 +63,7 @@ record MovePagesPlans(Span at, int node, boolean onlyExclusive) {
     }
 
     private @Nullable Pfn folioAt(Machine m, Va va) {
-        Pte.Present pte = m.mm(at.mm()).present(va);
+        Pte.Present pte = m.mm(span.mm()).present(va);
         return pte == null ? null : m.head(pte.page());
     }
 }

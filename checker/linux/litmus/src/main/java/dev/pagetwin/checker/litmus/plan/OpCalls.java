@@ -30,73 +30,77 @@ import java.util.Locale;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The table of calls from right to left, for the operations that stand for a whole call. The plan of that call takes
- * the operation with the same arguments; a test checks this for each row.
+ * The reverse of {@link CallPlans}: finds the call for an operation of the specification that stands for a whole call,
+ * such as {@code Munmap}. The plan of that call takes the operation with the same arguments. A test checks this for
+ * each kind of operation.
  */
 public final class OpCalls {
     private OpCalls() {}
 
-    /** The call that an operation makes or begins; null for a step of the kernel, and if it takes several calls. */
+    /**
+     * Returns the call that an operation makes or begins. Null for an internal step of the kernel, and for an operation
+     * that needs several calls.
+     */
     public static @Nullable Call of(Op op) {
         if (op instanceof Load o) {
-            return at(CallType.LOAD, o.mm(), o.va(), 1);
+            return callOn(CallType.LOAD, o.mm(), o.va(), 1);
         } else if (op instanceof Ldg o) {
-            return at(CallType.LDG, o.mm(), o.va(), 1).with(Arg.GRANULE, o.granule());
+            return callOn(CallType.LDG, o.mm(), o.va(), 1).with(Arg.GRANULE, o.granule());
         } else if (op instanceof Store o) {
-            return at(CallType.STORE, o.mm(), o.va(), 1).with(Arg.DATA, o.data());
+            return callOn(CallType.STORE, o.mm(), o.va(), 1).with(Arg.DATA, o.data());
         } else if (op instanceof Stg o) {
-            return at(CallType.STG, o.mm(), o.va(), 1)
+            return callOn(CallType.STG, o.mm(), o.va(), 1)
                     .with(Arg.GRANULE, o.granule())
                     .with(Arg.TAG, o.tag());
         } else if (op instanceof Ptrace.Peek o) {
-            return at(CallType.PTRACE_PEEK, o.mm(), o.va(), 1).with(Arg.GRANULE, o.granule());
+            return callOn(CallType.PTRACE_PEEK, o.mm(), o.va(), 1).with(Arg.GRANULE, o.granule());
         } else if (op instanceof Ptrace.Poke o) {
-            return at(CallType.PTRACE_POKE, o.mm(), o.va(), 1)
+            return callOn(CallType.PTRACE_POKE, o.mm(), o.va(), 1)
                     .with(Arg.GRANULE, o.granule())
                     .with(Arg.TAG, o.tag());
         } else if (op instanceof GupWrite o) {
-            return at(CallType.VM_WRITE, o.mm(), o.va(), 1).with(Arg.DATA, o.data());
+            return callOn(CallType.VM_WRITE, o.mm(), o.va(), 1).with(Arg.DATA, o.data());
         } else if (op instanceof Dma o) {
-            return at(CallType.DMA, o.mm(), o.va(), 1).with(Arg.DATA, o.data());
+            return callOn(CallType.DMA, o.mm(), o.va(), 1).with(Arg.DATA, o.data());
         }
         return systemCall(op);
     }
 
     private static @Nullable Call systemCall(Op op) {
         if (op instanceof Mmap o) {
-            return protect(at(CallType.MMAP, o.mm(), o.va(), o.len()), o.prot(), o.mte());
+            return withProtection(callOn(CallType.MMAP, o.mm(), o.va(), o.len()), o.prot(), o.mte());
         } else if (op instanceof Shmem.Mmap o) {
-            return protect(at(CallType.MMAP, o.mm(), o.va(), o.len()), o.prot(), o.mte())
+            return withProtection(callOn(CallType.MMAP, o.mm(), o.va(), o.len()), o.prot(), o.mte())
                     .with(Arg.MAP, "shared")
                     .with(Arg.OFF, o.off().index());
         } else if (op instanceof Munmap o) {
-            return at(CallType.MUNMAP, o.mm(), o.va(), o.len());
+            return callOn(CallType.MUNMAP, o.mm(), o.va(), o.len());
         } else if (op instanceof Mprotect o) {
-            return protect(at(CallType.MPROTECT, o.mm(), o.va(), o.len()), o.prot(), o.mte());
+            return withProtection(callOn(CallType.MPROTECT, o.mm(), o.va(), o.len()), o.prot(), o.mte());
         } else if (op instanceof Madvise o && o.advice() == Advice.DONTNEED) {
-            return at(CallType.DONTNEED, o.mm(), o.va(), o.len());
+            return callOn(CallType.DONTNEED, o.mm(), o.va(), o.len());
         } else if (op instanceof MadviseFork o) {
-            return at(CallType.valueOf(o.advice().name()), o.mm(), o.va(), o.len());
+            return callOn(CallType.valueOf(o.advice().name()), o.mm(), o.va(), o.len());
         } else if (op instanceof Mlock o) {
-            return at(CallType.MLOCK, o.mm(), o.va(), o.len());
+            return callOn(CallType.MLOCK, o.mm(), o.va(), o.len());
         } else if (op instanceof Munlock o) {
-            return at(CallType.MUNLOCK, o.mm(), o.va(), o.len());
+            return callOn(CallType.MUNLOCK, o.mm(), o.va(), o.len());
         } else if (op instanceof LazyFree.Mark o) {
-            return at(CallType.FREE, o.mm(), o.va(), 1);
+            return callOn(CallType.FREE, o.mm(), o.va(), 1);
         } else if (op instanceof Fork o) {
-            return at(CallType.FORK, o.mm(), Va.of(0), 1)
+            return callOn(CallType.FORK, o.mm(), Va.of(0), 1)
                     .with(Arg.CHILD, o.child().index());
         } else if (op instanceof Exit o) {
-            return at(CallType.EXIT, o.mm(), Va.of(0), 1);
+            return callOn(CallType.EXIT, o.mm(), Va.of(0), 1);
         }
         return null;
     }
 
-    private static Call at(CallType type, MmId mm, Va va, int len) {
+    private static Call callOn(CallType type, MmId mm, Va va, int len) {
         return Call.of(type).with(Arg.MM, mm.index()).with(Arg.VA, va.index()).with(Arg.LEN, len);
     }
 
-    private static Call protect(Call call, Prot prot, boolean mte) {
+    private static Call withProtection(Call call, Prot prot, boolean mte) {
         return call.with(Arg.PROT, prot.name().toLowerCase(Locale.ROOT)).with(Arg.MTE, mte);
     }
 }

@@ -17,39 +17,49 @@ import dev.pagetwin.spec.op.fork.Unpin;
 import dev.pagetwin.spec.op.migrate.Migrate;
 import dev.pagetwin.spec.state.Pfn;
 
-/** The calls that pin a page, and write to it as a device does. */
-record PinPlans(Span at, FolioSizes sizes) {
+/**
+ * Builds the {@link Plan}s of the calls that pin a page, write to it as a device does, and unpin it. On a real kernel,
+ * the test pins a page by registering it as an io_uring buffer.
+ *
+ * @param span the page that the call names
+ */
+record PinPlans(Span span, FolioSizes sizes) {
     private FaultPlans faults(boolean write) {
-        return new FaultPlans(at.mm(), at.va(), write, sizes, DONE);
+        return new FaultPlans(span.mm(), span.va(), write, sizes, DONE);
     }
 
-    /** A process has one pin at a time. A long-term pin first moves its page out of tag storage. */
+    /**
+     * Drops the process's earlier pin, dirties the page, and pins it for writing. A long-term pin first migrates a page
+     * that lies in tag storage.
+     */
     Plan pin() {
         Plan pin = given(m -> {
-            Pfn page = m.mm(at.mm()).presentAt(at.va()).page();
+            Pfn page = m.mm(span.mm()).presentAt(span.va()).page();
             return m.blockAround(page) == null
-                    ? take(new Pin(at.mm(), at.va(), /* write= */ true))
+                    ? take(new Pin(span.mm(), span.va(), /* write= */ true))
                     : sequence(take(new Migrate.Isolate(page)), MigrationPlans.evacuate(page), pin());
         });
-        // io_uring dirties nothing that it writes, so the executor loads from the page and stores the same data.
+        // io_uring does not dirty the pages that it writes. So the test first loads from the page and stores the same
+        // data, which gives the three rounds of faults below: for the load, the store and the pin.
         Plan storeAgain = given(m -> take(
-                new Store(at.mm(), at.va(), m.mappedContent(at.mm(), at.va()).data())));
+                new Store(span.mm(), span.va(), m.mappedContent(span.mm(), span.va()).data())));
         return sequence(
                 unpin(),
-                faults(/* write= */ false).then(DONE, name -> returns("EFAULT")),
-                faults(/* write= */ true).then(storeAgain, name -> returns("EFAULT")),
-                faults(/* write= */ true).then(pin, name -> returns("EFAULT")));
+                faults(/* write= */ false).thenAccess(DONE, signalName -> returns("EFAULT")),
+                faults(/* write= */ true).thenAccess(storeAgain, signalName -> returns("EFAULT")),
+                faults(/* write= */ true).thenAccess(pin, signalName -> returns("EFAULT")));
     }
 
     Plan unpin() {
-        return forEach(m -> m.mm(at.mm()).pins().keys(), va -> attempt(new Unpin(at.mm(), va)));
+        return forEach(m -> m.mm(span.mm()).pins().keys(), va -> attempt(new Unpin(span.mm(), va)));
     }
 
+    /** Writes data to the pinned page, without going through the page tables. */
     Plan dma(int data) {
         return forEach(
-                m -> m.mm(at.mm()).pins().keys(),
+                m -> m.mm(span.mm()).pins().keys(),
                 va -> sequence(
-                        when(m -> !m.folio(m.mm(at.mm()).pins().at(va).page()).dirty(), meets(PlanLimit.DIRTY_BY_DMA)),
-                        take(new Dma(at.mm(), va, data))));
+                        when(m -> !m.folio(m.mm(span.mm()).pins().at(va).page()).dirty(), meets(PlanLimit.DIRTY_BY_DMA)),
+                        take(new Dma(span.mm(), va, data))));
     }
 }

@@ -4,11 +4,17 @@ import dev.pagetwin.spec.Machine;
 import java.util.List;
 
 /**
- * What a call still has to do. A plan is immutable, and looks at the machine anew before each operation. So another
- * task or a design may change the machine in between.
+ * The operations of the specification that a call of a litmus test still has to take.
+ *
+ * <p>Whoever runs a plan asks for its {@link #next} moves, picks one, takes that move's operation, and continues with
+ * {@link PlanMove#rest}. A plan is immutable, and looks at the machine anew before each operation, so another task may
+ * change the machine in between. {@link Plans} has the combinators from which plans are built.
  */
 @FunctionalInterface
 public interface Plan {
-    /** The ways to go on from this state; none if an operation that the plan needs is not enabled. */
+    /**
+     * Returns the possible next moves in this state. The list is empty if an operation that the plan needs is not
+     * enabled.
+     */
     List<PlanMove> next(Machine m, Choosing choosing);
 }

@@ -1,8 +1,9 @@
 package dev.pagetwin.checker.litmus.plan;
 
 /**
- * A known way in which Linux may differ from the model. A run notes the limit where it meets it, and goes on. The
- * checker's {@code limits.txt} has the reason for each, and the facts that it makes unknown.
+ * Names a known difference between the model and Linux. When a plan comes to a state in which the difference can show,
+ * it records the limit and goes on. The facts that the limit affects are then reported as unknown. The resource
+ * {@code limits.txt} explains each limit, and lists those facts.
  */
 public enum PlanLimit {
     UNMERGED_VMAS,

@@ -9,7 +9,7 @@ import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * One way in which a plan goes on.
+ * One possible next move of a {@link Plan}: at most one operation, and the plan that remains after it.
  *
  * @param remarks what the call has shown since its last operation
  * @param op an enabled operation, or null if the call has ended or {@link #waits}
@@ -31,6 +31,7 @@ public record PlanMove(List<Remark> remarks, @Nullable Op op, Plan rest) {
         return op == null && rest == DONE;
     }
 
+    /** Returns this move with earlier remarks put in front of its own. */
     PlanMove after(List<Remark> earlier) {
         if (earlier.isEmpty()) {
             return this;

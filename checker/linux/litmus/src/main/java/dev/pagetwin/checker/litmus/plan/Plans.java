@@ -10,7 +10,17 @@ import java.util.Set;
 import java.util.function.Function;
 import java.util.function.Predicate;
 
-/** The words in which plans are written. */
+/**
+ * The combinators from which every {@link Plan} is built. For example, this plan begins an munmap and then zaps PTEs
+ * until none is left:
+ *
+ * <pre>{@code
+ * sequence(take(new Munmap(mm, va, len)), repeat(take(new Zap(mm))))
+ * }</pre>
+ *
+ * <p>An operation is <em>enabled</em> if its guard accepts the current state. A plan is enabled if it has at least one
+ * next move.
+ */
 final class Plans {
     /** Does nothing. */
     static final Plan DONE = End.DONE;
@@ -21,10 +31,17 @@ final class Plans {
     /** Is never enabled. */
     static final Plan NEVER = (m, choosing) -> List.of();
 
-    /** The locks for which every path waits. A folio lock is often only tried, so there the plan decides. */
+    /**
+     * The rejections that mean that another task holds a lock, for which the call waits. The folio lock is not listed:
+     * Linux often only tries it, so each plan decides that for itself.
+     */
     private static final Set<Rejection> LOCKS =
             EnumSet.of(Rejection.MMAP_LOCKED, Rejection.PTE_LOCKED, Rejection.TAGS_LOCKED, Rejection.STORAGE_LOCKED);
 
+    /**
+     * The plans that take no operation. {@code DONE} lets the next part of a sequence begin, and {@code RETURN} ends
+     * the whole call.
+     */
     private enum End implements Plan {
         DONE,
         WAIT,
@@ -48,7 +65,10 @@ final class Plans {
 
     // ---- operations
 
-    /** Takes an operation, and is not enabled unless that is. */
+    /**
+     * Takes an operation. The plan waits if the operation needs a lock that is held, and is not enabled if the
+     * operation is rejected for another reason.
+     */
     static Plan take(Op op) {
         return (m, choosing) -> {
             Rejection rejection = op.guard(m);
@@ -59,12 +79,12 @@ final class Plans {
         };
     }
 
-    /** Takes an operation if it is enabled. */
+    /** Takes an operation if it is enabled, and otherwise does nothing. */
     static Plan attempt(Op op) {
         return first(take(op), DONE);
     }
 
-    /** The plan, or with an injected failure the other one. */
+    /** Runs {@code plan}. Where the test injects allocation failures, {@code failure} is offered as an alternative. */
     static Plan orFailing(Plan plan, Plan failure) {
         Plan injecting = either(plan, sequence(show(Remark.Kind.INJECTED, ""), failure));
         return (m, choosing) -> (choosing.injectsFailure() ? injecting : plan).next(m, choosing);
@@ -72,6 +92,7 @@ final class Plans {
 
     // ---- control
 
+    /** Runs the parts one after the other. */
     static Plan sequence(Plan... parts) {
         return new Sequence(DONE, parts, 0);
     }
@@ -89,7 +110,7 @@ final class Plans {
         };
     }
 
-    /** The plan for the state that the machine has by then. */
+    /** Builds a plan lazily, from the state that the machine has when this point is reached. */
     static Plan given(Function<Machine, Plan> plan) {
         return (m, choosing) -> plan.apply(m).next(m, choosing);
     }
@@ -112,14 +133,14 @@ final class Plans {
         return given(m -> test.test(m) ? sequence(round, repeatWhile(test, round)) : DONE);
     }
 
-    /** A plan for each item that the machine has at the start. */
+    /** Computes a list of items from the current state, and then runs one plan for each item in turn. */
     static <T> Plan forEach(Function<Machine, List<T>> items, Function<T, Plan> plan) {
         return given(m -> sequence(items.apply(m).stream().map(plan).toArray(Plan[]::new)));
     }
 
     // ---- choices
 
-    /** A choice that is always open, such as one that depends on timing. */
+    /** Offers the moves of all plans, so that each is explored. Used where timing decides in Linux. */
     static Plan either(Plan... plans) {
         return (m, choosing) -> {
             List<PlanMove> moves = new ArrayList<>();
@@ -136,17 +157,23 @@ final class Plans {
                 either(choosing.hiddenChoice(state, plans).toArray(Plan[]::new)).next(m, choosing);
     }
 
-    /** A choice of policy. By default the first plan that is enabled runs. */
+    /**
+     * A choice that is up to the kernel's policy. Normally the first enabled plan runs. If
+     * {@link Choosing#triesEveryPolicy}, all are offered.
+     */
     static Plan prefer(Plan... plans) {
         return (m, choosing) -> (choosing.triesEveryPolicy() ? either(plans) : first(plans)).next(m, choosing);
     }
 
-    /** A plan that policy may leave out. By default it runs if the test holds and it is enabled. */
+    /** A plan that the kernel's policy may run or leave out. Normally it runs if the test holds and it is enabled. */
     static Plan usuallyIf(Predicate<Machine> test, Plan plan) {
         return when(test, prefer(plan, DONE), prefer(DONE, plan));
     }
 
-    /** A policy that has changed between Linux 6.12 and 7.3. */
+    /**
+     * Runs {@code older} for Linux 6.12 and {@code recent} for Linux 7.3. If {@link Choosing#triesEveryPolicy}, both
+     * are offered.
+     */
     static Plan byRelease(Plan older, Plan recent) {
         return (m, choosing) -> {
             if (choosing.triesEveryPolicy()) {
@@ -158,6 +185,7 @@ final class Plans {
 
     // ---- results
 
+    /** Reports a value as part of the call's outcome, and takes no operation. */
     static Plan show(Remark.Kind kind, Object value) {
         return (m, choosing) -> List.of(new PlanMove(List.of(new Remark(kind, value.toString())), null, DONE));
     }
@@ -167,7 +195,7 @@ final class Plans {
         return sequence(show(Remark.Kind.RESULT, result), End.RETURN);
     }
 
-    /** Notes that Linux may differ from here on. */
+    /** Records that the run has met a known difference between the model and Linux. The call goes on. */
     static Plan meets(PlanLimit limit) {
         return show(Remark.Kind.LIMIT, limit);
     }

@@ -17,14 +17,17 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The neighbours that a swap fault reads along with its own page ({@code swapin_readahead}). Linux sizes its window by
- * earlier hits, and its slots are in another order than the model's. So each neighbour may be read or not.
+ * Builds the {@link Plan} that reads neighbouring pages along with the page of a swap fault ({@code swapin_readahead}).
+ * The model cannot predict which: Linux sizes its window by earlier hits, and its slots are in another order than the
+ * model's. So for each neighbour the plan offers both to read it and to leave it.
+ *
+ * @param va the address of the fault
  */
 record ReadaheadPlans(MmId mm, Va va) {
     /** The default {@code vm.page-cluster} allows windows of 8 pages. */
     private static final int WINDOW = 8;
 
-    /** Each further neighbour doubles the number of outcomes. */
+    /** Each neighbour doubles the number of outcomes. With more than this, none is read, and a limit is recorded. */
     private static final int MOST_NEIGHBOURS = 3;
 
     /** What follows the read of a fault's own page into the swap cache. */
@@ -34,8 +37,7 @@ record ReadaheadPlans(MmId mm, Va va) {
 
     private Plan plan(Machine m, Choosing choosing) {
         boolean isSynchronous = m.bounds().profile().device() == Profile.Device.SYNC;
-        // On such a device, a later fault on an anonymous page takes another path if it finds the page in the swap
-        // cache.
+        // On a synchronous device, readahead changes later anonymous faults: they no longer bypass the swap cache.
         boolean changesFaults =
                 isSynchronous && m.mms().any(space -> space.ptes().any(Pte.Swap.class::isInstance));
         PlanLimit limit = changesFaults ? PlanLimit.WIDE_READAHEAD_FROM_RAM : PlanLimit.WIDE_READAHEAD;
@@ -62,6 +64,7 @@ record ReadaheadPlans(MmId mm, Va va) {
                 slot -> either(DONE, Allocation.forSwapRead(slot, 0, page -> new Readahead(slot, page))));
     }
 
+    /** The swap slots of the PTEs that lie within a readahead window of the fault. */
     private List<SlotId> slotsNearby(Machine m) {
         List<SlotId> slots = new ArrayList<>();
         for (Va page : m.mm(mm).ptes().keys()) {
@@ -73,6 +76,7 @@ record ReadaheadPlans(MmId mm, Va va) {
         return slots;
     }
 
+    /** Whether a slot is in use, and its page is neither in the swap cache nor being read. */
     private static boolean isOnlyOnDevice(Machine m, SlotId slot) {
         return m.slot(slot).state() != SlotState.FREE
                 && m.cachedAt(slot) == null

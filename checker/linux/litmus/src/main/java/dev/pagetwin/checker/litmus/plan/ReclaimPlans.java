@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.litmus.plan;
 
+import java.util.function.Predicate;
 import static dev.pagetwin.checker.litmus.plan.Plans.DONE;
 import static dev.pagetwin.checker.litmus.plan.Plans.NEVER;
 import static dev.pagetwin.checker.litmus.plan.Plans.attempt;
@@ -43,17 +44,23 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
 
-/** Reclaim and swapoff. */
+/**
+ * Builds the {@link Plan}s of reclaim and swapoff. See {@link Plans} for the combinators.
+ *
+ * <p>The model has no LRU lists. Where their order decides in Linux, a plan offers each possibility. The "executor" is
+ * the program that makes a test's calls on a real kernel. Its own pages are in the same cgroup as the test's.
+ */
 public final class ReclaimPlans {
-    /**
-     * The most pages that the executor itself has in the cgroup, and the same if all smaller folio sizes are enabled.
-     */
-    private static final int EXECUTOR_PAGES = 32, EXECUTOR_PAGES_IN_FOLIOS = 160;
+    /** The most pages that the executor itself has in the cgroup. */
+    private static final int EXECUTOR_PAGES = 32;
+
+    /** The same as {@link #EXECUTOR_PAGES}, if all smaller folio sizes are enabled. */
+    private static final int EXECUTOR_PAGES_IN_FOLIOS = 160;
 
     /** The time in which reclaim comes to every page of a litmus test, and its I/O ends. */
     private static final int THOROUGH_MICROSECONDS = 10_000;
 
-    /** Each further folio that may stay doubles the number of outcomes. */
+    /** The most folios that a short reclaim is tried both with and without. Each doubles the number of outcomes. */
     private static final int MOST_DOUBTFUL_FOLIOS = 3;
 
     private ReclaimPlans() {}
@@ -64,30 +71,33 @@ public final class ReclaimPlans {
     }
 
     /**
-     * {@code memory.reclaim}. A folio needs up to three passes: to stop being lazyfree, to be written, and to be freed.
-     * A short call may end before it comes to a mapped folio, since the executor's own pages use up its amount or its
-     * time.
+     * A write to the cgroup's {@code memory.reclaim}. The plan makes three passes over all folios, since a folio may
+     * need one to stop being lazyfree, one to be written, and one to be freed.
      *
+     * <p>A call is "short" if the executor's own pages may use up its amount or its time. Each mapped folio is then
+     * "doubtful": reclaim may end before it comes to that folio.
+     *
+     * @param pages the amount to reclaim
      * @param microseconds for how much longer the call may try
      */
     static Plan reclaimAll(int pages, int microseconds, FolioSizes sizes) {
-        int ofExecutor = sizes.smaller() ? EXECUTOR_PAGES_IN_FOLIOS : EXECUTOR_PAGES;
+        int executorPages = sizes.smaller() ? EXECUTOR_PAGES_IN_FOLIOS : EXECUTOR_PAGES;
         return given(start -> {
             int inUse = start.folios().sum(folio -> folio.lock() == FolioLock.OFFLINE ? 0 : folio.pages());
-            boolean isShort = pages < inUse + ofExecutor || microseconds < THOROUGH_MICROSECONDS;
+            boolean isShort = pages < inUse + executorPages || microseconds < THOROUGH_MICROSECONDS;
             List<Pfn> doubtful = start.folios().keys().stream()
                     .filter(folio -> isShort && start.mappingsOfFolio(folio) > 0)
                     .toList();
-            boolean areMany = doubtful.size() > MOST_DOUBTFUL_FOLIOS;
+            boolean tooManyDoubtful = doubtful.size() > MOST_DOUBTFUL_FOLIOS;
             Plan pass = forEach(m -> m.folios().keys(), folio -> {
-                Plan turn = usuallyIf(m -> !Rmap.of(m, folio).isMlocked(m), reclaim(folio));
-                boolean isDoubtful = !areMany && doubtful.contains(folio);
-                return when(m -> isDoubtful || isMappedShmemWithoutSwap(m, folio), either(turn, DONE), turn);
+                Plan reclaimUnlessMlocked = usuallyIf(m -> !Rmap.of(m, folio).isMlocked(m), reclaim(folio));
+                boolean isDoubtful = !tooManyDoubtful && doubtful.contains(folio);
+                return when(m -> isDoubtful || isMappedShmemWithoutSwap(m, folio), either(reclaimUnlessMlocked, DONE), reclaimUnlessMlocked);
             });
             return sequence(
                     usuallyIf(
                             m -> inUse > pages, lacks("the order of the LRU lists, for a reclaim of only some pages")),
-                    areMany ? meets(PlanLimit.SHORT_RECLAIM) : DONE,
+                    tooManyDoubtful ? meets(PlanLimit.SHORT_RECLAIM) : DONE,
                     forEach(m -> m.folios().keys(), folio -> shrinkDeferredSplit(folio, isShort)),
                     first(takeLastSlot(), DONE),
                     pass,
@@ -119,8 +129,8 @@ public final class ReclaimPlans {
     }
 
     /**
-     * A locked VMA can leave a lazyfree folio partly mapped. Whether the shrinker comes to it in the same call depends
-     * on its counts.
+     * Splits a lazyfree folio that the first pass has discarded only in part, because a VMA was locked. The deferred
+     * split shrinker may or may not come to it in the same call.
      */
     private static Plan shrinkPartlyDiscarded(Pfn folio) {
         return when(
@@ -128,22 +138,20 @@ public final class ReclaimPlans {
     }
 
     /**
-     * Linux queues no folio for a split while it is in the swap cache, but it may have queued it before. Reclaim may
-     * come to a lazyfree folio before the shrinker does.
+     * The deferred split shrinker, which splits a partly mapped folio. The folio may also stay whole if the call ends
+     * early, if it is in the swap cache (Linux may not have queued it), or if it is lazyfree (reclaim may come to it
+     * first).
      */
     private static Plan shrinkDeferredSplit(Pfn folio, boolean mayEndBefore) {
-        Plan split = usuallyIf(m -> Rmap.of(m, folio).isPartlyMapped(m), MigrationPlans.split(folio, 0));
-        return when(
-                m -> Rmap.of(m, folio).isPartlyMapped(m)
-                        && (mayEndBefore
-                                || m.folio(folio).cached()
-                                || m.folio(folio).lazyFree()),
-                either(split, DONE),
-                split);
+        Predicate<Machine> isPartlyMapped = m -> Rmap.of(m, folio).isPartlyMapped(m);
+        Predicate<Machine> mayStayWhole = m -> mayEndBefore || m.folio(folio).cached() || m.folio(folio).lazyFree();
+        Plan split = usuallyIf(isPartlyMapped, MigrationPlans.split(folio, 0));
+        return when(isPartlyMapped.and(mayStayWhole), either(split, DONE), split);
     }
 
     /**
-     * One turn of a folio in {@code shrink_folio_list}. A lazyfree folio that was written again stays until the next.
+     * One visit of {@code shrink_folio_list} to a folio. A lazyfree folio that was written again stays until the next
+     * visit.
      */
     static Plan reclaim(Pfn folio) {
         return given(m -> {
@@ -154,27 +162,37 @@ public final class ReclaimPlans {
             if (m.file().holds(folio)) {
                 return swapOutShmem(folio, rmap);
             }
-            Plan whole = swapOut(folio, m.folio(folio).order(), rmap);
-            Plan inPieces = sequence(
-                    MigrationPlans.split(folio, 0),
-                    forEach(now -> m.pagesOf(folio), page -> first(reclaim(page), DONE)));
-            Plan toDevice = rmap.isQueuedForSplit(m) ? prefer(inPieces, whole) : whole;
-            Plan byDevice = (now, choosing) -> (choosing.swapsLargeFolios() ? toDevice : inPieces).next(now, choosing);
-            Plan swapOut = m.folio(folio).large() && !m.folio(folio).cached() ? byDevice : whole;
-            if (!m.folio(folio).lazyFree()) {
-                return swapOut;
-            }
-            // A PMD mapping that cannot be discarded as a whole is split, and its PTEs are tried.
-            boolean isDirty = m.folio(folio).dirty() || rmap.hasDirtyPte(m);
-            boolean stays = isDirty || m.pinsOfFolio(folio) > 0;
-            Plan discard = sequence(
-                    stays ? prefer(MigrationPlans.splitPmds(rmap), DONE) : DONE, discard(rmap), prefer(DONE, swapOut));
-            // Linux 7.3 leaves a clean folio lazyfree if only a reference keeps it.
-            return stays && !isDirty ? byRelease(discard, DONE) : discard;
+            Plan swapOut = swapOutWholeOrSplit(m, folio, rmap);
+            return m.folio(folio).lazyFree() ? reclaimLazyFree(m, folio, rmap, swapOut) : swapOut;
         });
     }
 
-    /** The first dirty PTE saves the folio, but the clean ones that the walk has cleared before are gone. */
+    /** A large folio is split first if it is queued for a split, or if the swap device cannot take it whole. */
+    private static Plan swapOutWholeOrSplit(Machine m, Pfn folio, Rmap rmap) {
+        Plan whole = swapOut(folio, m.folio(folio).order(), rmap);
+        if (!m.folio(folio).large() || m.folio(folio).cached()) {
+            return whole;
+        }
+        Plan inPieces = sequence(MigrationPlans.split(folio, 0), forEach(now -> m.pagesOf(folio), page -> first(reclaim(page), DONE)));
+        Plan wholeUnlessQueued = rmap.isQueuedForSplit(m) ? prefer(inPieces, whole) : whole;
+        return (now, choosing) -> (choosing.swapsLargeFolios() ? wholeUnlessQueued : inPieces).next(now, choosing);
+    }
+
+    /** Tries to discard a folio after {@code MADV_FREE}. A write or a pin saves the folio. */
+    private static Plan reclaimLazyFree(Machine m, Pfn folio, Rmap rmap, Plan swapOut) {
+        boolean isDirty = m.folio(folio).dirty() || rmap.hasDirtyPte(m);
+        boolean stays = isDirty || m.pinsOfFolio(folio) > 0;
+        // A PMD mapping that cannot be discarded as a whole is split, and its PTEs are tried.
+        Plan splitPmds = stays ? prefer(MigrationPlans.splitPmds(rmap), DONE) : DONE;
+        Plan discard = sequence(splitPmds, discard(rmap), prefer(DONE, swapOut));
+        // Linux 7.3 leaves a clean folio lazyfree if only a reference keeps it.
+        return stays && !isDirty ? byRelease(discard, DONE) : discard;
+    }
+
+    /**
+     * Clears the PTEs of a lazyfree folio. The first dirty PTE ends the walk and saves the folio, but the clean PTEs
+     * that were cleared before it are gone.
+     */
     private static Plan discard(Rmap rmap) {
         return rmap.walkUntil(rmap::stopsDiscard, (mm, va) -> {
             Plan single = take(new LazyFree.Discard(mm, va, /* busy= */ false));
@@ -185,8 +203,8 @@ public final class ReclaimPlans {
     }
 
     /**
-     * Linux 7.3 clears consecutive PTEs of a folio in one VMA together, so a dirty one saves them all. Without one,
-     * this is {@code va}.
+     * The address of the first dirty PTE in the batch that begins at {@code va}, or {@code va} if all are clean. Linux
+     * 7.3 clears consecutive PTEs of a folio in one VMA together, so one dirty PTE saves them all.
      */
     private static Va firstDirtyInBatch(Machine m, MmId mm, Va va) {
         Pte.Present first = m.mm(mm).present(va);
@@ -206,6 +224,7 @@ public final class ReclaimPlans {
         return va;
     }
 
+    /** Swaps out an anonymous folio: allocates its slots unless it has some, unmaps it, writes it and frees it. */
     private static Plan swapOut(Pfn folio, int order, Rmap rmap) {
         Plan unmap = rmap.walkUntilLocked((mm, va) -> orFailing(
                 attempt(new Reclaim.Unmap(mm, va, Op.Alloc.OK, Op.Alloc.OK)),
@@ -223,6 +242,7 @@ public final class ReclaimPlans {
                 writeAndFree(folio));
     }
 
+    /** Unmaps a shmem page. The page is then dropped, moved to the swap cache and written, or put back. */
     private static Plan swapOutShmem(Pfn folio, Rmap rmap) {
         Plan toSwapCache = orFailing(
                 Allocation.slots(0, slot -> new Pageout.Writepage(folio, slot, Op.Alloc.OK)),
@@ -236,7 +256,10 @@ public final class ReclaimPlans {
                         take(new Pageout.Putback(folio))));
     }
 
-    /** After asynchronous I/O a folio stays in the swap cache, until reclaim comes to it again. */
+    /**
+     * Writes a folio to swap and frees it. After asynchronous I/O it stays in the swap cache until reclaim comes to it
+     * again.
+     */
     private static Plan writeAndFree(Pfn folio) {
         Plan endOfIo = sequence(
                 take(new Reclaim.EndWriteback(folio)),
@@ -247,6 +270,7 @@ public final class ReclaimPlans {
                 prefer(take(new Reclaim.Drop(folio, /* busy= */ false)), attempt(new Reclaim.Putback(folio))));
     }
 
+    /** A write to swap in which the allocation for the saved tags fails. Each tagged page may be the first to fail. */
     private static Plan failToSaveTags(Machine m, Pfn folio) {
         long tagged =
                 m.pagesOf(folio).stream().filter(page -> m.page(page).tagged()).count();
@@ -285,6 +309,7 @@ public final class ReclaimPlans {
         return first(steps.toArray(Plan[]::new));
     }
 
+    /** Reads a slot into the swap cache, if it is not there. A failed allocation ends swapoff with ENOMEM. */
     private static Plan readForSwapoff(SlotId slot) {
         Plan read = orFailing(
                 Allocation.forSwapRead(slot, 0, page -> new Readahead(slot, page)),

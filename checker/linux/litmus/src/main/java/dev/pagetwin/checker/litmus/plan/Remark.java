@@ -1,6 +1,10 @@
 package dev.pagetwin.checker.litmus.plan;
 
-/** Something that a call shows besides its operations. The value is spelled as in a litmus test. */
+/**
+ * Something that a {@link Plan} reports while it runs, such as the call's result or the data that it has read.
+ *
+ * @param value spelled as in a litmus test, such as {@code EINVAL}
+ */
 public record Remark(Kind kind, String value) {
     /** The data or tag of an access that has faulted. */
     public static final String NOTHING = "-";

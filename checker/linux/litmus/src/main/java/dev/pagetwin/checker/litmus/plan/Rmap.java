@@ -18,21 +18,27 @@ import java.util.function.BiFunction;
 import java.util.function.BiPredicate;
 
 /**
- * The PTEs and migration entries of a folio's pages, as {@code rmap_walk} finds them. The pages stay the same after a
- * split.
+ * The reverse mapping of one folio: finds the PTEs and migration entries of its pages, as {@code rmap_walk} does, and
+ * builds {@link Plan}s that visit them. The record holds only a range of frames, so it still covers the same pages
+ * after the folio has been split.
+ *
+ * @param head the folio's first frame
+ * @param pages the number of its frames
  */
 record Rmap(Pfn head, int pages) {
+    /** A virtual page of a process. */
     record Address(MmId mm, Va va) {}
 
     static Rmap of(Machine m, Pfn page) {
         return new Rmap(m.head(page), m.pagesOf(page).size());
     }
 
+    /** Every address at which a page of the folio is mapped, or has a migration entry. */
     List<Address> addresses(Machine m) {
         List<Address> addresses = new ArrayList<>();
         for (MmId mm : m.mms().keys()) {
             for (Va va : m.mm(mm).ptes().keys()) {
-                if (isAt(m, mm, va)) {
+                if (mapsFolio(m, mm, va)) {
                     addresses.add(new Address(mm, va));
                 }
             }
@@ -42,14 +48,15 @@ record Rmap(Pfn head, int pages) {
 
     /** The number of the first virtual page that maps the folio; 0 if there is none. */
     int firstAddress(Machine m) {
-        return addresses(m).stream().mapToInt(at -> at.va().index()).findFirst().orElse(0);
+        return addresses(m).stream().mapToInt(address -> address.va().index()).findFirst().orElse(0);
     }
 
-    private boolean isAt(Machine m, MmId mm, Va va) {
+    private boolean mapsFolio(Machine m, MmId mm, Va va) {
         Pfn page = m.alive(mm) ? m.mm(mm).page(va) : null;
         return page != null && page.index() >= head.index() && page.index() < head.index() + pages;
     }
 
+    /** Whether several processes map the folio, or it has more mappings than pages. */
     boolean isShared(Machine m) {
         List<Address> addresses = addresses(m);
         return addresses.size() > pages
@@ -57,8 +64,8 @@ record Rmap(Pfn head, int pages) {
     }
 
     /**
-     * One of two plans, by whether the kernel takes the folio for shared. Linux 6.12 only estimates that, from the
-     * first page.
+     * Runs one of two plans, depending on whether the kernel takes the folio for shared. Linux 6.12 only estimates that
+     * from the first page.
      */
     Plan ifSeemsShared(Plan shared, Plan exclusive) {
         return given(m -> {
@@ -73,29 +80,30 @@ record Rmap(Pfn head, int pages) {
     }
 
     /**
-     * Whether Linux has marked the folio as partly mapped. Only migration brings a folio to node 1. It unmaps PTE by
-     * PTE, which sets the mark, and the copy inherits that.
+     * Whether Linux has marked the folio as partly mapped, which queues it for a deferred split. That also holds for a
+     * PTE-mapped folio on node 1. Only migration brings a folio there, migration sets the mark as it unmaps PTE by PTE,
+     * and the copy inherits the mark.
      */
     boolean isQueuedForSplit(Machine m) {
         boolean wasUnmappedByPtes = Allocation.nodeOf(m, head) != 0
-                && addresses(m).stream().noneMatch(at -> m.mm(at.mm()).pmdMapped(at.va()));
+                && addresses(m).stream().noneMatch(address -> m.mm(address.mm()).pmdMapped(address.va()));
         return isPartlyMapped(m) || wasUnmappedByPtes;
     }
 
-    /** A large folio that lies only partly in a locked VMA is not mlocked. */
+    /** Whether locked VMAs map all of the folio. A large folio that lies only partly in one is not mlocked. */
     boolean isMlocked(Machine m) {
-        return addresses(m).stream().filter(at -> isLocked(m, at)).count() >= pages;
+        return addresses(m).stream().filter(address -> isLocked(m, address)).count() >= pages;
     }
 
-    private static boolean isLocked(Machine m, Address at) {
-        Vma vma = m.mm(at.mm()).vmas().get(at.va());
+    private static boolean isLocked(Machine m, Address address) {
+        Vma vma = m.mm(address.mm()).vmas().get(address.va());
         return vma != null && vma.locked();
     }
 
     /** Whether reclaim gives up at this address on discarding the folio. */
-    boolean stopsDiscard(Machine m, Address at) {
-        Pte.Present pte = m.mm(at.mm()).present(at.va());
-        return pte == null || pte.dirty() || isLocked(m, at) || m.folio(head).dirty() || m.pinsOfFolio(head) > 0;
+    boolean stopsDiscard(Machine m, Address address) {
+        Pte.Present pte = m.mm(address.mm()).present(address.va());
+        return pte == null || pte.dirty() || isLocked(m, address) || m.folio(head).dirty() || m.pinsOfFolio(head) > 0;
     }
 
     boolean hasDirtyPte(Machine m) {
@@ -103,7 +111,7 @@ record Rmap(Pfn head, int pages) {
     }
 
     boolean hasMigrationEntries(Machine m) {
-        return addresses(m).stream().anyMatch(at -> m.mm(at.mm()).migration(at.va()) != null);
+        return addresses(m).stream().anyMatch(address -> m.mm(address.mm()).migration(address.va()) != null);
     }
 
     /** Runs a plan once at each address. */
@@ -117,16 +125,16 @@ record Rmap(Pfn head, int pages) {
     }
 
     /**
-     * As {@link #walk}, up to and including the first address that ends the walk. Which that is depends on the
-     * {@link WalkOrder}.
+     * As {@link #walk}, but stops after the first address for which {@code ends} holds. The order of the walk then
+     * matters, so each one that {@link WalkOrder} allows is offered.
      */
     Plan walkUntil(BiPredicate<Machine, Address> ends, BiFunction<MmId, Va, Plan> plan) {
         return given(m -> {
             List<Address> addresses = addresses(m);
-            if (addresses.stream().noneMatch(at -> ends.test(m, at))) {
+            if (addresses.stream().noneMatch(address -> ends.test(m, address))) {
                 return visit(addresses, plan);
             }
-            WalkOrder order = WalkOrder.of(m, addresses, at -> ends.test(m, at));
+            WalkOrder order = WalkOrder.of(m, addresses, address -> ends.test(m, address));
             List<Plan> walks = order.walks(pages > 1).stream()
                     .map(walk -> visit(walk, plan))
                     .toList();
@@ -134,17 +142,18 @@ record Rmap(Pfn head, int pages) {
         });
     }
 
+    /** Runs a plan at each of the addresses that still maps the folio when its turn comes. */
     private Plan visit(List<Address> addresses, BiFunction<MmId, Va, Plan> plan) {
         return forEach(
-                now -> addresses, at -> given(m -> isAt(m, at.mm(), at.va()) ? plan.apply(at.mm(), at.va()) : DONE));
+                now -> addresses, address -> given(m -> mapsFolio(m, address.mm(), address.va()) ? plan.apply(address.mm(), address.va()) : DONE));
     }
 
     /**
-     * Runs a plan at the first address where it is enabled. Repeated, this also finds what fork or mremap adds
-     * meanwhile.
+     * Runs a plan at the first address where it is enabled. A loop over this also finds the mappings that fork or
+     * mremap adds meanwhile.
      */
     Plan atFirst(BiFunction<MmId, Va, Plan> plan) {
         return given(m -> first(
-                addresses(m).stream().map(at -> plan.apply(at.mm(), at.va())).toArray(Plan[]::new)));
+                addresses(m).stream().map(address -> plan.apply(address.mm(), address.va())).toArray(Plan[]::new)));
     }
 }

@@ -26,13 +26,22 @@ import java.util.function.IntPredicate;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
 
-/** The pages of one process that a call works on. */
+/**
+ * A range of virtual pages in one process. Its methods build a {@link Plan} that runs over the range: page by page,
+ * folio by folio, or in parts between holes, as the system calls do.
+ *
+ * @param va the first page
+ * @param len the number of pages
+ */
 record Span(MmId mm, Va va, int len) {
     static Span of(Call call) {
         return new Span(MmId.of(call.mm()), Va.of(call.va()), call.len());
     }
 
-    /** The private VMA around a page. The model has no VMA boundary between pages with equal attributes. */
+    /**
+     * The range of the private VMA around a page. The model keeps attributes for each page, so a VMA is a run of pages
+     * with equal attributes.
+     */
     static Span ofVma(Machine m, MmId mm, Va va) {
         IdMap<Va, Vma> vmas = m.mm(mm).vmas();
         int first = va.index();
@@ -75,6 +84,7 @@ record Span(MmId mm, Va va, int len) {
         return false;
     }
 
+    /** The first frame of the folio behind each present PTE, with repetitions. */
     private List<Pfn> folios(Machine m) {
         List<Pfn> folios = new ArrayList<>();
         for (Va page : pages()) {
@@ -86,7 +96,10 @@ record Span(MmId mm, Va va, int len) {
         return folios;
     }
 
-    /** As madvise(2): a VMA that refuses ends the call with EINVAL, and a hole is passed over but gives ENOMEM. */
+    /**
+     * Runs a plan on the mapped parts, as madvise(2) does. A VMA that {@code refuses} ends the call with EINVAL. A hole
+     * is skipped, but makes the result ENOMEM.
+     */
     Plan advise(Predicate<Vma> refuses, Function<Span, Plan> plan) {
         return eachPart(refuses, plan, show(Remark.Kind.RESULT, "ENOMEM"));
     }
@@ -116,20 +129,24 @@ record Span(MmId mm, Va va, int len) {
         });
     }
 
+    /**
+     * Cuts off the first part of the range, which is either a hole or a run of accepted VMAs, runs {@code atHole} or
+     * {@code plan} on it, and goes on with the rest. A refusing VMA ends the call with EINVAL.
+     */
     private Plan eachPart(Predicate<Vma> refuses, Function<Span, Plan> plan, Plan atHole) {
         return given(m -> {
             if (m.mmapLocked(mm)) {
                 return WAIT;
             }
             IdMap<Va, Vma> vmas = m.mm(mm).vmas();
-            boolean hole = !vmas.has(va);
-            Predicate<Va> belongs = page -> hole ? !vmas.has(page) : vmas.has(page) && !refuses.test(vmas.at(page));
-            int size = (int) pages().stream().takeWhile(belongs).count();
+            boolean startsWithHole = !vmas.has(va);
+            Predicate<Va> isInFirstPart = page -> startsWithHole ? !vmas.has(page) : vmas.has(page) && !refuses.test(vmas.at(page));
+            int size = (int) pages().stream().takeWhile(isInFirstPart).count();
             if (size == 0) {
                 return returns("EINVAL");
             }
             return sequence(
-                    hole ? atHole : plan.apply(new Span(mm, va, size)),
+                    startsWithHole ? atHole : plan.apply(new Span(mm, va, size)),
                     size == len ? DONE : new Span(mm, va.plus(size), len - size).eachPart(refuses, plan, atHole));
         });
     }

@@ -21,27 +21,42 @@ import dev.pagetwin.spec.state.MmId;
 import dev.pagetwin.spec.state.Pfn;
 import dev.pagetwin.spec.state.Va;
 
-/** A fault on a PTE whose page has no tag storage yet. */
+/**
+ * Builds the {@link Plan} of a fault on a PTE whose page has no tag storage yet.
+ *
+ * <p>This occurs only on machines with dynamic tag storage. There, the blocks of memory that hold MTE tags may also
+ * hold ordinary data pages. Before a page can be tagged, its blocks must be emptied and claimed. If that is not
+ * possible, the page is migrated to a frame that can have tags.
+ *
+ * @param page the frame that the PTE maps
+ */
 record StoragePlans(MmId mm, Va va, Pfn page) {
-    /** Reserves the storage or migrates the page. {@code again} follows, or {@code refused} if a pin prevents both. */
+    /**
+     * Maps the page if it has its storage. Otherwise reserves the storage, or migrates the page. A PMD mapping is split
+     * first.
+     *
+     * @param again tries the access again
+     * @param refused runs instead if the page is pinned and still has no storage
+     */
     Plan fault(Plan again, Plan refused) {
-        Plan reserve = sequence(
-                take(new Storage.Reserve(mm, va)),
-                repeatWhile(m -> m.mm(mm).call() instanceof Reserving, given(this::claimBlock)));
-        Plan leave = sequence(take(new Storage.Evacuate(mm, va)), migrateIfIsolated());
+        Plan reserve = sequence(take(new Storage.Reserve(mm, va)), repeatWhile(m -> m.mm(mm).call() instanceof Reserving, given(this::claimBlock)));
+        Plan migrateAway = sequence(take(new Storage.Evacuate(mm, va)), migrateIfIsolated());
+        Plan retryOrRefuse = when(m -> m.pinsOfFolio(page) > 0 && !m.hasStorage(page), refused, again);
         return given(m -> {
             Va pmd = m.mm(mm).leafOf(va);
             if (pmd != null) {
                 return sequence(take(new Pmd.Split(mm, pmd, /* freeze= */ false)), again);
             }
-            return first(
-                    sequence(take(new Storage.Map(mm, va)), again),
-                    sequence(
-                            m.folio(page).locked() ? WAIT : first(reserve, leave),
-                            when(now -> now.pinsOfFolio(page) > 0 && !now.hasStorage(page), refused, again)));
+            Plan mapWithStorage = sequence(take(new Storage.Map(mm, va)), again);
+            Plan obtainStorage = m.folio(page).locked() ? WAIT : first(reserve, migrateAway);
+            return first(mapWithStorage, sequence(obtainStorage, retryOrRefuse));
         });
     }
 
+    /**
+     * One attempt on the next block of the reservation: migrates the data pages out of it, and claims it. If the block
+     * is still busy after the last attempt, the faulting page is migrated instead.
+     */
     private Plan claimBlock(Machine m) {
         Reserving claim = m.call(mm, Reserving.class);
         Plan emptyBlock = forEach(
@@ -55,6 +70,7 @@ record StoragePlans(MmId mm, Va va, Pfn page) {
                 orFailing(first(take(new Storage.Claim(mm)), busy), take(new Storage.Fail(mm, Storage.Why.NOMEM))));
     }
 
+    /** Completes the migration of the faulting page, if the operation before has isolated it. */
     private Plan migrateIfIsolated() {
         return when(m -> !m.free(page) && m.folio(page).lock() == FolioLock.MIGRATION, MigrationPlans.evacuate(page));
     }

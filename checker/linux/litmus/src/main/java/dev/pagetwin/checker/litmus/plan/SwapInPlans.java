@@ -37,12 +37,26 @@ import dev.pagetwin.spec.state.Vma;
 import java.util.Objects;
 import java.util.function.Function;
 
-/** A fault on a page in swap. */
+/**
+ * Builds the {@link Plan} of a fault on a page in swap. See {@link Plans} for the combinators. The fault has three
+ * stages:
+ *
+ * <ol>
+ *   <li>Look the slot up in the swap cache.
+ *   <li>If the page is not there, read it: alone or as part of a large folio, and through the swap cache or bypassing
+ *       it.
+ *   <li>Map the page, and perhaps free its slot.
+ * </ol>
+ *
+ * @param write whether the access is a write
+ * @param sizes the folio sizes that the read may allocate
+ * @param outOfMemory runs after a failed allocation
+ */
 record SwapInPlans(MmId mm, Va va, boolean write, FolioSizes sizes, Plan outOfMemory) {
-    /** Each further range that may come back as a large folio doubles the number of outcomes. */
+    /** The most ranges for which both a large and a small read are offered. Each doubles the number of outcomes. */
     private static final int MOST_DOUBTFUL_RANGES = 3;
 
-    /** {@code do_swap_page}. */
+    /** A fault on an anonymous page ({@code do_swap_page}). */
     Plan anonymous() {
         Function<SlotId, Plan> read = slot -> given(m -> read(m, slot));
         return sequence(take(new SwapIn.Lookup(mm, va)), given(m -> readAndThen(read, map(m))));
@@ -55,7 +69,10 @@ record SwapInPlans(MmId mm, Va va, boolean write, FolioSizes sizes, Plan outOfMe
                 readAndThen(slot -> readPage(slot, /* bypass= */ false), take(new Shmem.SwapIn(mm))));
     }
 
-    /** Reads the page unless the lookup has found it. If that fails, or another task was faster, the fault ends. */
+    /**
+     * Reads the page unless the lookup has found it, and then runs {@code end}. If the allocation fails, or another
+     * task has handled the fault first, {@code end} is left out.
+     */
     private Plan readAndThen(Function<SlotId, Plan> read, Plan end) {
         Plan failure = sequence(take(new SwapIn.Read(mm, null, /* bypass= */ false)), outOfMemory);
         return given(m -> {
@@ -69,12 +86,14 @@ record SwapInPlans(MmId mm, Va va, boolean write, FolioSizes sizes, Plan outOfMe
         });
     }
 
+    /** Reads one page. A read through the swap cache is followed by readahead. */
     private Plan readPage(SlotId slot, boolean bypass) {
         return sequence(
                 Allocation.forSwapRead(slot, 0, page -> new SwapIn.Read(mm, page, bypass)),
                 bypass ? DONE : new ReadaheadPlans(mm, va).afterRead());
     }
 
+    /** Reads the largest folio whose swap entries are consecutive. Only a synchronous device allows that. */
     private Plan readLarge(SlotId slot, boolean bypass) {
         return sizes.largest(order -> when(
                 m -> m.bounds().profile().device() == Profile.Device.SYNC && hasConsecutiveEntries(m, order),
@@ -83,8 +102,11 @@ record SwapInPlans(MmId mm, Va va, boolean write, FolioSizes sizes, Plan outOfMe
     }
 
     /**
-     * Small pages come back as a large folio if they happen to have consecutive, aligned slots. Linux's are not the
-     * model's.
+     * Chooses between reading a large folio and a single page.
+     *
+     * <p>Pages that were swapped out singly come back as a large folio if they happen to have consecutive, aligned
+     * slots. Linux may have given them other slots than the model, so the model cannot tell. It then offers both reads,
+     * or records a limit if that would give too many outcomes.
      */
     private Plan read(Machine m, SlotId slot) {
         Plan small = prefer(readPage(slot, /* bypass= */ true), readPage(slot, /* bypass= */ false));
@@ -97,11 +119,11 @@ record SwapInPlans(MmId mm, Va va, boolean write, FolioSizes sizes, Plan outOfMe
                 .ptes()
                 .count(pte -> pte instanceof Pte.Swap entry && Allocation.isForSmallFolios(m, entry.slot()));
         boolean hasFewChoices = order == sizes.order() && smallPages <= MOST_DOUBTFUL_RANGES << order;
-        return hasFewChoices
-                        && hasConsecutiveEntries(m, order)
-                        && slot.index() % (1 << order) == va.index() % (1 << order)
-                ? either(large, small)
-                : sequence(meets(PlanLimit.ORDER_OF_SLOTS), prefer(large, small));
+        boolean isAligned = slot.index() % (1 << order) == va.index() % (1 << order);
+        if (hasFewChoices && hasConsecutiveEntries(m, order) && isAligned) {
+            return either(large, small);
+        }
+        return sequence(meets(PlanLimit.ORDER_OF_SLOTS), prefer(large, small));
     }
 
     /**
@@ -125,7 +147,7 @@ record SwapInPlans(MmId mm, Va va, boolean write, FolioSizes sizes, Plan outOfMe
                                 && Objects.equals(vma, m.mm(mm).vmas().get(page)));
     }
 
-    /** {@code can_swapin_thp}. */
+    /** Whether the aligned range around the fault has swap entries for consecutive slots ({@code can_swapin_thp}). */
     private boolean hasConsecutiveEntries(Machine m, int order) {
         Va start = FolioSizes.alignDown(va, order);
         Pte.Swap head = m.mm(mm).swap(start);
@@ -141,21 +163,26 @@ record SwapInPlans(MmId mm, Va va, boolean write, FolioSizes sizes, Plan outOfMe
         return true;
     }
 
-    /** @param afterLookup the state in which the fault has looked into the swap cache */
+    /**
+     * Maps the page or its whole folio. A read fault usually sets the PTE first, and may free the slot afterwards. A
+     * write fault usually frees the slot first, so that it can map the page writable.
+     *
+     * @param afterLookup the state in which the fault has looked into the swap cache
+     */
     private Plan map(Machine afterLookup) {
         Plan writable = take(new WritableSwapIn(mm, /* large= */ false));
-        Plan slotFirst = sequence(take(new SwapInFree.Slot(mm)), prefer(writable, take(new SwapInFree.SetPte(mm))));
-        Plan page = prefer(writable, take(new SwapIn.Map(mm)));
-        Plan folio = prefer(take(new WritableSwapIn(mm, /* large= */ true)), take(new LargeSwapIn.Map(mm)));
+        Plan freeSlotFirst = sequence(take(new SwapInFree.Slot(mm)), prefer(writable, take(new SwapInFree.SetPte(mm))));
+        Plan mapPage = prefer(writable, take(new SwapIn.Map(mm)));
+        Plan mapFolio = prefer(take(new WritableSwapIn(mm, /* large= */ true)), take(new LargeSwapIn.Map(mm)));
         // A large folio that reclaim has left in the swap cache is anonymous, so Linux maps it page by page if it must.
         boolean wasCached = afterLookup.call(mm, SwappingIn.class).page() != null;
-        Plan pteFirst = when(m -> wasCached && dropsFolio(m), prefer(page, folio), prefer(folio, page));
-        Plan takeover = when(this::isLeftToOwner, byRelease(meets(PlanLimit.SWAP_IN_TAKEOVER), DONE));
+        Plan setPteFirst = when(m -> wasCached && largeMapWouldFail(m), prefer(mapPage, mapFolio), prefer(mapFolio, mapPage));
+        Plan takeover = when(this::isSoleMapperButNotExclusive, byRelease(meets(PlanLimit.SWAP_IN_TAKEOVER), DONE));
         if (!write) {
-            return sequence(prefer(pteFirst, slotFirst), given(m -> freeSlot(afterLookup, m)), takeover);
+            return sequence(prefer(setPteFirst, freeSlotFirst), given(m -> freeSlot(afterLookup, m)), takeover);
         }
         return given(before -> sequence(
-                prefer(slotFirst, pteFirst),
+                prefer(freeSlotFirst, setPteFirst),
                 given(m -> FaultPlans.dirty(mm, FaultPlans.newCleanPtes(mm, before, m))),
                 given(m -> freeSlot(before, m)),
                 wasCached ? copyIfQueuedForMlock() : DONE,
@@ -181,16 +208,17 @@ record SwapInPlans(MmId mm, Va va, boolean write, FolioSizes sizes, Plan outOfMe
         });
     }
 
-    private boolean dropsFolio(Machine m) {
+    /** Whether mapping the whole large folio is possible as a step, but would not succeed. */
+    private boolean largeMapWouldFail(Machine m) {
         Op map = new LargeSwapIn.Map(mm);
         return map.guard(m) == null && !map.step(m).result().equals(Result.OK);
     }
 
     /**
-     * Whether the fault has freed the slot of a page that only it maps, and no COW is going to make that page
-     * exclusive.
+     * Whether the fault has freed the slot of a page that only this process maps, and no COW is going to make that page
+     * exclusive. Linux 6.12 may then take the page over in the fault itself, which the model does not.
      */
-    private boolean isLeftToOwner(Machine m) {
+    private boolean isSoleMapperButNotExclusive(Machine m) {
         Pte.Present pte = m.mm(mm).present(va);
         if (pte == null || m.page(pte.page()).exclusive()) {
             return false;
@@ -202,7 +230,10 @@ record SwapInPlans(MmId mm, Va va, boolean write, FolioSizes sizes, Plan outOfMe
                 && !Rmap.of(m, pte.page()).isShared(m);
     }
 
-    /** {@code should_try_to_free_swap}. Linux 7.3 keeps no slot on a synchronous device. */
+    /**
+     * Frees the slot of the page that was just mapped, where {@code should_try_to_free_swap} would: in a locked VMA, or
+     * if swap is full. See {@link #freeSlotOfUnlocked} for the other cases.
+     */
     private Plan freeSlot(Machine before, Machine m) {
         Pte.Present pte = m.mm(mm).present(va);
         if (pte == null || new FreeSwap(pte.page()).guard(m) != null) {
@@ -219,6 +250,7 @@ record SwapInPlans(MmId mm, Va va, boolean write, FolioSizes sizes, Plan outOfMe
         return rmap.isMlocked(m) ? either(free, unlocked) : unlocked;
     }
 
+    /** A write by the only mapper frees the slot. Linux 7.3 also frees every slot on a synchronous device. */
     private Plan freeSlotOfUnlocked(Machine before, Machine m, Rmap rmap, Plan free) {
         if (write && !rmap.isShared(m)) {
             // Linux 6.12 counts the references of a large folio, and so also its other PTEs.

@@ -5,9 +5,10 @@ import dev.pagetwin.spec.preset.LinuxRelease;
 import java.util.function.Predicate;
 
 /**
- * Each call does what it asks for, and nothing fails.
+ * The simplest {@link Choosing}: each call does what it asks for, and no allocation fails.
  *
  * @param release whether the kernel has an operation
+ * @param isRecent whether the policy is that of Linux 7.3, and not that of 6.12
  */
 public record UsualChoices(Predicate<Op> release, boolean isRecent) implements Choosing {
     /** The operations and the policy of a release. */

@@ -49,7 +49,13 @@ import java.util.List;
 import java.util.Locale;
 import java.util.function.UnaryOperator;
 
-/** The calls that change VMAs and processes. After an injected failure a call is made again, as the executor does. */
+/**
+ * Builds the {@link Plan}s of the calls that change VMAs and processes: mmap, munmap, mprotect, mremap, fork and exit.
+ * See {@link Plans} for the combinators.
+ *
+ * <p>The plans imitate the executor, which makes a test's calls on a real kernel. In particular, a call that has failed
+ * because of an injected allocation failure is made again.
+ */
 final class VmaPlans {
     private VmaPlans() {}
 
@@ -57,13 +63,13 @@ final class VmaPlans {
         return Prot.valueOf(call.word(Arg.PROT).toUpperCase(Locale.ROOT));
     }
 
-    /** With {@code MAP_FIXED}. */
-    static Plan mmap(Call call, Span at) {
+    /** mmap with {@code MAP_FIXED}, which first unmaps the range. */
+    static Plan mmap(Call call, Span span) {
         Op map = call.is(Arg.MAP, "shared")
                 ? new Shmem.Mmap(
-                        at.mm(), at.va(), at.len(), Offset.of(call.get(Arg.OFF)), prot(call), call.has(Arg.MTE))
-                : new Mmap(at.mm(), at.va(), at.len(), prot(call), call.has(Arg.MTE));
-        return sequence(munmap(at), take(map));
+                        span.mm(), span.va(), span.len(), Offset.of(call.get(Arg.OFF)), prot(call), call.has(Arg.MTE))
+                : new Mmap(span.mm(), span.va(), span.len(), prot(call), call.has(Arg.MTE));
+        return sequence(munmap(span), take(map));
     }
 
     static Plan munmap(Span span) {
@@ -74,8 +80,8 @@ final class VmaPlans {
         return given(m -> munmap(new Span(mm, Va.of(0), m.bounds().vas())));
     }
 
-    static Plan dontneed(Span at) {
-        return sequence(take(new Madvise(at.mm(), at.va(), at.len(), Advice.DONTNEED)), zap(at.mm()));
+    static Plan dontneed(Span span) {
+        return sequence(take(new Madvise(span.mm(), span.va(), span.len(), Advice.DONTNEED)), zap(span.mm()));
     }
 
     /** The model's last process cannot exit, so it only gives up its memory. */
@@ -83,29 +89,32 @@ final class VmaPlans {
         return first(sequence(take(new Exit(mm)), zap(mm)), munmapAll(mm));
     }
 
+    /** Zaps the PTEs that the current call has still to remove, in batches where possible. */
     private static Plan zap(MmId mm) {
         return repeat(first(take(new Batch.Zap(mm)), take(new Zap(mm))));
     }
 
-    /** Linux takes one VMA at a time, and leaves the PTEs of one alone if that does not change. */
-    static Plan mprotect(Span at, Prot prot, boolean mte) {
-        MmId mm = at.mm();
+    /** mprotect on a mapped range. Linux takes one VMA at a time, and skips a VMA whose flags do not change. */
+    static Plan mprotect(Span span, Prot prot, boolean mte) {
+        MmId mm = span.mm();
         Plan single = first(take(new Mprotect.ClearTags(mm)), take(new Mprotect.ChangePte(mm)));
-        return at.eachVma((vma, part) -> vma.prot() == prot && (vma.mte() || !mte)
-                ? DONE
-                : sequence(
-                        take(new Mprotect(mm, part.va(), part.len(), prot, mte)),
-                        eachPte(new Batch.Protect(mm), single, Plans::repeat),
-                        when(
-                                m -> mte && !vma.mte() && continuesFolio(m, part),
-                                byRelease(DONE, meets(PlanLimit.FOLD_AFTER_TAGGING)))));
+        return span.eachVma((vma, part) -> {
+            boolean addsMte = mte && !vma.mte();
+            if (vma.prot() == prot && !addsMte) {
+                return DONE;
+            }
+            return sequence(
+                    take(new Mprotect(mm, part.va(), part.len(), prot, mte)),
+                    eachPte(new Batch.Protect(mm), single, Plans::repeat),
+                    when(m -> addsMte && continuesFolio(m, part), byRelease(DONE, meets(PlanLimit.FOLD_AFTER_TAGGING))));
+        });
     }
 
     /** Whether the range begins within a large folio, whose page before it has the same protection and tagging. */
-    private static boolean continuesFolio(Machine m, Span at) {
-        Pte.Present first = m.mm(at.mm()).present(at.va());
+    private static boolean continuesFolio(Machine m, Span span) {
+        Pte.Present first = m.mm(span.mm()).present(span.va());
         Pte.Present before =
-                at.va().index() == 0 ? null : m.mm(at.mm()).present(at.va().plus(-1));
+                span.va().index() == 0 ? null : m.mm(span.mm()).present(span.va().plus(-1));
         return first != null
                 && before != null
                 && m.head(first.page()).equals(m.head(before.page()))
@@ -113,7 +122,11 @@ final class VmaPlans {
                 && first.tagged() == before.tagged();
     }
 
-    /** mprotect and mremap take the PTEs of a large folio in batches in Linux 7.3, and singly in 6.12. */
+    /**
+     * The PTE loop of mprotect or mremap. Linux 7.3 takes the PTEs of a large folio in batches, and 6.12 singly.
+     *
+     * @param loop turns the plan for one round into the whole loop
+     */
     private static Plan eachPte(Op batch, Plan single, UnaryOperator<Plan> loop) {
         return when(
                 m -> m.folios().any(Folio::large),
@@ -121,10 +134,14 @@ final class VmaPlans {
                 loop.apply(single));
     }
 
-    static Plan mremap(Call call, Span at) {
-        MmId mm = at.mm();
+    /**
+     * mremap: unmaps the destination, and moves the PTEs. After an injected failure the PTEs are moved back, and the
+     * call is made again.
+     */
+    static Plan mremap(Call call, Span span) {
+        MmId mm = span.mm();
         Va to = call.get(Arg.TO) == call.va() ? null : Va.of(call.get(Arg.TO));
-        Op begin = new Mremap(mm, at.va(), at.len(), call.destination().len(), to);
+        Op begin = new Mremap(mm, span.va(), span.len(), call.destination().len(), to);
         return given(m -> {
             Rejection rejection = begin.guard(m);
             if (rejection != null) {
@@ -140,16 +157,16 @@ final class VmaPlans {
             Plan single = take(new Mremap.MovePte(mm, Op.Alloc.OK));
             Plan rollBack =
                     sequence(take(new Mremap.MovePte(mm, Op.Alloc.FAILS)), eachPte(batch, single, Plans::repeat));
-            Plan failed = sequence(rollBack, mremap(call, at));
-            Plan moved = call.has(Arg.DONTUNMAP) ? mapAgain(at, m.mm(mm).vmas().at(at.va())) : DONE;
+            Plan failed = sequence(rollBack, mremap(call, span));
+            Plan moved = call.has(Arg.DONTUNMAP) ? keepSourceMapped(span, m.mm(mm).vmas().at(span.va())) : DONE;
             Plan moveAll = eachPte(batch, single, moveNext -> moveOrFail(moveNext, moved, failed));
             return sequence(take(begin), zap(mm), repeat(take(new Mremap.Clear(mm))), moveAll);
         });
     }
 
     /**
-     * {@code move_page_tables} can fail wherever the destination needs a new page table. In the model that is at every
-     * PTE or batch.
+     * Moves PTEs until none is left, and then runs {@code moved}. Before each PTE or batch, an injected failure may
+     * lead to {@code failed} instead: in Linux, {@code move_page_tables} can fail wherever it needs a new page table.
      */
     private static Plan moveOrFail(Plan moveNext, Plan moved, Plan failed) {
         return first(orFailing(sequence(moveNext, given(m -> moveOrFail(moveNext, moved, failed))), failed), moved);
@@ -173,12 +190,20 @@ final class VmaPlans {
         return sequence(mremap(away, Span.of(call)), mremap(back, parked));
     }
 
-    private static Plan mapAgain(Span at, Vma vma) {
+    /**
+     * {@code MREMAP_DONTUNMAP}: the source stays mapped and empty. The model maps it anew, which works only for a plain
+     * VMA.
+     */
+    private static Plan keepSourceMapped(Span span, Vma vma) {
         return vma.equals(new Vma(vma.prot(), vma.mte()))
-                ? take(new Mmap(at.mm(), at.va(), at.len(), vma.prot(), vma.mte()))
+                ? take(new Mmap(span.mm(), span.va(), span.len(), vma.prot(), vma.mte()))
                 : lacks("dontunmap=yes on a shared, locked or advised VMA");
     }
 
+    /**
+     * fork: copies the PTEs one by one or in batches. After an injected failure the child is torn down, and the call is
+     * made again.
+     */
     static Plan fork(MmId mm, MmId child) {
         Plan copyNext = first(
                 take(new Batch.Fork(mm)),
@@ -188,14 +213,14 @@ final class VmaPlans {
                 Allocation.page(page -> new ForkCopy(mm, page), zap(child)));
         return repeatWhile(
                 m -> !m.alive(child),
-                sequence(take(new Fork(mm, child)), repeatWhile(m -> m.beingForked(child), skipOr(copyNext, mm))));
+                sequence(take(new Fork(mm, child)), repeatWhile(m -> m.beingForked(child), copyOrSkipNextPte(copyNext, mm))));
     }
 
     /**
-     * fork copies no PTEs of a VMA without an {@code anon_vma}. One that maps only the zero page may have one from
-     * earlier.
+     * Copies the next PTE of a fork, or skips it. Linux copies no PTEs of a VMA without an {@code anon_vma}. A VMA that
+     * maps only the zero page has none, unless it had a real page earlier, which the model does not remember.
      */
-    private static Plan skipOr(Plan copyNext, MmId mm) {
+    private static Plan copyOrSkipNextPte(Plan copyNext, MmId mm) {
         Plan skip = take(new ZeroPage.Skip(mm));
         return (m, choosing) -> {
             if (new ZeroPage.Skip(mm).guard(m) != null) {
@@ -210,6 +235,7 @@ final class VmaPlans {
             if (!populated.stream().allMatch(va -> ptes.at(va) instanceof Pte.Zero)) {
                 plan = copyNext;
             } else if (!populated.get(0).equals(fork.next())) {
+                // The VMA's first PTE has decided for the whole VMA.
                 plan = m.mm(fork.child()).ptes().has(populated.get(0)) ? copyNext : skip;
             } else {
                 plan = choosing.hasAllocatedPages() ? either(skip, copyNext) : skip;
@@ -218,6 +244,7 @@ final class VmaPlans {
         };
     }
 
+    /** {@code MADV_DONTFORK}, {@code MADV_WIPEONFORK} and their opposites. */
     static Plan adviseFork(Span span, ForkAdvice advice) {
         return span.advise(
                 vma -> advice == ForkAdvice.WIPEONFORK && vma.shared(),

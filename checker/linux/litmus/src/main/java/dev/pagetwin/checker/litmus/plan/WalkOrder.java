@@ -13,9 +13,12 @@ import java.util.Set;
 import java.util.function.Predicate;
 
 /**
- * The orders in which {@code rmap_walk} can find the mappings of a folio. Linux sorts the VMAs by {@code vm_pgoff}, and
- * those that begin alike by when they last changed. The model has neither. So the VMAs of one process come in the order
- * of the folio's pages, and any process may be ahead of another.
+ * The orders in which {@code rmap_walk} can find the mappings of a folio. The order matters if the walk ends early,
+ * such as at a locked VMA, since only the mappings before that point are unmapped.
+ *
+ * <p>Linux sorts the VMAs by {@code vm_pgoff}, and those with equal offsets by when they last changed. The model has
+ * neither. So it assumes that the VMAs of one process come in the order of the folio's pages, and that any process may
+ * be ahead of another.
  *
  * @param processes for each process, the VMAs that map the folio, up to the first that ends the walk
  */
@@ -23,7 +26,7 @@ record WalkOrder(List<List<Visit>> processes) {
     /** The addresses that the walk visits in one VMA. */
     private record Visit(Span vma, List<Address> addresses, boolean endsWalk) {}
 
-    /** A VMA that the walk comes to. */
+    /** A VMA that the walk comes to, and whether the walk ends there. */
     record Stop(Span vma, boolean endsWalk) {}
 
     /** @param ends whether the walk ends at an address */
@@ -31,19 +34,20 @@ record WalkOrder(List<List<Visit>> processes) {
         List<List<Visit>> processes = new ArrayList<>();
         for (MmId mm : m.mms().keys()) {
             List<Address> own = addresses.stream()
-                    .filter(at -> at.mm().equals(mm))
-                    .sorted(Comparator.comparingInt(at -> pageAt(m, at)))
+                    .filter(address -> address.mm().equals(mm))
+                    .sorted(Comparator.comparingInt(address -> pageAt(m, address)))
                     .toList();
             processes.add(visits(m, own, ends));
         }
         return new WalkOrder(processes);
     }
 
-    private static int pageAt(Machine m, Address at) {
-        Pfn page = m.mm(at.mm()).page(at.va());
+    private static int pageAt(Machine m, Address address) {
+        Pfn page = m.mm(address.mm()).page(address.va());
         return page == null ? 0 : page.index();
     }
 
+    /** Groups the addresses of one process by VMA, up to and including the address that ends the walk. */
     private static List<Visit> visits(Machine m, List<Address> addresses, Predicate<Address> ends) {
         List<Visit> visits = new ArrayList<>();
         int next = 0;
@@ -55,7 +59,8 @@ record WalkOrder(List<List<Visit>> processes) {
             while (next < addresses.size()
                     && !hasEnded
                     && addresses.get(next).va().isIn(vma.va(), vma.len())) {
-                hasEnded = ends.test(addresses.get(next++));
+                hasEnded = ends.test(addresses.get(next));
+                next++;
             }
             visits.add(new Visit(vma, addresses.subList(first, next), hasEnded));
         }
@@ -71,17 +76,18 @@ record WalkOrder(List<List<Visit>> processes) {
     }
 
     /**
-     * The addresses of each possible walk: one process comes to the address that ends it, and each other has come any
-     * part of its way.
+     * Returns each possible walk as a list of addresses. In each, one process is walked up to the address that ends the
+     * walk. Before that, any number of VMAs of the other processes were visited.
      *
-     * @param isLarge whether it matters where the walk ends. For a small folio, only the addresses before that do
+     * @param isLarge whether the folio is large. If not, two walks count as one if they visit the same addresses in the
+     *     other processes
      */
     List<List<Address>> walks(boolean isLarge) {
         Map<Set<Address>, List<Address>> distinct = new LinkedHashMap<>();
-        for (List<Visit> ending : processes) {
-            if (ending.stream().anyMatch(Visit::endsWalk)) {
-                for (List<Address> start : startsWithout(ending)) {
-                    List<Address> walk = joined(start, ending);
+        for (List<Visit> endingProcess : processes) {
+            if (endingProcess.stream().anyMatch(Visit::endsWalk)) {
+                for (List<Address> start : progressOfOtherProcesses(endingProcess)) {
+                    List<Address> walk = followedBy(start, endingProcess);
                     distinct.putIfAbsent(Set.copyOf(isLarge ? walk : start), walk);
                 }
             }
@@ -89,16 +95,22 @@ record WalkOrder(List<List<Visit>> processes) {
         return List.copyOf(distinct.values());
     }
 
-    /** What the walk can have visited in the other processes. */
-    private List<List<Address>> startsWithout(List<Visit> ending) {
+    /**
+     * Every combination of how far the walk has come in the other processes, as the addresses that it has visited
+     * there.
+     */
+    private List<List<Address>> progressOfOtherProcesses(List<Visit> endingProcess) {
         List<List<Address>> starts = List.of(List.of());
         for (List<Visit> other : processes) {
+            if (other.equals(endingProcess)) {
+                continue;
+            }
             List<Visit> passed =
                     other.stream().filter(visit -> !visit.endsWalk()).toList();
             List<List<Address>> longer = new ArrayList<>(starts);
-            for (int count = 1; !other.equals(ending) && count <= passed.size(); count++) {
+            for (int count = 1; count <= passed.size(); count++) {
                 for (List<Address> start : starts) {
-                    longer.add(joined(start, passed.subList(0, count)));
+                    longer.add(followedBy(start, passed.subList(0, count)));
                 }
             }
             starts = longer;
@@ -106,7 +118,7 @@ record WalkOrder(List<List<Visit>> processes) {
         return starts;
     }
 
-    private static List<Address> joined(List<Address> start, List<Visit> visits) {
+    private static List<Address> followedBy(List<Address> start, List<Visit> visits) {
         List<Address> walk = new ArrayList<>(start);
         visits.forEach(visit -> walk.addAll(visit.addresses()));
         return walk;
