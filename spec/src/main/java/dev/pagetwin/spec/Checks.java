@@ -1,5 +1,6 @@
 package dev.pagetwin.spec;
 
+import java.util.Arrays;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
@@ -7,8 +8,17 @@ import java.util.stream.Stream;
 
 /** Coverage and violations of a property: how often its precondition held, and where the property failed. */
 public final class Checks {
+    /** Where a property does not hold. The parts are mostly ids, such as a process and an address. */
+    public record Place(List<Object> parts) {
+        /** The parts, separated by spaces: {@code A v0}. */
+        @Override
+        public String toString() {
+            return parts.stream().map(String::valueOf).collect(Collectors.joining(" "));
+        }
+    }
+
     private long reached;
-    private List<String> broken = List.of();
+    private List<Place> broken = List.of();
 
     public Checks() {}
 
@@ -19,7 +29,7 @@ public final class Checks {
             if (broken.isEmpty()) {
                 broken = new ArrayList<>();
             }
-            broken.add(Stream.of(where).map(String::valueOf).collect(Collectors.joining(" ")));
+            broken.add(new Place(Arrays.asList(where)));
         }
     }
 
@@ -29,7 +39,7 @@ public final class Checks {
     }
 
     /** The places where the property does not hold, in the order found; empty if it holds. */
-    public List<String> broken() {
+    public List<Place> broken() {
         return broken;
     }
 }

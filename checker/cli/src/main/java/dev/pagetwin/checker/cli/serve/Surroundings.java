@@ -65,17 +65,16 @@ public record Surroundings(Machine machine, MmId mm, Va va) {
                 .spec()
                 .machine();
         Divergence failure = run.divergence();
-        List<String> named = failure.differences().isEmpty()
-                ? List.of()
-                : List.of(failure.differences().get(0).path().split("[ /]+"));
+        Predicate<String> isNamed = symbol -> !failure.differences().isEmpty()
+                && failure.differences().get(0).place().mentions(symbol);
         Surroundings last = lastNamed(run);
         List<Surroundings> pages = new ArrayList<>(List.of(last));
         pages.addAll(all(run.machine()));
         List<Predicate<Surroundings>> signs = List.of(
                 page -> Projection.isTorn(end, page.mm, page.va),
-                page -> named.containsAll(List.of(page.mm.symbol(), page.va.symbol())),
-                page -> page.frameAndSlot(page.machine).stream().anyMatch(named::contains),
-                page -> page.frameAndSlot(before).stream().anyMatch(named::contains),
+                page -> isNamed.test(page.mm.symbol()) && isNamed.test(page.va.symbol()),
+                page -> page.frameAndSlot(page.machine).stream().anyMatch(isNamed),
+                page -> page.frameAndSlot(before).stream().anyMatch(isNamed),
                 page -> !page.frameAndSlot(page.machine).equals(page.frameAndSlot(before)));
         return signs.stream()
                 .flatMap(sign -> pages.stream().filter(sign).limit(1))

@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.design.inspect;
 
+import dev.pagetwin.checker.model.code.FieldChange;
 import java.lang.reflect.Array;
 import java.lang.reflect.Field;
 import java.util.ArrayList;
@@ -54,28 +55,28 @@ public final class FieldValues {
         return false;
     }
 
-    /** A line for each value that differs from the earlier copy, such as {@code users[4]: 1 -> 0}. */
-    public List<String> changesSince(FieldValues earlier) {
+    /** The values that differ from the earlier copy, such as {@code users[4]: 1 -> 0}. */
+    public List<FieldChange> changesSince(FieldValues earlier) {
         List<String> paths = Stream.<String>concat(earlier.values.keySet().stream(), values.keySet().stream())
                 .filter(path -> !Objects.deepEquals(earlier.values.get(path), values.get(path)))
                 .distinct()
                 .sorted(FieldPaths.ORDER)
                 .toList();
-        List<String> changes = new ArrayList<>();
+        List<FieldChange> changes = new ArrayList<>();
         for (String path : paths) {
             Object before = earlier.values.get(path);
             Object after = values.get(path);
             if (before != null && after != null && areLikeArrays(before, after)) {
                 changes.addAll(changedElements(path, before, after));
             } else {
-                changes.add(path + ": " + text(before) + " -> " + text(after));
+                changes.add(new FieldChange(path, text(before), text(after)));
             }
         }
         return changes;
     }
 
     private static String text(@Nullable Object value) {
-        return value == null ? "none" : ObjectText.of(value);
+        return value == null ? FieldChange.NONE : ObjectText.of(value);
     }
 
     private static boolean areLikeArrays(Object before, Object after) {
@@ -84,7 +85,7 @@ public final class FieldValues {
                 && Array.getLength(before) == Array.getLength(after);
     }
 
-    private static List<String> changedElements(String path, Object before, Object after) {
+    private static List<FieldChange> changedElements(String path, Object before, Object after) {
         int[] changed = IntStream.range(0, Array.getLength(before))
                 .filter(i -> !Objects.equals(Array.get(before, i), Array.get(after, i)))
                 .toArray();
@@ -96,8 +97,10 @@ public final class FieldValues {
                 .toList();
     }
 
-    private static String changedRange(String path, Object before, Object after, int first, int last) {
-        return path + "[" + first + (first == last ? "" : ".." + last) + "]: "
-                + ObjectText.elements(before, first, last + 1) + " -> " + ObjectText.elements(after, first, last + 1);
+    private static FieldChange changedRange(String path, Object before, Object after, int first, int last) {
+        return new FieldChange(
+                path + "[" + first + (first == last ? "" : ".." + last) + "]",
+                ObjectText.elements(before, first, last + 1),
+                ObjectText.elements(after, first, last + 1));
     }
 }

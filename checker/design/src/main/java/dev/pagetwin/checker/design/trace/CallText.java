@@ -1,5 +1,9 @@
 package dev.pagetwin.checker.design.trace;
 
+import dev.pagetwin.checker.model.code.TracedCall;
+import java.util.LinkedHashSet;
+import java.util.Set;
+import dev.pagetwin.checker.model.twin.Symbols;
 import dev.pagetwin.checker.design.inspect.ObjectText;
 import dev.pagetwin.checker.model.guard.HangDetector;
 import dev.pagetwin.checker.model.guard.LockRules;
@@ -45,6 +49,29 @@ final class CallText {
                 + (method.getReturnType() == void.class
                         ? ""
                         : " = " + value("", method.getAnnotatedReturnType(), completion.result()));
+    }
+
+    /** The objects that {@link #of} names. */
+    TracedCall.Operands operands(Invocation call, Invocation.Completion completion) {
+        Method method = call.method();
+        Parameter[] parameters = method.getParameters();
+        Set<String> symbols = new LinkedHashSet<>();
+        Set<String> firstArgument = Set.of();
+        String process = "";
+        for (int i = 0; i < parameters.length; i++) {
+            String name = parameters[i].getName();
+            String value = value(name, parameters[i].getAnnotatedType(), call.arguments()[i]);
+            symbols.addAll(Symbols.in(value));
+            if (i == 0) {
+                firstArgument = Symbols.in(value);
+                process = name.equals("mm") ? value : "";
+            }
+        }
+        boolean returnsValue = !completion.threw() && method.getReturnType() != void.class;
+        if (returnsValue) {
+            symbols.addAll(Symbols.in(value("", method.getAnnotatedReturnType(), completion.result())));
+        }
+        return new TracedCall.Operands(symbols, firstArgument, process, returnsValue || completion.threw());
     }
 
     private static String abortBy(Throwable thrown) {

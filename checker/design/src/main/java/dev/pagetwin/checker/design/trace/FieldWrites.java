@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.design.trace;
 
+import dev.pagetwin.checker.model.code.FieldChange;
 import dev.pagetwin.checker.model.code.TracedCall;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
@@ -49,13 +50,13 @@ public final class FieldWrites {
      * @param change as in {@link TracedCall#changes}
      * @return the file and line, or null unless exactly one line can have made the change
      */
-    public static @Nullable String lineOf(Class<?> design, String hook, String change) {
-        String path = TracedCall.fieldOf(change);
+    public static @Nullable String lineOf(Class<?> design, String hook, FieldChange change) {
+        String path = change.field();
         FieldWrites search = new FieldWrites(
                 design, Set.copyOf(List.of(path.replaceAll("[\\[{].*?[]}]", "").split("\\."))));
         search.visit(design, hook);
         List<Write> candidates = List.copyOf(search.writes);
-        boolean isRemoval = change.endsWith("-> none");
+        boolean isRemoval = change.isRemoval();
         // A line that stores may store null, but a line that removes adds nothing.
         if (candidates.size() > 1 || !isRemoval) {
             candidates = candidates.stream()

@@ -1,5 +1,7 @@
 package dev.pagetwin.checker.design.trace;
 
+import dev.pagetwin.checker.model.twin.Symbols;
+import dev.pagetwin.checker.model.code.FieldChange;
 import dev.pagetwin.checker.model.code.TracedCall;
 import dev.pagetwin.checker.model.code.TracedStep;
 import dev.pagetwin.checker.design.inspect.FieldValues;
@@ -108,14 +110,15 @@ public final class HookRecorder implements StepListener {
     public void hardwareMarks(MmId mm, Va va, boolean dirty) {
         if (level != Level.NOTHING) {
             String event = "hardware makes " + mm + " " + va + (dirty ? " young and dirty" : " young");
-            (inHook ? services : hooks).add(TracedCall.ofOtherCpu(event));
+            (inHook ? services : hooks).add(TracedCall.ofOtherCpu(event, Set.of(va.symbol())));
         }
     }
 
     @Override
     public void lockIsBusy(Supplier<String> lock) {
         if (level != Level.NOTHING) {
-            (inHook ? services : hooks).add(TracedCall.ofOtherCpu("holds " + lock.get()));
+            String name = lock.get();
+            (inHook ? services : hooks).add(TracedCall.ofOtherCpu("holds " + name, Symbols.in(name)));
         }
     }
 
@@ -158,12 +161,13 @@ public final class HookRecorder implements StepListener {
         inHook = true;
         Invocation.Completion completion = call.on(design);
         inHook = false;
-        List<String> changes =
+        List<FieldChange> changes =
                 before == null ? List.of() : FieldValues.of(design).changesSince(before);
         (inStep ? hooks : queries)
                 .add(new TracedCall(
                         call.name(),
                         text.of(call, completion),
+                text.operands(call, completion),
                         place.text(),
                         place.byUser(),
                         completion.threw(),
@@ -198,7 +202,7 @@ public final class HookRecorder implements StepListener {
         inHook = calledByHook;
         services = earlier;
         if (hooks.size() > hooksBefore) {
-            services.add(TracedCall.ofOtherCpu("here runs what is shown above this hook"));
+            services.add(TracedCall.ofOtherCpu("here runs what is shown above this hook", Set.of()));
         }
         if (!inHook || SETTINGS.contains(call.name())) {
             return completion;
@@ -218,6 +222,7 @@ public final class HookRecorder implements StepListener {
         return new TracedCall(
                 call.name(),
                 text.of(call, completion),
+                text.operands(call, completion),
                 place.text(),
                 place.byUser(),
                 completion.threw(),

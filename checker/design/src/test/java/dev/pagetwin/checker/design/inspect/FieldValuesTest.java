@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.design.inspect;
 
+import dev.pagetwin.checker.model.code.FieldChange;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.lang.reflect.Field;
@@ -46,6 +47,7 @@ class FieldValuesTest {
         store.ring.slot = 5;
         Arrays.fill(store.words, 10, 90, 1L << 40);
         assertThat(FieldValues.of(store).changesSince(before))
+                .map(FieldChange::text)
                 .containsExactlyInAnyOrder(
                         "byKey[Key(mm=1, va=3)]: none -> bytes 07",
                         "bySlot[4095]: none -> bytes 00*128",

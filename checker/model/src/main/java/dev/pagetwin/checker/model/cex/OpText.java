@@ -1,5 +1,8 @@
 package dev.pagetwin.checker.model.cex;
 
+import java.util.ArrayList;
+import java.util.List;
+import dev.pagetwin.spec.state.Id;
 import dev.pagetwin.checker.model.twin.text.ValueText;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.catalog.OpKind;
@@ -47,6 +50,18 @@ public final class OpText {
                 .filter(wanted)
                 .map(arg -> arg.name() + "=" + value(arg, arg.of(op)))
                 .collect(Collectors.joining(" "));
+    }
+
+    /** The ids among the arguments that {@link #args} prints, in that order and without those of a race. */
+    public static List<Id> ids(Op op) {
+        List<Id> ids = new ArrayList<>();
+        Op alone = Raced.without(op);
+        for (OpKind.Arg arg : Ops.kindOf(alone).args()) {
+            if (arg.of(alone) instanceof Id id && !id.equals(arg.implied())) {
+                ids.add(id);
+            }
+        }
+        return ids;
     }
 
     /** Formats an argument: tags and data as a hexadecimal digit, others with {@link ValueText}. */

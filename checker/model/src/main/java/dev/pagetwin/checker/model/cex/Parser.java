@@ -300,6 +300,6 @@ public final class Parser {
             throw phrase.unexpected("such as 'step " + last + ", NoLostTags: the tags that A stored at v0 are lost'");
         }
         Fields.bounded(phrase, Texts.length(phrase.text()));
-        return new Harm(String.valueOf(parts.group(2)), String.valueOf(parts.group(3)));
+        return HarmReader.read(String.valueOf(parts.group(2)), String.valueOf(parts.group(3)));
     }
 }

@@ -36,7 +36,7 @@ public final class Failures {
     /** Identifies a kind of failure, whichever step, page or swap slot shows it. */
     public static String signature(Divergence divergence) {
         String paths = divergence.differences().stream()
-                .map(difference -> difference.path().replaceAll("[0-9]+", "n"))
+                .map(difference -> difference.place().withoutNumbers())
                 .distinct()
                 .collect(Collectors.joining(", "));
         return paths

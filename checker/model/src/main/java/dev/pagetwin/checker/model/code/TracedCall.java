@@ -1,5 +1,7 @@
 package dev.pagetwin.checker.model.code;
 
+import java.util.Set;
+
 import dev.pagetwin.checker.design.trace.CodePlace;
 import java.util.List;
 
@@ -8,6 +10,7 @@ import java.util.List;
  *
  * @param name the method
  * @param text the call with its arguments and result, such as {@code tagged(pfn=p0) = true}
+ * @param operands the pages, addresses and slots that the call is about
  * @param place the file and line of the hook, or of the call of the service; else why there is none
  * @param byUser whether that place is in the user's code
  * @param threw whether the call ended in an exception
@@ -20,20 +23,32 @@ import java.util.List;
 public record TracedCall(
         String name,
         String text,
+        Operands operands,
         String place,
         boolean byUser,
         boolean threw,
         boolean lostRace,
         List<TracedCall> services,
         int unrecorded,
-        List<String> changes,
+        List<FieldChange> changes,
         int events) {
 
+    /**
+     * What a call is about. Objects are named by their symbols, such as {@code p0} or {@code s3}.
+     *
+     * @param symbols the pages, addresses and slots in the arguments and the result, in that order
+     * @param firstArgument those in the first argument
+     * @param process the letter of the process if the first argument is one, else empty
+     * @param hasResult whether the call has returned a value or thrown
+     */
+    public record Operands(Set<String> symbols, Set<String> firstArgument, String process, boolean hasResult) {}
+
     /** Something that another CPU does between two calls. */
-    public static TracedCall ofOtherCpu(String text) {
+    public static TracedCall ofOtherCpu(String text, Set<String> symbols) {
         return new TracedCall(
                 "",
                 text,
+                new Operands(symbols, Set.of(), "", /* hasResult= */ false),
                 "another CPU",
                 /* byUser= */ false,
                 /* threw= */ false,
@@ -49,29 +64,9 @@ public record TracedCall(
         return place.equals(CodePlace.NOT_IMPLEMENTED.text());
     }
 
-    /**
-     * The field of one of the {@link #changes}: {@code saved[3]} for {@code saved[3]: none -> bytes 07}. A key may hold
-     * any text.
-     */
-    public static String fieldOf(String change) {
-        int depth = 0;
-        for (int i = 0; i < change.length(); i++) {
-            if (depth == 0 && change.startsWith(": ", i)) {
-                return change.substring(0, i);
-            }
-            char c = change.charAt(i);
-            if (c == '[' || c == '{') {
-                depth++;
-            } else if (c == ']' || c == '}') {
-                depth--;
-            }
-        }
-        return change.substring(0, change.indexOf(": "));
-    }
-
     /** Whether the method is void. A missing hook with a result has a default that answers for it. */
     public boolean returnsNothing() {
-        return text.endsWith(")");
+        return !operands.hasResult();
     }
 
     /** Whether the design inherits this hook from pagetwin. */

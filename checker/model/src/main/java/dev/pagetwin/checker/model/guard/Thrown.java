@@ -37,8 +37,18 @@ public final class Thrown {
 
     private static final Map<String, Place> PLACES = new ConcurrentHashMap<>();
 
-    /** Where an exception was thrown, with its message. */
-    private record Place(String text, boolean inDesign) {}
+    /**
+     * Where an exception was thrown.
+     *
+     * @param location the file and line, and the method unless the exception ends an endless loop
+     * @param inDesign whether the line is in a user's design
+     * @param isEndlessLoop whether the code was stopped wherever it happened to be
+     */
+    public record Place(String location, String message, boolean inDesign, boolean isEndlessLoop) {
+        private String text() {
+            return location + ": " + message;
+        }
+    }
 
     private Thrown() {}
 
@@ -109,10 +119,12 @@ public final class Thrown {
     }
 
     private static void rememberPlace(Throwable e) {
-        String inDesign = place(e);
-        String place = inDesign != null ? inDesign : placeInImplementation(e);
+        Place inDesign = placeInDesign(e);
+        Place place = inDesign != null ? inDesign : placeInImplementation(e);
         if (place != null) {
-            PLACES.put(text(e), new Place(place, inDesign != null));
+            // These are the two texts by which a difference may name the exception.
+            PLACES.put(text(e), place);
+            PLACES.put(ABORTED_BY + text(e), place);
         }
     }
 
@@ -120,7 +132,7 @@ public final class Thrown {
      * The innermost frames, if the reference implementation has thrown; else null. The first is often in a helper that
      * got a wrong argument.
      */
-    private static @Nullable String placeInImplementation(Throwable e) {
+    private static @Nullable Place placeInImplementation(Throwable e) {
         List<StackTraceElement> frames = Stream.of(e.getStackTrace())
                 .filter(frame -> frame.getClassName().startsWith("dev.pagetwin."))
                 .takeWhile(Thrown::isOfImplementation)
@@ -131,7 +143,8 @@ public final class Thrown {
         }
         String callers =
                 frames.stream().skip(1).map(frame -> ", from " + line(frame)).collect(Collectors.joining());
-        return line(frames.get(0)) + ", in " + frames.get(0).getMethodName() + callers + ": " + typeAndMessage(e);
+        String location = line(frames.get(0)) + ", in " + frames.get(0).getMethodName() + callers;
+        return new Place(location, typeAndMessage(e), /* inDesign= */ false, /* isEndlessLoop= */ false);
     }
 
     /** Whether the frame is in the reference implementation. */
@@ -157,35 +170,39 @@ public final class Thrown {
         return place != null && place.inDesign();
     }
 
-    private static @Nullable Place placeOf(Divergence divergence) {
-        if (divergence.differences().isEmpty()) {
+    /** Where the exception was thrown that has ended a run or its progress check; null if that is not known. */
+    public static @Nullable Place placeOf(Divergence divergence) {
+        boolean mayHaveThrown = divergence.failure() == FailureClass.CRASH || divergence.failure() == FailureClass.PROGRESS;
+        if (!mayHaveThrown || divergence.differences().isEmpty()) {
             return null;
         }
-        String text = divergence.differences().get(0).impl();
-        if (divergence.failure() == FailureClass.PROGRESS && text.startsWith(ABORTED_BY)) {
-            return PLACES.get(text.substring(ABORTED_BY.length()));
-        }
-        return divergence.failure() == FailureClass.CRASH ? PLACES.get(text) : null;
+        return PLACES.get(divergence.differences().get(0).impl());
     }
 
     /** The innermost stack frame in user code, with the exception's message; null if there is none. */
     public static @Nullable String place(Throwable e) {
+        Place place = placeInDesign(e);
+        return place == null ? null : place.text();
+    }
+
+    private static @Nullable Place placeInDesign(Throwable e) {
         Throwable cause = e.getCause();
         if (cause != null && (e instanceof LinkageError || e instanceof BadInput) && designFrame(cause) != null) {
-            return place(cause);
+            return placeInDesign(cause);
         }
         StackTraceElement frame = designFrame(e);
         if (frame == null) {
             return null;
         }
         if (e instanceof HangDetector.Hang) {
-            return line(frame) + ": " + message(e);
+            return new Place(line(frame), message(e), /* inDesign= */ true, /* isEndlessLoop= */ true);
         }
-        if (e instanceof LockRules.Violation) {
-            return line(frame) + ", in " + frame.getMethodName() + ": " + message(e);
-        }
-        return line(frame) + ", in " + frame.getMethodName() + ": "
-                + (thrownByJvm(e) && e.getMessage() != null ? message(e) : typeAndMessage(e));
+        boolean messageSaysAll = e instanceof LockRules.Violation || thrownByJvm(e) && e.getMessage() != null;
+        return new Place(
+                line(frame) + ", in " + frame.getMethodName(),
+                messageSaysAll ? message(e) : typeAndMessage(e),
+                /* inDesign= */ true,
+                /* isEndlessLoop= */ false);
     }
 
     /** One line on a failure, with its {@link #place} if it has one. */

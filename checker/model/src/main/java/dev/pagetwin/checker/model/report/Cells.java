@@ -37,13 +37,12 @@ final class Cells {
         Machine m = side.machine();
         for (var mm : m.bounds().mmIds()) {
             Mm space = m.mms().get(mm);
-            out.put(LaneKind.MM, mm.symbol(), space == null ? "does not exist" : "exists");
-            out.put(LaneKind.CALL, mm + " call", space == null ? "none" : ValueText.text(space.call()));
+            out.put(LaneKind.MM.named(mm.symbol()), space == null ? "does not exist" : "exists");
+            out.put(LaneKind.CALL.named(mm + " call"), space == null ? "none" : ValueText.text(space.call()));
             for (var va : m.bounds().vaIds()) {
                 Vma vma = space == null ? null : space.vmas().get(va);
                 out.put(
-                        LaneKind.PTE,
-                        mm + " " + va,
+                        LaneKind.PTE.named(mm + " " + va, va),
                         vma(vma),
                         entryText(space == null ? null : space.ptes().get(va))
                                 + (space == null || space.leafOf(va) == null ? "" : " PMD-mapped"),
@@ -52,32 +51,28 @@ final class Cells {
         }
         m.pages()
                 .forEach((pfn, page) ->
-                        out.page(pfn.symbol(), use(m, pfn), page, m.folios().get(pfn)));
+                        out.page(pfn, use(m, pfn), page, m.folios().get(pfn)));
         m.slots()
                 .forEach((id, slot) -> out.put(
-                        LaneKind.SLOT,
-                        id.symbol(),
+                        LaneKind.SLOT.named(id.symbol(), id),
                         ValueText.text(slot.state()),
                         content(ReportedMachine.content(m, id))));
         for (var offset : m.bounds().offsetIds()) {
             out.put(
-                    LaneKind.OFFSET,
-                    offset.symbol(),
+                    LaneKind.OFFSET.named(offset.symbol(), offset),
                     entryText(m.file().entries().get(offset)));
         }
         m.devices().forEach((id, device) -> {
             String number = m.bounds().devices() == 1 ? "" : " " + id;
-            out.put(LaneKind.DEVICE, "swap device" + number, ValueText.text(device));
+            out.put(LaneKind.DEVICE.named("swap device" + number), ValueText.text(device));
         });
         side.accounting()
                 .storageUsers()
                 .forEach((block, users) -> out.put(
-                        LaneKind.TAG_BLOCK,
-                        block + " tag block",
+                        LaneKind.TAG_BLOCK.named(block + " tag block", block),
                         users == 0 ? "holds no tags" : "holds the tags of " + Phrases.count(users, "page")));
         out.put(
-                LaneKind.LEAKED_TAGS,
-                "leaked tag storage",
+                LaneKind.LEAKED_TAGS.named("leaked tag storage"),
                 ValueText.text(side.accounting().leakedTags()));
         return out.cells;
     }
@@ -85,14 +80,14 @@ final class Cells {
     /** The reference counts by name. They are derived, so reports show them only on a mismatch. */
     static Map<LaneKind.Key, List<String>> counters(RecordedRun.Side side) {
         Cells out = new Cells();
-        side.accounting().references().forEach((pfn, n) -> out.put(LaneKind.COUNTER, pfn + " refcount", n.toString()));
-        side.accounting().mappings().forEach((pfn, n) -> out.put(LaneKind.COUNTER, pfn + " mapcount", n.toString()));
-        side.accounting().users().forEach((slot, n) -> out.put(LaneKind.COUNTER, slot + " swap count", n.toString()));
+        side.accounting().references().forEach((pfn, n) -> out.put(LaneKind.COUNTER.named(pfn + " refcount", pfn), n.toString()));
+        side.accounting().mappings().forEach((pfn, n) -> out.put(LaneKind.COUNTER.named(pfn + " mapcount", pfn), n.toString()));
+        side.accounting().users().forEach((slot, n) -> out.put(LaneKind.COUNTER.named(slot + " swap count", slot), n.toString()));
         return out.cells;
     }
 
-    private void put(LaneKind kind, String lane, String... attributes) {
-        cells.put(kind.named(lane), List.of(attributes));
+    private void put(LaneKind.Key object, String... attributes) {
+        cells.put(object, List.of(attributes));
     }
 
     private static String vma(@Nullable Vma vma) {
@@ -155,11 +150,10 @@ final class Cells {
         return m.folios().has(pfn) ? "allocated" : "in folio " + m.head(pfn);
     }
 
-    private void page(String lane, String use, Page page, @Nullable Folio folio) {
+    private void page(Pfn pfn, String use, Page page, @Nullable Folio folio) {
         SlotId slot = folio == null ? null : folio.slot();
         put(
-                LaneKind.PAGE,
-                lane,
+                LaneKind.PAGE.named(pfn.symbol(), pfn),
                 use,
                 page.exclusive() ? "exclusive" : "not exclusive",
                 "data " + Integer.toHexString(page.data()),

@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.model.report;
 
+import dev.pagetwin.checker.model.twin.Difference;
 import com.google.gson.annotations.SerializedName;
 import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.cex.OpText;
@@ -59,17 +60,23 @@ public record CexJson(
         }
     }
 
+    record DifferenceJson(String path, String spec, String impl) {
+        static DifferenceJson of(Difference difference) {
+            return new DifferenceJson(difference.path(), difference.spec(), difference.impl());
+        }
+    }
+
     record DivergenceJson(
             @SerializedName("class") String failure,
             int step,
             List<String> breaks,
-            List<? extends Record> differences) {
+            List<DifferenceJson> differences) {
         static DivergenceJson of(Divergence divergence) {
             return new DivergenceJson(
                     ValueText.text(divergence.failure()),
                     divergence.step(),
                     divergence.broken(),
-                    divergence.differences());
+                    divergence.differences().stream().map(DifferenceJson::of).toList());
         }
     }
 }

@@ -84,7 +84,7 @@ public final class CexText {
         boolean hasThrown = Thrown.where(divergence) != null;
         List<Difference> differences = divergence.differences().stream()
                 .skip(hasThrown ? 1 : 0)
-                .filter(difference -> !difference.path().equals("result"))
+                .filter(difference -> !difference.isResult())
                 .toList();
         differences.stream()
                 .limit(DIFFERENCES_SHOWN)

@@ -20,14 +20,15 @@ final class ContpteLanes {
     private ContpteLanes() {}
 
     /** Says for each block which of its PTEs have {@code PTE_CONT}. */
-    static Map<String, String> blocks(RecordedRun.Frame frame) {
+    static Map<LaneKind.Key, String> blocks(RecordedRun.Frame frame) {
         Bounds bounds = frame.spec().machine().bounds();
-        Map<String, String> blocks = new LinkedHashMap<>();
+        Map<LaneKind.Key, String> blocks = new LinkedHashMap<>();
         for (MmId mm : bounds.mmIds()) {
             for (int first = 0; bounds.cont() > 1 && first < bounds.vas(); first += bounds.cont()) {
                 List<Va> block = bounds.vaIds().subList(first, Math.min(bounds.vas(), first + bounds.cont()));
-                blocks.put(
-                        range(mm, block.get(0), block.get(block.size() - 1)) + " contpte", contBits(frame, mm, block));
+                Va start = block.get(0);
+                Va end = block.get(block.size() - 1);
+                blocks.put(LaneKind.CONTPTE.named(range(mm, start, end) + " contpte", start, end), contBits(frame, mm, block));
             }
         }
         return blocks;
@@ -67,7 +68,7 @@ final class ContpteLanes {
                         List.of(new Lane.Attribute("flush " + Phrases.first(NAMED, ranges), null))));
             }
         }
-        return changes.isEmpty() ? List.of() : List.of(new Lane(LaneKind.TLB, "TLB", changes));
+        return changes.isEmpty() ? List.of() : List.of(new Lane(LaneKind.TLB, "TLB", List.of(), changes));
     }
 
     private static String range(MmId mm, Va first, Va last) {

@@ -1,5 +1,7 @@
 package dev.pagetwin.checker.model.report;
 
+import dev.pagetwin.checker.model.twin.StatePath;
+import dev.pagetwin.checker.model.code.FieldChange;
 import dev.pagetwin.checker.design.trace.FieldWrites;
 import dev.pagetwin.checker.model.code.TracedCall;
 import dev.pagetwin.checker.model.twin.Difference;
@@ -134,9 +136,9 @@ final class DesignEvidence {
     /** The last write of a field that the failure names as leaked, such as {@code saved[3]}. */
     private Optional<String> writeOfLeakedField() {
         for (Hook hook : hooks) {
-            for (String change : hook.call.changes()) {
-                String field = TracedCall.fieldOf(change);
-                if (failure.differences().stream().anyMatch(leak -> isLeak(leak) && names(leak.impl(), field))) {
+            for (FieldChange change : hook.call.changes()) {
+                String field = change.field();
+                if (failure.differences().stream().anyMatch(leak -> leak.place().isLeak() && names(leak.impl(), field))) {
                     return Optional.of(
                             "last write of the leaked " + field + ": " + placeOf(hook, change) + ", " + when(hook));
                 }
@@ -153,11 +155,7 @@ final class DesignEvidence {
 
     /** Whether something is never freed. */
     static boolean isLeak(Divergence failure) {
-        return failure.differences().stream().anyMatch(DesignEvidence::isLeak);
-    }
-
-    private static boolean isLeak(Difference difference) {
-        return difference.path().startsWith("leaked") || difference.path().startsWith("memory in use");
+        return failure.differences().stream().anyMatch(difference -> difference.place().isLeak());
     }
 
     /** The failing step's last write to a wrong page or PTE: the first in the list of differences that it wrote. */
@@ -168,8 +166,8 @@ final class DesignEvidence {
                 List<TracedCall> services = hook.call.services();
                 for (int i = services.size() - 1; i >= 0; i--) {
                     TracedCall service = services.get(i);
-                    if (service.byUser() && writes(service, difference)) {
-                        return Optional.of("last write to " + objectOf(difference) + ": " + placeAndName(service) + ", "
+                    if (service.byUser() && writesTo(service, difference.place())) {
+                        return Optional.of("last write to " + objectAt(difference.place()) + ": " + placeAndName(service) + ", "
                                 + when(hook));
                     }
                 }
@@ -178,34 +176,29 @@ final class DesignEvidence {
         return Optional.empty();
     }
 
-    private static String objectOf(Difference difference) {
-        String object = String.join(" ", Focus.idsIn(difference.path()));
-        return difference.path().startsWith("mm ") ? object + " of " + processOf(difference) : object;
+    /** Names the page or PTE at a place, such as {@code p0} or {@code v0 of A}. */
+    private static String objectAt(StatePath place) {
+        String object = String.join(" ", place.symbols());
+        return place.process() == null ? object : object + " of " + place.process();
     }
 
-    /** The process in a path such as {@code mm A / pte v0 / dirty}. */
-    private static String processOf(Difference difference) {
-        return difference.path().split(" ", 3)[1];
-    }
-
-    private static boolean writes(TracedCall service, Difference difference) {
+    /** Whether a service call has written the PTE, the tags or the page flags at a place. */
+    private static boolean writesTo(TracedCall service, StatePath place) {
+        TracedCall.Operands operands = service.operands();
         Set<String> writers = FLAG_WRITES;
-        if (difference.path().startsWith("mm ")) {
+        if (place.process() != null) {
             // Each process has a PTE at this address.
-            if (!service.text().contains("(mm=" + processOf(difference) + ",")) {
+            if (!operands.process().equals(place.process())) {
                 return false;
             }
             writers = PTE_WRITES;
-        } else if (difference.path().endsWith("/ tags")) {
+        } else if (place.endsAt("tags")) {
             writers = TAG_WRITES;
         }
         // The first argument of copyTags is its destination.
-        String written = service.name().equals("copyTags") ? service.text().replaceFirst(",.*", "") : service.text();
-        Set<String> wrong = Focus.idsIn(difference.path());
-        return writers.contains(service.name())
-                && isWrite(service)
-                && !wrong.isEmpty()
-                && Focus.idsIn(written).containsAll(wrong);
+        Set<String> written = service.name().equals("copyTags") ? operands.firstArgument() : operands.symbols();
+        Set<String> wrong = place.symbols();
+        return writers.contains(service.name()) && isWrite(service) && !wrong.isEmpty() && written.containsAll(wrong);
     }
 
     private static boolean isWrite(TracedCall service) {
@@ -223,7 +216,7 @@ final class DesignEvidence {
             if (!hook.call.changes().isEmpty() && (hook.step >= failure.step() || isGivenWrongSlot(hook))) {
                 return hook.call.changes().stream()
                         .limit(FIELD_WRITES_SHOWN)
-                        .map(change -> "write of " + TracedCall.fieldOf(change) + ": " + placeOf(hook, change) + ", "
+                        .map(change -> "write of " + change.field() + ": " + placeOf(hook, change) + ", "
                                 + when(hook))
                         .toList();
             }
@@ -232,14 +225,14 @@ final class DesignEvidence {
     }
 
     private boolean isGivenWrongSlot(Hook hook) {
-        Set<String> arguments = Focus.idsIn(hook.call.text());
+        Set<String> arguments = hook.call.operands().symbols();
         return failure.differences().stream()
-                .map(Difference::path)
-                .anyMatch(path -> path.startsWith("slot ") && arguments.containsAll(Focus.idsIn(path)));
+                .map(Difference::place)
+                .anyMatch(place -> place.isInSlot() && arguments.containsAll(place.symbols()));
     }
 
     /** The line that has made a change, or its hook if several lines can have. */
-    private String placeOf(Hook hook, String change) {
+    private String placeOf(Hook hook, FieldChange change) {
         String line = FieldWrites.lineOf(design, hook.call.name(), change);
         if (line != null) {
             return line;

@@ -133,13 +133,11 @@ public final class FailureAdvice {
 
     /** A line with the place of the exception that has ended a run, without its message; none if nothing was thrown. */
     private static List<String> thrownAt(Divergence divergence) {
-        String where = Thrown.where(divergence);
-        if (where == null) {
+        Thrown.Place place = Thrown.placeOf(divergence);
+        if (place == null) {
             return List.of();
         }
-        String place = where.replaceFirst(": .*", "");
-        // Only an endless loop has no method. It is stopped wherever it happens to be.
-        return List.of((place.contains(", in ") ? "thrown at " : "stopped at ") + place);
+        return List.of((place.isEndlessLoop() ? "stopped at " : "thrown at ") + place.location());
     }
 
     private static boolean isOurs(Design design) {

@@ -1,5 +1,8 @@
 package dev.pagetwin.checker.model.report;
 
+import dev.pagetwin.spec.state.MmId;
+import dev.pagetwin.checker.model.twin.text.ValueText;
+import dev.pagetwin.checker.model.twin.harm.Harm;
 import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.twin.Difference;
 import dev.pagetwin.checker.model.twin.Divergence;
@@ -20,16 +23,19 @@ import java.util.regex.Pattern;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Says in one sentence what a failure means for the program, such as "process A reads tag 0 at v0, but stored 1". It
- * reads the words of a {@link Counterexample}, since {@code show} has only the file. The sentence names only processes,
- * calls and stores that occur in its steps.
+ * Says in one sentence what a failure means for the program, such as "process A reads tag 0 at v0, but stored 1". Every report of a failure begins with this sentence. The first of these that applies is used:
+ *
+ * <ol>
+ *   <li>The failing step is a read, and has returned a wrong value.
+ *   <li>The counterexample has a {@link Harm}, and nothing was thrown.
+ *   <li>Otherwise the sentence is about the kernel: a broken rule, an exception, or the first field that differs.
+ * </ol>
+ *
+ * <p>The sentence names only processes, calls and stores that occur in the steps of the counterexample.
  */
 public final class FailureSentence {
-    private static final Pattern WRONG_READ = Pattern.compile("([A-Z]) reads wrong (tags|data) at (v[0-9]+)");
-    private static final Pattern LEAKED_FIELD = Pattern.compile("saved tags leak: ([\\w.]+(?:[\\[{].*)?)");
-    private static final String LEAK = "saved tags leak: ";
-    private static final Pattern PROCESS = Pattern.compile("\\b[A-Z]\\b");
-    private static final Pattern DIGITS = Pattern.compile("[0-9a-f]+");
+    /** Tags, as a counterexample file has them: one hexadecimal digit for each granule. */
+    private static final Pattern HEX_DIGITS = Pattern.compile("[0-9a-f]+");
 
     private FailureSentence() {}
 
@@ -42,15 +48,20 @@ public final class FailureSentence {
         Counterexample.Step last = cex.steps().get(cex.steps().size() - 1);
         Stores stores = new Stores();
         cex.steps().forEach(step -> stores.add(step.op(), step.result()));
-        String read = wrongValue(last, failure.implResult(""), stores);
-        if (read != null) {
-            return read;
+        String wrongResult = describeWrongResult(last, failure, stores);
+        if (wrongResult != null) {
+            return wrongResult;
         }
         Counterexample.End end = cex.end();
         if (end != null && Thrown.where(failure) == null) {
-            return ofHarm(end, failure, stores);
+            return describeHarm(end, failure, stores);
         }
-        String call = Ops.kindOf(last.op()).name();
+        return describeState(cex, Ops.kindOf(last.op()).name());
+    }
+
+    /** Names the broken rule, the exception or the first difference after the failing {@code call}. */
+    private static String describeState(Counterexample cex, String call) {
+        Divergence failure = cex.divergence();
         if (failure.differences().isEmpty()) {
             // The rule's own sentence is about all runs, and follows the steps.
             return CexText.sentences(cex).keySet().stream()
@@ -65,90 +76,90 @@ public final class FailureSentence {
             case REPRESENTATION -> call + " corrupts the kernel's state: " + problem;
             case PROGRESS -> "after " + call + ", the kernel cannot finish its work: " + problem;
             case DIVERGENCE, INVARIANT ->
-                first.path().equals("result")
+                first.isResult()
                         ? call + " returns " + first.impl() + ", but must return " + first.spec()
                         : "after " + call + ", " + first.words();
         };
     }
 
-    /** Describes a read that has returned another value; null for any other step. */
-    private static @Nullable String wrongValue(Counterexample.Step step, String found, Stores stores) {
-        String stored = step.result().text();
-        if (!DIGITS.matcher(found).matches() || !(step.result() instanceof Result.Value expected)) {
+    /** Describes a failing step that is a read and has returned another value; null for any other step. */
+    private static @Nullable String describeWrongResult(Counterexample.Step step, Divergence failure, Stores stores) {
+        if (!(ValueText.result(failure.implResult("")) instanceof Result.Value found)
+                || !(step.result() instanceof Result.Value expected)) {
             return null;
         }
         Op op = Raced.without(step.op());
         if (op instanceof Ldg ldg) {
-            boolean isOwn = stores.has(Kind.TAGS, ldg.mm() + " " + ldg.va(), expected.value());
-            return reads(ldg.mm(), "tag " + found, ldg.va(), stored, isOwn);
+            boolean isOwn = stores.has(Kind.TAGS, ldg.mm(), ldg.va(), expected.value());
+            return describeRead(ldg.mm(), "tag " + found.text(), ldg.va().symbol(), expected.text(), isOwn);
         }
         if (op instanceof Load load) {
-            boolean isOwn = stores.has(Kind.DATA, load.mm() + " " + load.va(), expected.value());
-            return reads(load.mm(), "the value " + found, load.va(), stored, isOwn);
+            boolean isOwn = stores.has(Kind.DATA, load.mm(), load.va(), expected.value());
+            return describeRead(load.mm(), "the value " + found.text(), load.va().symbol(), expected.text(), isOwn);
         }
         return null;
     }
 
     /** @param isOwn whether the process has itself stored the expected value there */
-    private static String reads(Object process, String found, Object place, String expected, boolean isOwn) {
+    private static String describeRead(MmId process, String found, String place, String expected, boolean isOwn) {
         return "process " + process + " reads " + found + " at " + place + (isOwn ? ", but stored " : " instead of ")
                 + expected;
     }
 
-    private static String ofHarm(Counterexample.End end, Divergence failure, Stores stores) {
-        String words = end.harm().words();
-        Matcher read = WRONG_READ.matcher(words);
-        if (read.matches() && end.steps().isEmpty()) {
-            String withValues = withValues(read, failure.differences(), stores);
-            if (withValues != null) {
-                return withValues;
-            }
+    private static String describeHarm(Counterexample.End end, Divergence failure, Stores stores) {
+        Harm harm = end.harm();
+        if (harm instanceof Harm.LeakedTags leak) {
+            return describeLeak(leak);
         }
-        Matcher leak = LEAKED_FIELD.matcher(words);
-        if (leak.matches()) {
-            return LEAK + "no page needs " + leak.group(1) + " any more, but it is not freed";
+        if (harm instanceof Harm.Event event) {
+            // The consequence is left out, since it has not happened in this run.
+            return event.opening() + (event.process() == null ? "" : "process " + event.process()) + event.closing();
         }
-        if (words.startsWith(LEAK + "block ")) {
-            return "tag storage leaks: " + words.substring(LEAK.length());
-        }
-        // The name of a leak is the design's, and may have any capital letter.
-        if (words.startsWith(LEAK)) {
-            return words;
-        }
-        // What may follow, such as "so reclaim may discard it", has not happened in this run.
-        return PROCESS.matcher(words.replaceFirst(", so .*", "")).replaceFirst("process $0");
+        // The differences are those after the failing step, so they have the values only if no further step is needed.
+        Harm.WrongRead read = (Harm.WrongRead) harm;
+        Difference page = end.steps().isEmpty() ? findPageThatIsRead(read, failure.differences()) : null;
+        String withValues = page == null ? null : describeWithValues(read, page, stores);
+        return withValues != null ? withValues : "process " + read.words();
     }
 
-    /** Returns null unless the differences leave no doubt about the page that the process reads. */
-    private static @Nullable String withValues(Matcher read, List<Difference> differences, Stores stores) {
-        String field = String.valueOf(read.group(2));
-        List<Difference> pages = differences.stream()
-                .filter(difference -> difference.path().matches("page p[0-9]+ / " + field))
-                .toList();
-        if (pages.size() != 1
-                || differences.stream().anyMatch(difference -> difference.path().startsWith("mm "))) {
-            return null;
+    private static String describeLeak(Harm.LeakedTags leak) {
+        if (leak.isField()) {
+            return Harm.LeakedTags.PREFIX + "no page needs " + leak.description() + " any more, but it is not freed";
         }
-        String process = String.valueOf(read.group(1));
-        String va = String.valueOf(read.group(3));
-        String stored = pages.get(0).spec();
-        String found = pages.get(0).impl();
-        if (field.equals("data")) {
-            boolean isOwn =
-                    stored.matches("[0-9]{1,9}") && stores.has(Kind.DATA, process + " " + va, Integer.parseInt(stored));
-            return reads(process, "the value " + found, va, stored, isOwn);
+        return leak.isBlock() ? "tag storage leaks: " + leak.description() : leak.words();
+    }
+
+    /** The difference in the content of the page that is read. Null if several pages differ, or any mapping does. */
+    private static @Nullable Difference findPageThatIsRead(Harm.WrongRead read, List<Difference> differences) {
+        String field = read.kind() == Kind.TAGS ? "tags" : "data";
+        List<Difference> pages = differences.stream()
+                .filter(difference -> difference.place().isFieldOfPage(field))
+                .toList();
+        boolean mappingDiffers = differences.stream().anyMatch(difference -> difference.place().process() != null);
+        return pages.size() == 1 && !mappingDiffers ? pages.get(0) : null;
+    }
+
+    /** Names the wrong and the right value; null if the counterexample does not have them. */
+    private static @Nullable String describeWithValues(Harm.WrongRead read, Difference page, Stores stores) {
+        String stored = page.spec();
+        String found = page.impl();
+        String va = read.va().symbol();
+        if (read.kind() == Kind.DATA) {
+            boolean isOwn = stored.matches("[0-9]{1,9}")
+                    && stores.has(Kind.DATA, read.process(), read.va(), Integer.parseInt(stored));
+            return describeRead(read.process(), "the value " + found, va, stored, isOwn);
         }
         int granule = Arrays.mismatch(stored.toCharArray(), found.toCharArray());
-        // A file cuts the tags of a large page short.
-        boolean isShown = granule >= 0
+        // A file cuts the tags of a large page short, perhaps before the first wrong granule.
+        boolean isRecorded = granule >= 0
                 && granule < Math.min(stored.length(), found.length())
-                && DIGITS.matcher(stored.substring(0, granule + 1)).matches();
-        if (!isShown) {
+                && HEX_DIGITS.matcher(stored.substring(0, granule + 1)).matches();
+        if (!isRecorded) {
             return null;
         }
         String place = stored.length() == 1 ? va : "granule " + granule + " of " + va;
         String expected = stored.substring(granule, granule + 1);
-        boolean isOwn = stores.has(Kind.TAGS, process + " " + va, Integer.parseInt(expected, 16));
-        return reads(process, "tag " + found.charAt(granule), place, expected, isOwn);
+        boolean isOwn = stores.has(Kind.TAGS, read.process(), read.va(), Integer.parseInt(expected, 16));
+        return describeRead(read.process(), "tag " + found.charAt(granule), place, expected, isOwn);
     }
 }

@@ -1,5 +1,14 @@
 package dev.pagetwin.checker.model.report;
 
+import dev.pagetwin.spec.op.compound.Raced;
+import dev.pagetwin.spec.op.compound.PteRace;
+import java.util.Collection;
+import dev.pagetwin.spec.state.Offset;
+import dev.pagetwin.spec.state.SlotId;
+import dev.pagetwin.spec.state.Pfn;
+import dev.pagetwin.spec.state.Va;
+import dev.pagetwin.spec.state.Id;
+import dev.pagetwin.checker.model.code.FieldChange;
 import dev.pagetwin.checker.model.cex.OpText;
 import dev.pagetwin.checker.design.UserDesign;
 import dev.pagetwin.checker.design.trace.HookRecorder;
@@ -33,7 +42,6 @@ public record Focus(List<String> ids, List<Integer> steps) {
     private static final int LAST_STEPS = 4;
     private static final int STEPS_PER_ID = 7;
     private static final int MAX_IDS = 4;
-    private static final Pattern ID = Pattern.compile("\\b[opsv][0-9]+\\b");
 
     /** A number in the key of a leaked entry, as in {@code saved[37]} or {@code Entry(slot=37)}. */
     private static final Pattern KEY = Pattern.compile("(?<=[\\[{=:,])[0-9]+\\b");
@@ -49,7 +57,7 @@ public record Focus(List<String> ids, List<Integer> steps) {
     static Focus of(Bounds bounds, Design design, List<Op> ops, Divergence failure) {
         Set<String> suspects = new LinkedHashSet<>();
         for (Difference difference : failure.differences()) {
-            suspects.addAll(idsIn(difference.path() + " " + difference.impl()));
+            suspects.addAll(difference.symbols());
             // A design keeps tags by slot or by address, depending on when it saves them.
             String kind = bounds.profile().save() == Profile.SaveAt.UNMAP ? "v" : "s";
             KEY.matcher(difference.impl()).results().forEach(key -> suspects.add(kind + key.group()));
@@ -81,33 +89,44 @@ public record Focus(List<String> ids, List<Integer> steps) {
         TracedTwin twin = design instanceof UserDesign ? new TracedTwin(bounds, design, Compare.RESULTS) : null;
         List<Set<String>> idsByStep = new ArrayList<>();
         for (Op op : ops) {
-            Set<String> ids = idsIn(OpText.args(op));
+            Set<String> ids = symbolsOf(op);
             TracedStep calls = twin == null ? TracedStep.EMPTY : twin.stepUnchecked(op, HookRecorder.Level.CALLS);
             for (TracedCall hook : calls.hooks()) {
-                ids.addAll(idsIn(hook.text()));
-                hook.services().forEach(service -> ids.addAll(idsIn(service.text())));
+                ids.addAll(hook.operands().symbols());
+                hook.services().forEach(service -> ids.addAll(service.operands().symbols()));
             }
             idsByStep.add(ids);
         }
         return idsByStep;
     }
 
-    static Set<String> idsIn(String text) {
-        return ID.matcher(text).results().map(MatchResult::group).collect(Collectors.toCollection(LinkedHashSet::new));
+    /** The symbols of the pages, addresses and slots among the arguments of a step. */
+    private static Set<String> symbolsOf(Op op) {
+        Set<String> symbols = new LinkedHashSet<>();
+        for (Id id : OpText.ids(op)) {
+            if (id instanceof Va || id instanceof Pfn || id instanceof SlotId || id instanceof Offset) {
+                symbols.add(id.symbol());
+            }
+        }
+        PteRace race = Raced.accessDuring(op);
+        if (race != null) {
+            symbols.add(race.va().symbol());
+        }
+        return symbols;
     }
 
     /**
      * Whether a changed field, such as {@code saved[37]}, has the number of a slot or address of the failure in its key
      * or value.
      */
-    boolean isAboutField(String change) {
-        return NUMBER.matcher(change)
+    boolean isAboutField(FieldChange change) {
+        return NUMBER.matcher(change.text())
                 .results()
                 .anyMatch(number -> ids.contains("s" + number.group()) || ids.contains("v" + number.group()));
     }
 
-    /** Whether the text names an object of the failure. */
-    public boolean isAbout(String text) {
-        return idsIn(text).stream().anyMatch(ids::contains);
+    /** Whether one of these symbols is that of an object of the failure. */
+    public boolean isAbout(Collection<String> symbols) {
+        return symbols.stream().anyMatch(ids::contains);
     }
 }

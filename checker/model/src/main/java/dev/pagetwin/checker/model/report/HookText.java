@@ -119,7 +119,7 @@ public final class HookText {
     private void queries(List<TracedCall> queries) {
         List<TracedCall> shown = Stream.concat(
                         queries.stream().filter(TracedCall::threw),
-                        queries.stream().filter(query -> focus.isAbout(query.text())))
+                        queries.stream().filter(query -> focus.isAbout(query.operands().symbols())))
                 .distinct()
                 .limit(QUERIES_SHOWN)
                 .toList();
@@ -139,7 +139,7 @@ public final class HookText {
         hook.changes().stream()
                 .sorted(Comparator.comparing(change -> !focus.isAboutField(change)))
                 .limit(CHANGES_SHOWN)
-                .forEach(change -> rows.add(new Row(/* nested= */ true, change)));
+                .forEach(change -> rows.add(new Row(/* nested= */ true, change.text())));
         leftOut(/* nested= */ true, hook.changes().size() - CHANGES_SHOWN, "more changed value");
     }
 
@@ -164,7 +164,7 @@ public final class HookText {
             repeats.stream()
                     .skip(1)
                     .filter(i -> repeats.size() <= REPEATS
-                            || focus.isAbout(calls.get(i).text()))
+                            || focus.isAbout(calls.get(i).operands().symbols()))
                     .limit(REPEATS - 2)
                     .forEach(shown::add);
         }

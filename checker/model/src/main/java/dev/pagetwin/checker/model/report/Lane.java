@@ -11,9 +11,10 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * @param kind the type of object
  * @param name its name, such as {@code A v0}
+ * @param symbols the pages, addresses and slots that the name has, such as {@code v0}
  * @param changes its changes in step order; at least one
  */
-public record Lane(LaneKind kind, String name, List<Change> changes) {
+public record Lane(LaneKind kind, String name, List<String> symbols, List<Change> changes) {
     /** Whether the implementation ever differs from the specification. */
     boolean differs() {
         return changes.stream()
@@ -25,7 +26,7 @@ public record Lane(LaneKind kind, String name, List<Change> changes) {
     Optional<Lane> during(List<Integer> steps) {
         List<Change> kept =
                 changes.stream().filter(change -> steps.contains(change.step())).toList();
-        return kept.isEmpty() ? Optional.empty() : Optional.of(new Lane(kind, name, kept));
+        return kept.isEmpty() ? Optional.empty() : Optional.of(new Lane(kind, name, symbols, kept));
     }
 
     /** All attributes of the object, before and after a step that has changed some. */

@@ -1,5 +1,9 @@
 package dev.pagetwin.checker.model.report;
 
+import java.util.stream.Stream;
+import java.util.List;
+import dev.pagetwin.spec.state.Id;
+
 /** The type of object that a timeline follows. */
 public enum LaneKind {
     MM("process"),
@@ -17,7 +21,7 @@ public enum LaneKind {
     COUNTER("counter");
 
     /** One object, which has a timeline if it changes. */
-    record Key(LaneKind kind, String name) {}
+    record Key(LaneKind kind, String name, List<String> symbols) {}
 
     private final String words;
 
@@ -30,8 +34,9 @@ public enum LaneKind {
         return words;
     }
 
-    Key named(String name) {
-        return new Key(this, name);
+    /** The key of an object of this type, whose name has these ids. */
+    Key named(String name, Id... ids) {
+        return new Key(this, name, Stream.of(ids).map(Id::symbol).toList());
     }
 
     /** Whether one timeline of this type covers many pages. */

@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.model.report;
 
+import dev.pagetwin.spec.state.SlotId;
 import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.common.text.Wrap;
 import dev.pagetwin.checker.model.report.Lane.Attribute;
@@ -59,7 +60,7 @@ public final class Lanes {
      */
     public static List<Lane> mostRelevant(List<Lane> lanes, Focus focus, int limit) {
         Set<Lane> kept = lanes.stream()
-                .sorted(Comparator.comparing((Lane lane) -> !focus.isAbout(lane.name()))
+                .sorted(Comparator.comparing((Lane lane) -> !focus.isAbout(lane.symbols()))
                         .thenComparing(lane -> !lane.differs())
                         .thenComparing(lane -> !lane.kind().isSummary())
                         .thenComparingInt(lane ->
@@ -123,7 +124,7 @@ public final class Lanes {
         }
         found.forEach((lane, list) -> {
             if (!list.isEmpty() && (!onlySplit || split.getOrDefault(lane, false))) {
-                lanes.add(new Lane(lane.kind(), lane.name(), List.copyOf(list)));
+                lanes.add(new Lane(lane.kind(), lane.name(), lane.symbols(), List.copyOf(list)));
             }
         });
     }
@@ -143,10 +144,10 @@ public final class Lanes {
         Map<LaneKind.Key, Held> held = new LinkedHashMap<>();
         List<String> savedTags = frame.implOnly().savedTags();
         for (int slot = 0; slot < savedTags.size(); slot++) {
-            String name = frame.spec().machine().bounds().slotIds().get(slot) + " tag buffer";
+            SlotId id = frame.spec().machine().bounds().slotIds().get(slot);
             String tags = savedTags.get(slot);
             held.put(
-                    LaneKind.SAVED_TAGS.named(name),
+                    LaneKind.SAVED_TAGS.named(id + " tag buffer", id),
                     new Held(List.of(tags.isEmpty() ? "none" : "present, tags " + tags), null));
         }
         return held;
@@ -155,7 +156,7 @@ public final class Lanes {
     private static Map<LaneKind.Key, Held> contpteBlocks(RecordedRun.Frame frame) {
         Map<LaneKind.Key, Held> held = new LinkedHashMap<>();
         ContpteLanes.blocks(frame)
-                .forEach((block, bits) -> held.put(LaneKind.CONTPTE.named(block), new Held(List.of(bits), null)));
+                .forEach((block, bits) -> held.put(block, new Held(List.of(bits), null)));
         return held;
     }
 }

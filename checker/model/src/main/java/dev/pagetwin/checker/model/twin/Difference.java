@@ -1,17 +1,76 @@
 package dev.pagetwin.checker.model.twin;
 
+import java.util.stream.IntStream;
+import java.util.stream.Collectors;
+import java.util.LinkedHashSet;
+import java.util.Set;
+import java.util.List;
+import java.util.regex.Pattern;
+import java.util.regex.Matcher;
 import org.apiguardian.api.API;
 
 /**
  * One field in which specification and implementation differ.
  *
- * @param path the field, outermost component first, such as {@code page p0 / tags}
+ * <p>The two values are kept in the form that a counterexample file has, since a difference may come from such a file.
+ * Only this class and {@link LongTags} look into them.
+ *
+ * @param place the field, such as {@code page p0 / tags}
  * @param spec the specification's value
  * @param impl the implementation's value
  */
 @API(status = API.Status.EXPERIMENTAL, since = "2.1")
-public record Difference(String path, String spec, String impl) {
-    private static final String EARLIER_LOCK_ORDER = "earlier lock order ";
+public record Difference(StatePath place, String spec, String impl) {
+    private static final String EARLIER_LOCK_ORDER = "earlier lock order";
+
+    /** The class name with which the text of an exception begins, as in {@code IllegalStateException: no slot}. */
+    private static final Pattern EXCEPTION_TYPE = Pattern.compile("([\\w.$]+)(:|$)");
+
+    /** A difference as a counterexample file has it; see {@link #path}. */
+    public Difference(String path, String spec, String impl) {
+        this(StatePath.read(path), spec, impl);
+    }
+
+    /** The field as text, outermost component first, such as {@code page p0 / tags}. */
+    public String path() {
+        return place.toString();
+    }
+
+    /** Whether it is the result of the step that differs. */
+    public boolean isResult() {
+        return place.equals(StatePath.RESULT);
+    }
+
+    /** The {@link Symbols} of the pages, addresses and slots in the place and in the implementation's value. */
+    public Set<String> symbols() {
+        Set<String> symbols = new LinkedHashSet<>(place.symbols());
+        symbols.addAll(Symbols.in(impl));
+        return symbols;
+    }
+
+    /** For a crash, the simple name of the exception's class; empty if the design was stopped for another reason. */
+    public String exceptionType() {
+        Matcher type = EXCEPTION_TYPE.matcher(impl);
+        return type.lookingAt() ? String.valueOf(type.group(1)) : "";
+    }
+
+    /** Whether a read has returned a wrong value other than 0. Both values must consist of decimal digits. */
+    boolean isWrongNonZeroRead() {
+        return isResult() && spec.matches("[0-9]+") && impl.matches("[1-9][0-9]*");
+    }
+
+    /** Whether data or tags are neither those that were stored nor 0. */
+    public boolean showsForeignValue() {
+        String stored = LongTags.withoutRemark(spec);
+        String found = LongTags.withoutRemark(impl);
+        return (place.endsAt("tags") || place.endsAt("data"))
+                && found.matches("[0-9a-f]+")
+                && found.length() == stored.length()
+                && IntStream.range(0, found.length())
+                        .anyMatch(i -> found.charAt(i) != '0' && found.charAt(i) != stored.charAt(i));
+    }
+
+
     /** Reduces two long tag strings to the first differing granule and a count. Other values are unchanged. */
     public Difference brief() {
         return LongTags.brief(this);
@@ -28,9 +87,11 @@ public record Difference(String path, String spec, String impl) {
     }
 
     private String sentence() {
-        int gap = path.lastIndexOf(" / ");
-        String owner = gap < 0 ? "" : path.substring(0, gap).replace(" / ", ", ");
-        String field = gap < 0 ? path : path.substring(gap + 3);
+        List<StatePath.Part> parts = place.parts();
+        String owner = parts.subList(0, parts.size() - 1).stream()
+                .map(StatePath.Part::toString)
+                .collect(Collectors.joining(", "));
+        String field = place.last().toString();
         return switch (field) {
             case "tags" -> owner + " should read tag " + spec + ", reads " + impl;
             case "data" -> owner + " should read value " + spec + ", reads " + impl;
@@ -45,11 +106,17 @@ public record Difference(String path, String spec, String impl) {
 
     /** One of the orders with which a lock order conflicts. */
     static Difference earlierLockOrder(int number, String order) {
-        return new Difference(EARLIER_LOCK_ORDER + number, "none", order);
+        StatePath.Part part = new StatePath.Part(EARLIER_LOCK_ORDER, String.valueOf(number));
+        return new Difference(new StatePath(List.of(part)), "none", order);
     }
 
     /** Whether this only explains another difference, so that it has no expected value. */
     public boolean isContext() {
-        return path.startsWith(EARLIER_LOCK_ORDER);
+        return place.first().label().equals(EARLIER_LOCK_ORDER);
+    }
+
+    @Override
+    public String toString() {
+        return "Difference[path=" + place + ", spec=" + spec + ", impl=" + impl + "]";
     }
 }

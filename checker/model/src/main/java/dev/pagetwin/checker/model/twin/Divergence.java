@@ -31,10 +31,10 @@ public record Divergence(FailureClass failure, int step, List<Difference> differ
     /** An exception of the implementation, or its failed consistency check. */
     static Divergence thrown(int step, Throwable e, List<String> broken) {
         if (e instanceof RepError) {
-            Difference inconsistency = new Difference("representation", "consistent", String.valueOf(e.getMessage()));
+            Difference inconsistency = new Difference(StatePath.named("representation"), "consistent", String.valueOf(e.getMessage()));
             return new Divergence(FailureClass.REPRESENTATION, step, List.of(inconsistency), broken);
         }
-        List<Difference> differences = new ArrayList<>(List.of(new Difference("exception", "none", Thrown.text(e))));
+        List<Difference> differences = new ArrayList<>(List.of(new Difference(StatePath.EXCEPTION, "none", Thrown.text(e))));
         LockRules.Violation violation = LockRules.Violation.in(e);
         if (violation != null) {
             violation
@@ -47,18 +47,15 @@ public record Divergence(FailureClass failure, int step, List<Difference> differ
     /** Whether user space reads a non-zero tag or value that is stale or belongs to another owner. */
     public boolean leaksInformation() {
         return broken.contains("NoStaleTags")
-                || differences.stream()
-                        .anyMatch(difference -> difference.path().equals("result")
-                                && difference.spec().matches("[0-9]+")
-                                && difference.impl().matches("[1-9][0-9]*"));
+                || differences.stream().anyMatch(Difference::isWrongNonZeroRead);
     }
 
     /** Formats the differences as an indented tree, printing common path prefixes once. */
     public String tree() {
         StringBuilder text = new StringBuilder(summary());
-        List<String> above = List.of();
+        List<StatePath.Part> above = List.of();
         for (Difference difference : differences) {
-            List<String> path = List.of(difference.path().split(" / "));
+            List<StatePath.Part> path = difference.place().parts();
             int shared = 0;
             while (shared < Math.min(above.size(), path.size() - 1)
                     && above.get(shared).equals(path.get(shared))) {
@@ -85,7 +82,7 @@ public record Divergence(FailureClass failure, int step, List<Difference> differ
     /** The implementation's result of the step if it differs from the specification's, otherwise {@code same}. */
     public String implResult(String same) {
         return differences.stream()
-                .filter(difference -> difference.path().equals("result"))
+                .filter(Difference::isResult)
                 .map(Difference::impl)
                 .findFirst()
                 .orElse(same);

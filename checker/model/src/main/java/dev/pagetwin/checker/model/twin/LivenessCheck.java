@@ -199,7 +199,7 @@ public final class LivenessCheck<S extends Object> {
                 ? null
                 : new Stall(
                         Liveness.TEARDOWN_FREES_ALL,
-                        new Difference("memory in use" + after(visit), "none", String.join(", ", left)),
+                        new Difference(StatePath.named(StatePath.MEMORY_IN_USE + after(visit)), "none", String.join(", ", left)),
                         /* proven= */ true,
                         stepsTo(visit, null));
     }

@@ -23,9 +23,14 @@ final class LongTags {
         String verb = differing.length == 1 ? "differs" : "differ";
         String count = differing.length + " of " + (truncated ? "the first " : "") + granules + " granules " + verb;
         return new Difference(
-                difference.path(),
+                difference.place(),
                 difference.spec().charAt(first) + " in granule " + first,
                 difference.impl().charAt(first) + " (" + count + ")");
+    }
+
+    /** A value without the remark that {@link #brief} adds: {@code 3} for {@code 3 in granule 7}. */
+    static String withoutRemark(String value) {
+        return value.replaceFirst(" in granule .*| \\(.* granules .*", "");
     }
 
     /** See {@link Difference#hidesAmongEqualTags}. */

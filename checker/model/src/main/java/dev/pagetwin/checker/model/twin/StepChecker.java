@@ -126,7 +126,7 @@ public final class StepChecker {
     private List<Difference> differences(Allowed allowed, Result answer, Observed after) {
         List<Difference> differences = new ArrayList<>();
         if (!answer.equals(allowed.result())) {
-            differences.add(new Difference("result", allowed.result().text(), answer.text()));
+            differences.add(new Difference(StatePath.RESULT, allowed.result().text(), answer.text()));
         }
         if (compare != Compare.RESULTS) {
             differences.addAll(impl.differences(allowed.machine(), after));
@@ -162,7 +162,7 @@ public final class StepChecker {
     private JudgedStep stepStrictly(Op op, Machine before, int number) {
         List<Difference> changes = new ArrayList<>();
         for (Difference change : impl.differences(before, impl.observe(before))) {
-            changes.add(new Difference("between steps / " + change.path(), change.spec(), change.impl()));
+            changes.add(new Difference(change.place().below("between steps"), change.spec(), change.impl()));
         }
         Kernel kernel = impl.kernel();
         boolean keepsSnapshot = op.guard(before) != null && !ModelSize.isLarge(before.bounds()) && kernel.canSnapshot();

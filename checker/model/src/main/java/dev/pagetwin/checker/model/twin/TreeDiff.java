@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.model.twin;
 
+import dev.pagetwin.checker.model.twin.StatePath.Part;
 import dev.pagetwin.checker.model.twin.text.Records;
 import dev.pagetwin.checker.model.twin.text.ValueText;
 import dev.pagetwin.spec.state.Id;
@@ -31,7 +32,7 @@ final class TreeDiff {
 
     /** Labels of fields whose Java name would be unclear in a report. */
     private static final Map<String, String> LABELS = Map.of(
-            "leakedTags", "leaked tag storage",
+            "leakedTags", StatePath.LEAKED_TAGS,
             "ghost", "expected",
             "to", "destination",
             "waits", "needsTagStorage");
@@ -43,7 +44,7 @@ final class TreeDiff {
     /** The differences between two records of one type. */
     public static List<Difference> between(Record spec, Record impl) {
         TreeDiff diff = new TreeDiff();
-        diff.records("", spec, impl);
+        diff.records(List.of(), spec, impl);
         return diff.found;
     }
 
@@ -52,34 +53,35 @@ final class TreeDiff {
         return LABELS.getOrDefault(component.getName(), component.getName());
     }
 
-    private void records(String path, Record spec, Record impl) {
+    private void records(List<Part> path, Record spec, Record impl) {
         for (RecordComponent component : Records.components(spec)) {
-            String name = label(component);
-            values(path, name, Records.get(spec, component), Records.get(impl, component));
+            Part field = new Part(label(component), "");
+            values(path, field, Records.get(spec, component), Records.get(impl, component));
         }
     }
 
-    private void values(String path, String name, @Nullable Object spec, @Nullable Object impl) {
+    private void values(List<Part> path, Part part, @Nullable Object spec, @Nullable Object impl) {
         if (Objects.equals(spec, impl)) {
             return;
         }
         if (spec instanceof IdMap<?, ?> s && impl instanceof IdMap<?, ?> i) {
-            maps(path, ONE.getOrDefault(name, name), s, i);
+            maps(path, ONE.getOrDefault(part.toString(), part.toString()), s, i);
             return;
         }
-        String childPath = path.isEmpty() ? name : path + " / " + name;
+        List<Part> childPath = new ArrayList<>(path);
+        childPath.add(part);
         boolean leaf = spec instanceof Id || spec == null || impl == null || spec.getClass() != impl.getClass();
         if (!leaf && spec instanceof Record s && impl instanceof Record i) {
             records(childPath, s, i);
         } else {
-            found.add(new Difference(childPath, ValueText.text(spec), ValueText.text(impl)));
+            found.add(new Difference(new StatePath(childPath), ValueText.text(spec), ValueText.text(impl)));
         }
     }
 
-    private void maps(String path, String singular, IdMap<?, ?> spec, IdMap<?, ?> impl) {
+    private void maps(List<Part> path, String singular, IdMap<?, ?> spec, IdMap<?, ?> impl) {
         for (int i = 0; i < spec.universe().size(); i++) {
             String symbol = spec.universe().get(i).symbol();
-            values(path, singular + " " + symbol, value(spec, i), value(impl, i));
+            values(path, new Part(singular, symbol), value(spec, i), value(impl, i));
         }
     }
 

@@ -24,6 +24,7 @@ public final class UnshrunkFailure extends RuntimeException {
     private final transient Bounds bounds;
     private final Compare compare;
     private final transient Run run;
+    private boolean isEndless;
 
     private UnshrunkFailure(
             String reason, Design design, Bounds bounds, Compare compare, List<Op> ops, Divergence divergence) {
@@ -47,7 +48,9 @@ public final class UnshrunkFailure extends RuntimeException {
             Design design, Bounds bounds, Compare compare, List<Op> ops, StackTraceElement loop) {
         Divergence divergence = Divergence.thrown(ops.size(), Watchdog.hangIn(loop), List.of());
         String reason = "The step was given up after " + Watchdog.MAX_SECONDS + " seconds of CPU time.";
-        return new UnshrunkFailure(reason, design, bounds, compare, ops, divergence);
+        UnshrunkFailure failure = new UnshrunkFailure(reason, design, bounds, compare, ops, divergence);
+        failure.isEndless = true;
+        return failure;
     }
 
     /** A failure that has not shown again in the same steps. */
@@ -72,8 +75,7 @@ public final class UnshrunkFailure extends RuntimeException {
      * Whether the {@link Watchdog} has given up. Among several threads, it is a matter of chance which is stuck first.
      */
     public boolean isEndless() {
-        return run.failure().differences().stream()
-                .anyMatch(first -> first.impl().startsWith(Watchdog.ENDLESS));
+        return isEndless;
     }
 
     public Design design() {

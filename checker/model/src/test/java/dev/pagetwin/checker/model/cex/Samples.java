@@ -133,7 +133,7 @@ final class Samples {
 
     private End end(Bounds bounds) {
         List<Step> steps = random.nextBoolean() ? List.of() : steps(bounds);
-        return new End(steps, new Harm(pick(PROPERTIES), "x".repeat(1 + random.nextInt(40))));
+        return new End(steps, HarmReader.read(pick(PROPERTIES), "x".repeat(1 + random.nextInt(40))));
     }
 
     /** Consecutive regions, as many as fit. */

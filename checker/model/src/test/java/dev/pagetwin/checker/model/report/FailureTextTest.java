@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.model.report;
 
+import dev.pagetwin.checker.model.cex.HarmReader;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.pagetwin.checker.model.bug.SeededBug;
@@ -47,7 +48,7 @@ class FailureTextTest {
             """)
     void aLeakKeepsTheDesignsOwnWords(String leaked, String sentence) throws Exception {
         Counterexample.End end =
-                new Counterexample.End(List.of(), new Harm("NoLeakedTagStorage", "saved tags leak: " + leaked));
+                new Counterexample.End(List.of(), HarmReader.read("NoLeakedTagStorage", "saved tags leak: " + leaked));
 
         assertThat(FailureSentence.of(committed("adi-zap-leaks-tags").withEnd(end)))
                 .isEqualTo(sentence);

@@ -24,7 +24,7 @@ public record DesignFailure(Litmus test, Litmus.Case testCase, CaseResult.Failed
             return divergence.brief();
         }
         return divergence.brief() + " in "
-                + divergence.differences().get(0).path().replaceAll("[0-9]+", "n");
+                + divergence.differences().get(0).place().withoutNumbers();
     }
 
     /** Names the test and the case. */

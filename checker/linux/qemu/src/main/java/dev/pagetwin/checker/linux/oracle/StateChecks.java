@@ -189,7 +189,8 @@ public record StateChecks(
      * mapping, a slot, a frame, or an offset in the file, where the slots follow the frames.
      */
     private static String place(GuestState guest, Checks checks) {
-        String id = checks.broken().get(0).replaceFirst(".* ", "");
+        List<Object> place = checks.broken().get(0).parts();
+            String id = place.isEmpty() ? "" : String.valueOf(place.get(place.size() - 1));
         int index = Integer.parseInt(id.substring(1));
         int frames = Math.max(1, guest.frames().size());
         return switch (id.charAt(0)) {

@@ -16,8 +16,6 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  */
 public record FailureIdentity(
         FailureClass failure, List<String> broken, @Nullable Headline headline) {
-    private static final Pattern EXCEPTION_TYPE = Pattern.compile("([\\w.$]+)(:|$)");
-
     /**
      * What a report says first about a failure.
      *
@@ -32,9 +30,7 @@ public record FailureIdentity(
                     || divergence.differences().isEmpty()) {
                 return new Headline(property, "");
             }
-            Matcher type =
-                    EXCEPTION_TYPE.matcher(divergence.differences().get(0).impl());
-            return new Headline(property, type.lookingAt() ? String.valueOf(type.group(1)) : "");
+            return new Headline(property, divergence.differences().get(0).exceptionType());
         }
     }
 

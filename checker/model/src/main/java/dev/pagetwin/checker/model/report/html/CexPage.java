@@ -142,7 +142,7 @@ public final class CexPage {
         // The step's own line has a wrong result, and the first sentence an exception.
         List<Difference> differences = failure.differences().stream()
                 .skip(Thrown.where(failure) == null ? 0 : 1)
-                .filter(difference -> !difference.path().equals("result"))
+                .filter(difference -> !difference.isResult())
                 .toList();
         model.put(
                 "differences",

@@ -65,7 +65,7 @@ record StateData(int from, int to, boolean isReadable, List<Timeline> objects, M
                 lane.name(),
                 lane.kind().words(),
                 lane.kind() == LaneKind.TLB,
-                recording.focus().isAbout(lane.name()),
+                recording.focus().isAbout(lane.symbols()),
                 values);
     }
 

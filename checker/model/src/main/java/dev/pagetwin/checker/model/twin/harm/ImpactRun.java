@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.model.twin.harm;
 
+import dev.pagetwin.checker.model.twin.text.ValueText;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.Divergence;
@@ -89,7 +90,7 @@ public final class ImpactRun {
                     twin.implementation(),
                     stores,
                     twin.machine(),
-                    Harm.stalled(divergence.broken().get(0)));
+                    HarmFinder.stalled(divergence.broken().get(0)));
         }
         return entered(
                 twin.implementation(),
@@ -110,12 +111,12 @@ public final class ImpactRun {
                     impl,
                     stores,
                     before,
-                    Harm.read(Ops.kindOf(op).name(), spec.result().text(), answer));
+                    HarmFinder.wrongResult(Ops.kindOf(op).name(), spec.result().text(), answer));
         }
         boolean held = isBusy(op) && spec.result() instanceof Result.Failed && answer.equals(Result.OK.text());
         if (held) {
             return new ImpactRun(
-                    impl, stores, before, Harm.stolenPage(Ops.kindOf(op).name()));
+                    impl, stores, before, HarmFinder.stolenPage(Ops.kindOf(op).name()));
         }
         Machine stored = stored(op, before, spec, answer);
         if (stored == null) {
@@ -124,7 +125,7 @@ public final class ImpactRun {
         try {
             Machine now = impl.machine(stored);
             return new ImpactRun(
-                    impl, stores, now, Harm.of(before, impl.events(), now, impl.accounting(stored), stores));
+                    impl, stores, now, HarmFinder.findHarm(before, impl.events(), now, impl.accounting(stored), stores));
         } catch (Throwable e) {
             // The state is too corrupt to evaluate.
             Thrown.caught(e);
@@ -156,11 +157,11 @@ public final class ImpactRun {
             if (answer.equals(AGAIN)
                     && !expected.equals(AGAIN)
                     && seen.stream().anyMatch(earlier -> impl.machine(earlier).equals(earlier))) {
-                return Harm.endless(Ops.kindOf(ops.get(ops.size() - 1)).name());
+                return HarmFinder.livelock(Ops.kindOf(ops.get(ops.size() - 1)).name());
             }
             boolean sameResult =
-                    answer.equals(expected) || (answer.startsWith("failed") && expected.startsWith("failed"));
-            return Harm.risk(seen.get(seen.size() - 1), twin.machine(), now, impl.accounting(now), stores, sameResult);
+                    answer.equals(expected) || (ValueText.result(answer) instanceof Result.Failed && twin.result() instanceof Result.Failed);
+            return HarmFinder.findRisk(seen.get(seen.size() - 1), twin.machine(), now, impl.accounting(now), stores, sameResult);
         } catch (Throwable e) {
             // The state is too corrupt to evaluate.
             Thrown.caught(e);
@@ -179,7 +180,8 @@ public final class ImpactRun {
         if (answer.equals(spec.result().text())) {
             return spec.machine();
         }
-        boolean refused = answer.startsWith("failed") || answer.startsWith("rejected");
+        Result result = ValueText.result(answer);
+        boolean refused = result instanceof Result.Failed || result instanceof Result.Rejected;
         boolean quiet = refused
                 || Ops.kindOf(op).actor() != Actor.PROGRAM
                 || QUIET.contains(Ops.kindOf(op).path());

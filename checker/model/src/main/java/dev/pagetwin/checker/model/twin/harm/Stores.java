@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.model.twin.harm;
 
+import java.util.function.Predicate;
 import dev.pagetwin.spec.Result;
 import dev.pagetwin.spec.id.RacingAccess;
 import dev.pagetwin.spec.op.Op;
@@ -29,9 +30,6 @@ public final class Stores {
         TAGS
     }
 
-    /** How the invariants name the owner of a shmem page, to which a store through any mapping may have gone. */
-    static final String ANY_MAPPER = "somebody";
-
     /** A racing store writes the value that is already there. */
     private static final int SAME_VALUE = -1;
 
@@ -41,9 +39,8 @@ public final class Stores {
             return value == SAME_VALUE || value == expected && (kind == Kind.DATA || value != 0);
         }
 
-        boolean covers(String place) {
-            return place.startsWith(ANY_MAPPER)
-                    || IntStream.range(0, pages).anyMatch(page -> place.equals(mm + " " + first.plus(page)));
+        boolean covers(MmId process, Va va) {
+            return mm.equals(process) && va.isIn(first, pages);
         }
     }
 
@@ -74,24 +71,33 @@ public final class Stores {
         }
     }
 
-    /**
-     * Whether a process has stored a value at an address.
-     *
-     * @param place the process and the address as a file has them, such as {@code A v0}
-     */
-    public boolean has(Kind kind, String place, int value) {
-        return writes.stream().anyMatch(write -> write.kind == kind && write.wrote(value) && write.covers(place));
+    /** Whether a process has stored a value at an address. */
+    public boolean has(Kind kind, MmId process, Va va, int value) {
+        return has(kind, value, write -> write.covers(process, va));
+    }
+
+    private boolean has(Kind kind, int value, Predicate<Write> isAtPlace) {
+        return writes.stream().anyMatch(write -> write.kind == kind && write.wrote(value) && isAtPlace.test(write));
     }
 
     /** Whether the data, or one of the tags, that the process expects at this address is from its own store there. */
-    boolean explain(Set<Kind> kinds, String place, Content expected) {
-        if (kinds.contains(Kind.DATA) && has(Kind.DATA, place, expected.data())) {
+    boolean explain(Set<Kind> kinds, MmId process, Va va, Content expected) {
+        return explain(kinds, expected, write -> write.covers(process, va));
+    }
+
+    /** The same for a page of the shared file, to which a store through any mapping may have gone. */
+    boolean explainSharedPage(Set<Kind> kinds, Content expected) {
+        return explain(kinds, expected, write -> true);
+    }
+
+    private boolean explain(Set<Kind> kinds, Content expected, Predicate<Write> isAtPlace) {
+        if (kinds.contains(Kind.DATA) && has(Kind.DATA, expected.data(), isAtPlace)) {
             return true;
         }
         return kinds.contains(Kind.TAGS)
                 && IntStream.range(0, expected.tags().granules())
                         .map(expected.tags()::get)
                         .distinct()
-                        .anyMatch(tag -> has(Kind.TAGS, place, tag));
+                        .anyMatch(tag -> has(Kind.TAGS, tag, isAtPlace));
     }
 }

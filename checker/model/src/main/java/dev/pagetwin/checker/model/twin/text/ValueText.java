@@ -1,5 +1,11 @@
 package dev.pagetwin.checker.model.twin.text;
 
+import java.util.stream.Stream;
+import java.util.ArrayList;
+import java.util.List;
+import dev.pagetwin.spec.id.Rejection;
+import dev.pagetwin.spec.id.Errno;
+import dev.pagetwin.spec.Result;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.catalog.OpKind;
 import dev.pagetwin.spec.state.AccessFlag;
@@ -49,6 +55,17 @@ public final class ValueText {
                     : collection.stream().map(ValueText::text).collect(Collectors.joining("; "));
         }
         return value instanceof Record r && !(value instanceof Op.Alloc) ? recordText(r) : value.toString();
+    }
+
+    /** The result that a counterexample file records as this text; null if the text is no result. */
+    public static @Nullable Result result(String text) {
+        List<Result> candidates = new ArrayList<>(List.of(Result.OK));
+        Stream.of(Errno.values()).map(Result.Failed::new).forEach(candidates::add);
+        Stream.of(Rejection.values()).map(Result.Rejected::new).forEach(candidates::add);
+        if (text.matches("[0-9a-f]{1,8}")) {
+            candidates.add(new Result.Value(Integer.parseUnsignedInt(text, 16)));
+        }
+        return candidates.stream().filter(result -> result.text().equals(text)).findFirst().orElse(null);
     }
 
     private static String recordText(Record value) {

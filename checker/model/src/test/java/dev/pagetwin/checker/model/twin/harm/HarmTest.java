@@ -29,10 +29,10 @@ class HarmTest {
                         Op op = randomRun.next(m);
                         m = op.apply(m).machine();
                         Accounting accounting = Accounting.of(m);
-                        assertThat(Harm.of(m, List.of(), m, accounting, new Stores()))
+                        assertThat(HarmFinder.findHarm(m, List.of(), m, accounting, new Stores()))
                                 .as("%s %d %s", preset.name(), seed, op)
                                 .isNull();
-                        assertThat(Harm.risk(before, m, m, accounting, new Stores(), /* sameResult= */ true))
+                        assertThat(HarmFinder.findRisk(before, m, m, accounting, new Stores(), /* sameResult= */ true))
                                 .as("%s %d %s", preset.name(), seed, op)
                                 .isNull();
                     }

@@ -157,7 +157,7 @@ public final class CReproducer {
      */
     public static String of(Counterexample cex) throws Untranslatable {
         if (cex.divergence().leaksInformation()
-                || cex.divergence().differences().stream().anyMatch(CReproducer::showsForeignValue)
+                || cex.divergence().differences().stream().anyMatch(Difference::showsForeignValue)
                 || cex.ops().stream().anyMatch(Ptrace.Peek.class::isInstance)) {
             throw new Untranslatable("it could expose another owner's data or tags");
         }
@@ -188,18 +188,6 @@ public final class CReproducer {
                         /* endsEarly= */ false,
                         List.of()),
                 notes);
-    }
-
-    /** Whether data or tags are neither those that were stored nor 0. */
-    private static boolean showsForeignValue(Difference difference) {
-        // Long tags may be reduced to their first differing granule; see Difference.brief.
-        String spec = difference.spec().replaceFirst(" in granule .*", "");
-        String impl = difference.impl().replaceFirst(" \\(.* granules .*", "");
-        return difference.path().matches(".*(tags|data)")
-                && impl.matches("[0-9a-f]+")
-                && impl.length() == spec.length()
-                && IntStream.range(0, impl.length())
-                        .anyMatch(i -> impl.charAt(i) != '0' && impl.charAt(i) != spec.charAt(i));
     }
 
     private static String source(Test test, List<String> notes) {
