@@ -17,11 +17,14 @@ import dev.pagetwin.spec.state.Va;
 import java.util.List;
 import java.util.function.ToIntFunction;
 
-/** Loads and stores obey the page table, and loads return what was stored. */
+/**
+ * Invariants of the steps that load or store: an access obeys the page table, and a load returns what was last stored.
+ * {@code checks.expect(holds, mm, va)} records one check and its location.
+ */
 final class AccessInvariants {
     static final List<Invariant> ALL = List.of(
-            // ProgramReadsItsData and ProgramReadsItsTags judge the page. This judges the value that reaches the
-            // program.
+            // ProgramReadsItsData and ProgramReadsItsTags check what the page contains. This one checks the value
+            // that the load returns.
             Invariant.named("LoadReturnsLastStore")
                     .says("The result of a load, a tag load or a tracer's read is the value last stored there.")
                     .onKernels(KernelCheck.READS)
@@ -53,6 +56,7 @@ final class AccessInvariants {
         }
     }
 
+    /** Expects the step to return the given field of the content that was last stored at the address. */
     private static void expectValue(TakenStep step, MmId mm, Va va, ToIntFunction<Content> field, Checks checks) {
         Machine m = step.before();
         checks.expect(
@@ -72,7 +76,11 @@ final class AccessInvariants {
                 && (entry.tagged() || !access.isTagAccess());
     }
 
-    /** An observation changes no state, GUP writes through the kernel's mapping, and the zero page has no flags. */
+    /**
+     * Whether the access has left its PTE young, and dirty after a store. Some accesses need not: {@code Load} and
+     * {@code Ldg} only observe the state, ptrace and GUP write through the kernel's own mapping, and the zero page has
+     * no flags.
+     */
     private static boolean setsFlags(TakenStep step, MemoryAccess access) {
         Op op = step.op();
         Pte.Present entry = step.after().mm(access.mm()).present(access.va());

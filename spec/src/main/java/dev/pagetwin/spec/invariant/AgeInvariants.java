@@ -16,7 +16,12 @@ import dev.pagetwin.spec.state.Va;
 import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** The access flag tells reclaim which folios are in use. */
+/**
+ * The invariant of the access flag, which tells reclaim which folios are in use. A PTE is <em>young</em> if the flag is
+ * set, and <em>old</em> if not; <em>aging</em> clears it. Each step is checked in two directions: a step that ages a
+ * folio must make its PTE old, and each flag that changes must have a cause in the step. An access by another CPU that
+ * races with the step ({@code hasRace}) may make any PTE young.
+ */
 final class AgeInvariants {
     // A folio that stays young is never reclaimed, and one that turns old by itself is reclaimed while in use.
     static final List<Invariant> ALL = List.of(Invariant.named("AccessFlagFollowsUse")
@@ -29,7 +34,7 @@ final class AgeInvariants {
 
     private AgeInvariants() {}
 
-    /** {@code MADV_COLD} passes over a folio that others map too. */
+    /** Checks that an aging step has made its PTE old. {@code MADV_COLD} skips a folio that others map too. */
     private static void checkAging(TakenStep step, Checks checks) {
         if (step.op() instanceof Age.Reference aging) {
             expectOld(step, aging.mm(), aging.va(), checks);
@@ -47,6 +52,7 @@ final class AgeInvariants {
         checks.expect(step.hasRace() || entry != null && entry.age() == AccessFlag.OLD, mm, va);
     }
 
+    /** Checks that a PTE became old only if the step aged its folio, and young only if the step accessed it. */
     private static void checkChanges(TakenStep step, MmId id, Mm old, Mm now, Checks checks) {
         if (old.ptes() == now.ptes()) {
             return;
@@ -87,7 +93,7 @@ final class AgeInvariants {
         if (fault != null && fault.mm().equals(id)) {
             return step.pageBefore(id, fault.va());
         }
-        // A batch that is put back has the flag of any of its PTEs.
+        // A failed discard restores its PTEs, and makes all of them young if one was.
         if (step.op() instanceof Batch.Discard discard && discard.mm().equals(id)) {
             return step.pageBefore(id, discard.va());
         }

@@ -24,8 +24,12 @@ import java.util.function.UnaryOperator;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The expected content follows the program's requests. {@link ContentInvariants} compares memory with the expected
- * content, so it misses an operation that gets both wrong alike.
+ * Checks that the <em>expected content</em> changes only as the program requests. The expected content of a page is the
+ * data and tags last stored there. The state keeps it in the {@code ghost} maps, and {@link Machine#stored} reads it.
+ * {@link ContentInvariants} compares memory with it, and so would miss an operation that gets both wrong alike.
+ *
+ * <p>One instance checks one step, in two directions: what the step was asked to change has changed, and each change
+ * has a cause in the step. Unchanged parts of a state are the same objects, so {@code ==} skips them.
  */
 final class ContentChanges {
     static final List<Invariant> ALL = List.of(Invariant.named("ContentChangesAsRequested")
@@ -66,23 +70,27 @@ final class ContentChanges {
 
     // ---- what must change
 
-    private void checkStore(MemoryAccess at) {
-        UnaryOperator<Content> store = at.store();
+    /** Checks that a store has reached both the page and the expected content. */
+    private void checkStore(MemoryAccess memoryAccess) {
+        UnaryOperator<Content> store = memoryAccess.store();
         if (store != null) {
-            Content expected = store.apply(before.stored(at.mm(), at.va()));
-            Page page = after.mappedContent(at.mm(), at.va());
+            Content expected = store.apply(before.stored(memoryAccess.mm(), memoryAccess.va()));
+            Page page = after.mappedContent(memoryAccess.mm(), memoryAccess.va());
             boolean isInMemory =
-                    at.isTagAccess() ? page.tags().equals(expected.tags()) : page.data() == expected.data();
-            checks.expect(isInMemory && after.stored(at.mm(), at.va()).equals(expected), at.mm(), at.va());
+                    memoryAccess.isTagAccess() ? page.tags().equals(expected.tags()) : page.data() == expected.data();
+            checks.expect(isInMemory && after.stored(memoryAccess.mm(), memoryAccess.va()).equals(expected), memoryAccess.mm(), memoryAccess.va());
         }
     }
 
-    /** A zap ends with its range empty, and a child has its content wherever fork has just passed. */
+    /**
+     * Checks that a finished zap has left no PTE in its range, and that the child of a fork has the right content at
+     * each address that this step has passed.
+     */
     private void checkCall(MmId id, Mm now) {
         Call call = step.call(id);
         if (call instanceof Call.Zapping zap && now.call() == null) {
-            checks.expect(
-                    now.ptes().keys().stream().noneMatch(va -> va.isBetween(zap.first(), zap.last())), id, zap.first());
+            boolean isEmpty = now.ptes().keys().stream().noneMatch(va -> va.isBetween(zap.first(), zap.last()));
+            checks.expect(isEmpty, id, zap.first());
         } else if (call instanceof Call.Forking fork && !step.failed()) {
             int end = now.call() instanceof Call.Forking rest
                     ? rest.next().index()
@@ -91,23 +99,22 @@ final class ContentChanges {
                 Va va = Va.of(index);
                 Vma vma = now.vmas().get(va);
                 if (vma != null && !vma.shared()) {
-                    Content expected =
-                            !vma.dontCopy() && !vma.wipeOnFork() ? after.stored(id, va) : after.zeroContent();
-                    checks.expect(
-                            after.alive(fork.child()) && readsAlike(expected, after.stored(fork.child(), va)),
-                            fork.child(),
-                            va);
-                }
+                    boolean isInherited = !vma.dontCopy() && !vma.wipeOnFork();
+                    Content expected = isInherited ? after.stored(id, va) : after.zeroContent();
+                    MmId child = fork.child();
+                    checks.expect(after.alive(child) && readsAlike(expected, after.stored(child, va)), child, va);
+                    }
             }
         }
     }
 
     // ---- what may change
 
+    /** A page of the shmem file may change only by a store, by DMA or by a punched hole. */
     private void checkSharedChange(Offset offset, Content content) {
         if (!content.equals(before.file().ghost().at(offset))) {
-            MemoryAccess at = access;
-            boolean isStored = at != null && at.isStore() && Objects.equals(offset, before.offset(at.mm(), at.va()));
+            MemoryAccess memoryAccess = access;
+            boolean isStored = memoryAccess != null && memoryAccess.isStore() && Objects.equals(offset, before.offset(memoryAccess.mm(), memoryAccess.va()));
             Pfn page = before.file().resident(offset);
             boolean isDmaTarget = step.op() instanceof Dma dma && page != null && page.equals(pinnedPage(dma));
             boolean isPunched = step.op() instanceof Punch punch && punch.off().equals(offset);
@@ -115,6 +122,7 @@ final class ContentChanges {
         }
     }
 
+    /** Checks the cause of each change to a private page, and of each page that became discardable. */
     private void checkPrivateChanges(MmId id, Mm old, Mm now) {
         if (old.ghost() == now.ghost()) {
             return;
@@ -124,11 +132,9 @@ final class ContentChanges {
                 Content oldContent = privateContent(old, va);
                 Content content = privateContent(now, va);
                 if (!readsAlike(oldContent, content)) {
-                    checks.expect(
-                            isWritten(id, va) || isCarriedOver(id, va) || content.isZero() && isGivenUp(id, va),
-                            id,
-                            va);
-                } else if (content.discardable() && !oldContent.discardable()) {
+                    boolean hasCause = isWritten(id, va) || isCarriedOver(id, va) || (content.isZero() && isGivenUp(id, va));
+                    checks.expect(hasCause, id, va);
+                    } else if (content.discardable() && !oldContent.discardable()) {
                     checks.expect(isAdvisedFree(id, va) || isCarriedOver(id, va), id, va);
                 }
             }
@@ -139,11 +145,13 @@ final class ContentChanges {
         if (step.op() instanceof Dma dma) {
             return Objects.equals(pinnedPage(dma), before.mm(id).page(va));
         }
-        MemoryAccess at = access;
-        return at != null && at.isStore() && at.mm().equals(id) && at.va().equals(va);
+        MemoryAccess memoryAccess = access;
+        return memoryAccess != null && memoryAccess.isStore() && memoryAccess.mm().equals(id) && memoryAccess.va().equals(va);
     }
 
-    /** Whether a page gets its content from the parent, or is one end of a move that keeps the content. */
+    /**
+     * Whether the change comes from fork copying the parent's content, or from mremap moving content to or from here.
+     */
     private boolean isCarriedOver(MmId id, Va va) {
         if (!(step.call(id) instanceof Call.Moving move)) {
             MmId parent = before.mms()
@@ -157,17 +165,19 @@ final class ContentChanges {
                 && readsAlike(privateContent(before.mm(id), from), privateContent(after.mm(id), from.plus(distance)));
     }
 
+    /** Whether the program has allowed the page to become zero: by {@code MADV_FREE}, or by unmapping it. */
     private boolean isGivenUp(MmId id, Va va) {
+        if (before.stored(id, va).discardable() || isAdvisedFree(id, va)) {
+            return true;
+        }
         Call call = step.call(id);
-        return before.stored(id, va).discardable()
-                || isAdvisedFree(id, va)
-                || call instanceof Call.Zapping zap && va.isBetween(zap.first(), zap.last())
-                || call instanceof Call.Moving move && move.next() == null && MoveRanges.isUnmapped(move, va)
-                || step.op() instanceof ReplaceFolio replace
-                        && replace.mm().equals(id)
-                        && va.isIn(replace.va(), 1 << replace.order());
+        boolean isZapped = call instanceof Call.Zapping zap && va.isBetween(zap.first(), zap.last());
+        boolean isUnmappedByMremap = call instanceof Call.Moving move && move.next() == null && MoveRanges.isUnmapped(move, va);
+        boolean isReplaced = step.op() instanceof ReplaceFolio replace && replace.mm().equals(id) && va.isIn(replace.va(), 1 << replace.order());
+        return isZapped || isUnmappedByMremap || isReplaced;
     }
 
+    /** Whether this step is a {@code MADV_FREE} that covers the address. */
     private boolean isAdvisedFree(MmId id, Va va) {
         if (step.op() instanceof Batch.Free advice && advice.mm().equals(id)) {
             Pfn page = before.mm(id).page(advice.va());

@@ -8,7 +8,17 @@ import dev.pagetwin.spec.state.Folio;
 import dev.pagetwin.spec.state.Page;
 import java.util.List;
 
-/** User space reads the data and tags that it last stored, and nothing else. */
+/**
+ * The central invariants: user space reads the data and tags that it last stored, and nothing else.
+ *
+ * <p>Beside memory, the state keeps the <em>expected content</em> of each page (its {@code ghost}): the data and tags
+ * last stored there. {@link PteWalker} visits each PTE with that content, which the rules call {@code stored}, and they
+ * compare it with what the PTE leads to. For a page that is not present, {@code restored} is what a fault would bring
+ * back.
+ *
+ * <p>{@code checks.expect(holds, mm, va)} records one check. Its location fills {@code {0}} and {@code {1}} in the
+ * harm. A page of the shmem file belongs to no single process, so its owner is given as "somebody".
+ */
 final class ContentInvariants {
     static final List<Invariant> ALL = List.of(
             // The main invariant for data: a load returns the last store.
@@ -145,6 +155,7 @@ final class ContentInvariants {
                         PteWalker.present(m, (mm, va, entry, stored) -> {
                             Folio folio = m.folios().get(entry.page());
                             boolean clean = folio != null && folio.lazyFree() && !folio.dirty() && !entry.dirty();
+                            // Reclaim discards a clean lazyfree page that has no reference besides its mappings.
                             if (clean && m.references(entry.page()) == m.mappings(entry.page())) {
                                 checks.expect(stored.discardable() || stored.isZero(), mm, va);
                             }

@@ -25,7 +25,13 @@ import dev.pagetwin.spec.state.Va;
 import java.util.List;
 import java.util.Objects;
 
-/** A step fails only for a cause. A kernel that always gave up would keep every invariant of states. */
+/**
+ * Checks that a step fails only for a cause, and does fail when there is one. Without this, a kernel that always gave
+ * up would satisfy every invariant of states.
+ *
+ * <p>A folio is <em>held</em> if a pin or a call in progress has a reference on it. The argument {@code busy} of an
+ * operation injects such a reference, and an {@link Op.Alloc} argument injects a failed allocation.
+ */
 final class FailureInvariants {
     static final List<Invariant> ALL = List.of(
             // The holder of a reference may still use the page. Without a cause, a step that gives up would do so
@@ -44,6 +50,7 @@ final class FailureInvariants {
 
     private FailureInvariants() {}
 
+    /** A step that takes a folio away from its users must fail exactly if the folio is still in use. */
     private static void checkReferences(TakenStep step, Checks checks) {
         Machine m = step.before();
         Op op = step.op();
@@ -68,19 +75,19 @@ final class FailureInvariants {
         }
     }
 
-    /** A store cancels MADV_FREE. It may race with the step, so the later state tells whether there was one. */
+    /**
+     * The discard of a lazyfree page must fail if the page is held, and may fail if it was written since
+     * {@code MADV_FREE}. That store may race with the step, so the dirty state is read after the step.
+     */
     private static void checkDiscard(TakenStep step, MmId mm, Va va, boolean busy, Checks checks) {
         Pfn page = step.before().alive(mm) ? step.before().mm(mm).page(va) : null;
         if (page != null) {
             boolean isHeld = busy || isHeld(step.before(), page);
-            checks.expect(
-                    step.failed()
-                            ? isHeld
-                                    || ReclaimInvariants.dirtyPages(step.after())
-                                            .get(page.index())
-                            : !isHeld,
-                    mm,
-                    va);
+            if (step.failed()) {
+                checks.expect(isHeld || ReclaimInvariants.dirtyPages(step.after()).get(page.index()), mm, va);
+            } else {
+                checks.expect(!isHeld, mm, va);
+            }
         }
     }
 
@@ -102,7 +109,9 @@ final class FailureInvariants {
                 || m.pagesOf(page).stream().anyMatch(subpage -> m.mms().any(mm -> mm.holds(subpage) > 0));
     }
 
-    /** A pin is the only reference that keeps a page from being unmapped. */
+    /**
+     * An unmap may fail with EBUSY only for a pinned page. Writing a shmem page gives ENOSPC exactly without a slot.
+     */
     private static void checkUnmap(TakenStep step, Checks checks) {
         if (step.op() instanceof Migrate.Unmap unmap) {
             expectBusyOnlyIfPinned(step, unmap.mm(), unmap.va(), checks);
@@ -115,11 +124,15 @@ final class FailureInvariants {
         }
     }
 
-    /** A design with a full store, or with no need for memory, is judged on the step that it has chosen. */
+    /**
+     * A step that saves tags must fail with ENOMEM exactly if an allocation failure was injected. A design (the code
+     * under test that keeps the tags) may allocate more or less often. {@code Refinement} has then already adjusted the
+     * injected failure to the design's result.
+     */
     private static void checkSave(TakenStep step, Checks checks) {
         boolean hasNoMemory = step.failedWith(Errno.ENOMEM);
         if (step.op() instanceof Reclaim.Unmap unmap) {
-            boolean isInjected = unmap.dup().nth() > 0 || failsOneOf(unmap.tagalloc(), 1);
+            boolean isInjected = unmap.dup().nth() > 0 || failsWithin(unmap.tagalloc(), 1);
             checks.expect(hasNoMemory == isInjected, unmap.mm(), unmap.va());
         } else if (step.op() instanceof Reclaim.Writeback write) {
             Machine before = step.before();
@@ -127,17 +140,20 @@ final class FailureInvariants {
                     .filter(page -> before.page(page).tagged())
                     .count();
             // A design may also allocate for a folio without tags.
-            checks.expect(hasNoMemory == failsOneOf(write.tagalloc(), Math.max(1, tagged)), write.page());
+            checks.expect(hasNoMemory == failsWithin(write.tagalloc(), Math.max(1, tagged)), write.page());
         } else if (step.op() instanceof Pageout.Writepage write) {
-            checks.expect(hasNoMemory == failsOneOf(write.tagalloc(), 1), write.page());
+            checks.expect(hasNoMemory == failsWithin(write.tagalloc(), 1), write.page());
         }
     }
 
-    private static boolean failsOneOf(Op.Alloc failing, int allocations) {
+    private static boolean failsWithin(Op.Alloc failing, int allocations) {
         return failing.nth() >= 1 && failing.nth() <= allocations;
     }
 
-    /** Only a busy block is tried again, and only so often. A signal or a lack of memory is reported as that. */
+    /**
+     * A failed reservation of tag storage must report its cause, and is retried only if the block was busy, at most
+     * {@link Storage#TRIES} times in all.
+     */
     private static void checkReservation(TakenStep step, Checks checks) {
         if (step.op() instanceof Storage.Fail fail && step.call(fail.mm()) instanceof Call.Reserving call) {
             Call next =
@@ -149,8 +165,8 @@ final class FailureInvariants {
             };
             int tries = call.tries() + 1;
             boolean retries = fail.why() == Storage.Why.BUSY && tries < Storage.TRIES;
-            Call again = new Call.Reserving(call.va(), call.page(), call.next(), tries, call.allocating());
-            checks.expect(isReported && Objects.equals(next, retries ? again : null), fail.mm());
+            Call retriedCall = new Call.Reserving(call.va(), call.page(), call.next(), tries, call.allocating());
+            checks.expect(isReported && Objects.equals(next, retries ? retriedCall : null), fail.mm());
         }
     }
 
@@ -166,6 +182,7 @@ final class FailureInvariants {
         }
     }
 
+    /** A COW fault or a swap fault may end with EAGAIN only if its PTE or its page has changed meanwhile. */
     private static void checkRetry(TakenStep step, Checks checks) {
         if (!step.failedWith(Errno.EAGAIN)) {
             return;
@@ -173,15 +190,18 @@ final class FailureInvariants {
         step.forChangedMms((id, old, now) -> {
             if (old.call() instanceof Call.Copying fault && now.call() == null) {
                 Pte.Present entry = old.present(fault.va());
-                checks.expect(
-                        entry == null || !entry.page().equals(fault.from()) || entry.prot() != Prot.RO, id, fault.va());
+                boolean pteChanged = entry == null || !entry.page().equals(fault.from()) || entry.prot() != Prot.RO;
+                checks.expect(pteChanged, id, fault.va());
             } else if (old.call() instanceof Call.SwappingIn fault && fault.page() != null && now.call() == null) {
                 checks.expect(!isUndisturbed(step.before(), old, fault), id, fault.va());
             }
         });
     }
 
-    /** A folio that nobody maps yet is mapped whole, so all its pages need matching swap entries in one VMA. */
+    /**
+     * Whether a swap fault can still map its page. A folio that nobody maps yet is mapped whole, so then all its pages
+     * need matching swap entries in one VMA.
+     */
     private static boolean isUndisturbed(Machine m, Mm mm, Call.SwappingIn fault) {
         Pfn page = fault.held();
         Pte.Swap entry = mm.swap(fault.va());
@@ -191,11 +211,12 @@ final class FailureInvariants {
         for (Pfn subpage : m.mappingsOfFolio(page) == 0 ? m.pagesOf(page) : List.of(page)) {
             int distance = subpage.index() - page.index();
             int index = fault.va().index() + distance;
-            if (index < 0
-                    || index >= m.bounds().vas()
-                    || !Objects.equals(
-                            mm.swap(Va.of(index)), new Pte.Swap(fault.slot().plus(distance), entry.exclusive()))
-                    || !Objects.equals(mm.vmas().get(Va.of(index)), mm.vmas().get(fault.va()))) {
+            if (index < 0 || index >= m.bounds().vas()) {
+                return false;
+            }
+            Va va = Va.of(index);
+            Pte.Swap expected = new Pte.Swap(fault.slot().plus(distance), entry.exclusive());
+            if (!Objects.equals(mm.swap(va), expected) || !Objects.equals(mm.vmas().get(va), mm.vmas().get(fault.va()))) {
                 return false;
             }
         }

@@ -8,13 +8,19 @@ import dev.pagetwin.spec.Result;
 import java.util.Set;
 
 /**
- * A named property of every state, or of every step.
+ * A named property that must hold in every state, or for every step. A declaration is a chain of calls:
+ *
+ * <p>{@code Invariant.named(name).says(sentence).harm(text).onKernels(check).checkedBy(rule)}
+ *
+ * <p>The rule calls {@link Checks#expect} once for each place to which the property applies. {@link Invariants} lists
+ * all declarations.
  *
  * @param sentence the property in one positive sentence
  * @param harm the user-visible effect of a violation, with {@code {0}} and {@code {1}} for its location; empty if there
  *     is no immediate effect. It heads a report, so it must be true of every run that breaks the property: it names no
  *     call or store
  * @param risk like {@code harm}, for damage that has not happened yet but may follow; empty if none
+ * @param onKernels how the property is checked on a real kernel, or why it is not
  */
 public record Invariant(
         String name,
@@ -27,9 +33,9 @@ public record Invariant(
     /** A fact about an invariant that changes how it is tested. */
     public enum Attribute {
         /**
-         * The rule counts the holders of each page or slot, in quadratic time, and reads nothing that a design may
-         * choose. A large state whose mappings and counters are known to be the specification's is judged without such
-         * rules.
+         * The rule counts the holders of each page or slot, which takes quadratic time, and reads nothing that a design
+         * may choose. The checker skips such rules in a large state if it already knows that the mappings and counters
+         * equal the specification's.
          */
         COUNTS_HOLDERS,
         /** A violation may leak memory, so its replay on a kernel includes the slow leak check. */
@@ -38,7 +44,9 @@ public record Invariant(
         SHOWS_AS_WRONG_READ
     }
 
-    /** Reports every place where the precondition holds, and whether the property does. */
+    /**
+     * The code that checks a property. It reports each place to which the property applies, and whether it holds there.
+     */
     public sealed interface Rule {}
 
     /** The rule of a property of states. */

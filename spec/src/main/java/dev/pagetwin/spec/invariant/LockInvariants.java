@@ -22,7 +22,11 @@ import dev.pagetwin.spec.state.Va;
 import java.util.List;
 import java.util.Objects;
 
-/** A step respects the locks that others hold. */
+/**
+ * Checks that a step respects the locks that others hold. The model has no lock variables. A {@link Call} in progress
+ * stands for {@code mmap_lock} and perhaps a page table lock, {@link FolioLock} names the holder of a folio's lock, and
+ * a swapoff owns its swap device. So the check is that whatever these protect has not changed.
+ */
 final class LockInvariants {
     static final List<Invariant> ALL = List.of(Invariant.named("LocksExcludeOthers")
             .says(
@@ -42,40 +46,45 @@ final class LockInvariants {
 
     private LockInvariants() {}
 
-    /** A call in progress holds {@code mmap_lock}, and perhaps a page table lock. */
+    /**
+     * While a call is in progress, no other call starts, and only mremap changes VMAs. A PTE that is locked both before
+     * and after the step keeps its page.
+     */
     private static void checkCall(MmId id, Mm old, Mm now, Checks checks) {
         Call call = old.call();
         Call next = now.call();
         if (call == null) {
             return;
         }
-        boolean continues = next == null
+        boolean isSameCall = next == null
                 || next.getClass() == call.getClass()
                 || call instanceof Call.SwappingIn && next instanceof Call.Installing;
-        checks.expect(continues && (call instanceof Call.Moving || old.vmas().equals(now.vmas())), id);
+        checks.expect(isSameCall && (call instanceof Call.Moving || old.vmas().equals(now.vmas())), id);
         for (Va va : old.ptes().universe()) {
             if (next != null && call.ptesLocked(va) && next.ptesLocked(va)) {
-                checks.expect(
-                        Objects.equals(old.page(va), now.page(va))
-                                && (old.present(va) == null) == (now.present(va) == null),
-                        id,
-                        va);
+                boolean hasSamePage = Objects.equals(old.page(va), now.page(va));
+                boolean hasSamePresence = (old.present(va) == null) == (now.present(va) == null);
+                checks.expect(hasSamePage && hasSamePresence, id, va);
             }
         }
     }
 
+    /**
+     * A folio that stays locked keeps its lock holder, unless that passes the lock on to its next stage. Only the
+     * holder may change the folio's slot, or clear its dirty or lazyfree flag.
+     */
     private static void checkFolio(TakenStep step, Pfn head, Folio old, Checks checks) {
         Folio now = step.after().folios().get(head);
         if (!old.locked() || now == null || !now.locked() || now.equals(old)) {
             return;
         }
-        boolean isHandedOn = old.lock() == FolioLock.PAGEOUT && step.op() instanceof Pageout.Writepage
-                || old.lock() == FolioLock.MIGRATION && step.op() instanceof SoftOffline;
+        boolean passesLockOn = (old.lock() == FolioLock.PAGEOUT && step.op() instanceof Pageout.Writepage)
+         || (old.lock() == FolioLock.MIGRATION && step.op() instanceof SoftOffline);
         boolean isHoldersStep = step.op() instanceof Reclaim.Writeback || step.op() instanceof Migrate.Move;
         boolean isUndisturbed = Objects.equals(old.slot(), now.slot())
                 && (now.dirty() || !old.dirty())
                 && (now.lazyFree() || !old.lazyFree());
-        checks.expect(isHandedOn || now.lock() == old.lock() && (isHoldersStep || isUndisturbed), head);
+        checks.expect(passesLockOn || now.lock() == old.lock() && (isHoldersStep || isUndisturbed), head);
     }
 
     /** A swapoff has its device from its start to its end, and one runs at a time. */

@@ -12,7 +12,10 @@ import java.util.List;
 import java.util.Objects;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** PMD mappings and mappings of shmem are well formed. */
+/**
+ * Invariants of PMD mappings and of mappings of shmem. The model stores a PMD mapping as a <em>leaf</em> at its first
+ * address, plus one PTE for each of its pages, so those PTEs must agree.
+ */
 final class MappingInvariants {
     static final List<Invariant> ALL = List.of(
             // Operations treat a PMD mapping as a unit, so it must not cover unrelated pages.
@@ -22,7 +25,7 @@ final class MappingInvariants {
                     .checkedBy((m, accounting, checks) -> m.mms()
                             .forEach((id, mm) -> mm.leaves()
                                     .forEach((va, leaf) -> checks.expect(
-                                            isWhole(m, mm.page(va), leaf.order()) && isOne(mm, va, leaf.pages()),
+                                            isHeadOfFolio(m, mm.page(va), leaf.order()) && ptesAreConsecutive(mm, va, leaf.pages()),
                                             id,
                                             va)))),
 
@@ -75,18 +78,19 @@ final class MappingInvariants {
 
     private MappingInvariants() {}
 
-    private static boolean isWhole(Machine m, @Nullable Pfn page, int order) {
+    private static boolean isHeadOfFolio(Machine m, @Nullable Pfn page, int order) {
         return page != null
                 && !m.free(page)
                 && m.head(page).equals(page)
                 && m.folio(page).order() == order;
     }
 
-    private static boolean isOne(Mm mm, Va first, int pages) {
+    /** Whether the PTEs of the range lie in one VMA, map consecutive pages, and are otherwise equal. */
+    private static boolean ptesAreConsecutive(Mm mm, Va first, int pages) {
         Pte pte = mm.ptes().at(first);
         for (int i = 1; i < pages; i++) {
             Va va = first.plus(i);
-            if (!ahead(pte, i).equals(mm.ptes().get(va))
+            if (!advanced(pte, i).equals(mm.ptes().get(va))
                     || !Objects.equals(mm.vmas().get(first), mm.vmas().get(va))) {
                 return false;
             }
@@ -95,7 +99,7 @@ final class MappingInvariants {
     }
 
     /** The same PTE, advanced by {@code pages} pages. */
-    private static Pte ahead(Pte pte, int pages) {
+    private static Pte advanced(Pte pte, int pages) {
         if (pte instanceof Pte.Present p) {
             return new Pte.Present(p.page().plus(pages), p.prot(), p.tagged(), p.dirty(), p.age(), p.waits());
         }

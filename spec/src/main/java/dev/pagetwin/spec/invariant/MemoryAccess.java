@@ -21,7 +21,8 @@ import java.util.function.UnaryOperator;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * A load or store at an address, by a CPU, a device behind the SMMU, the kernel or a tracer.
+ * The load or store that a step makes, whichever operation it is: an access by a CPU, a device behind the SMMU, the
+ * kernel or a tracer. The invariants use it to treat all these operations alike.
  *
  * @param isTagAccess whether it reads or writes tags, and not data
  * @param store the change of the page's content, or null for a load
@@ -100,6 +101,7 @@ record MemoryAccess(
                 old -> new Content(old.data(), change.apply(old.tags()), /* discardable= */ false));
     }
 
+    /** Returns the tags with the granules from first to end (exclusive) set to one tag. */
     private static Tags retagged(Tags old, int first, int end, int tag) {
         byte[] tags = new byte[old.granules()];
         for (int granule = 0; granule < tags.length; granule++) {

@@ -8,7 +8,14 @@ import dev.pagetwin.spec.state.Pte;
 import dev.pagetwin.spec.state.SlotId;
 import java.util.List;
 
-/** A private page that is writable, exclusive or pinned has one owner. */
+/**
+ * Invariants that make copy-on-write safe: a private page that is writable, exclusive ({@code PageAnonExclusive}) or
+ * pinned has one owner. Pages of the shmem file, for which {@code m.file().holds(page)} is true, are shared on purpose
+ * and exempt.
+ *
+ * <p>{@link PteWalker} visits the PTEs of one kind. {@code m.migrationTarget(page)} is the page that a migration entry
+ * will map, and {@code m.users(slot)} is the swap count.
+ */
 final class OwnershipInvariants {
     static final List<Invariant> ALL = List.of(
             // Two processes that share a writable private page would see each other's stores.
@@ -20,12 +27,12 @@ final class OwnershipInvariants {
                     .checkedBy((m, accounting, checks) -> {
                         PteWalker.present(m, (mm, va, entry, stored) -> {
                             if (entry.prot().writable() && !m.file().holds(entry.page())) {
-                                checks.expect(mappings(m, entry.page()) == 1, mm, va);
+                                checks.expect(countMappings(m, entry.page()) == 1, mm, va);
                             }
                         });
                         PteWalker.migrating(m, (mm, va, entry, stored) -> {
                             if (entry.writable() && !m.file().holds(m.migrationTarget(entry.page()))) {
-                                checks.expect(mappings(m, m.migrationTarget(entry.page())) == 1, mm, va);
+                                checks.expect(countMappings(m, m.migrationTarget(entry.page())) == 1, mm, va);
                             }
                         });
                     }),
@@ -52,19 +59,19 @@ final class OwnershipInvariants {
                     .checkedBy((m, accounting, checks) -> {
                         PteWalker.present(m, (mm, va, entry, stored) -> {
                             if (m.page(entry.page()).exclusive()) {
-                                checks.expect(owners(m, entry.page()) == 1, mm, va);
+                                checks.expect(countOwners(m, entry.page()) == 1, mm, va);
                             }
                         });
                         PteWalker.migrating(m, (mm, va, entry, stored) -> {
                             if (entry.exclusive() && !m.file().holds(m.migrationTarget(entry.page()))) {
-                                checks.expect(owners(m, m.migrationTarget(entry.page())) == 1, mm, va);
+                                checks.expect(countOwners(m, m.migrationTarget(entry.page())) == 1, mm, va);
                             }
                         });
                         PteWalker.swapped(m, (mm, va, entry, stored) -> {
                             if (entry.exclusive()) {
                                 Pfn cached = m.cachedAt(entry.slot());
-                                checks.expect(
-                                        (cached == null ? m.users(entry.slot()) : owners(m, cached)) == 1, mm, va);
+                                int owners = cached == null ? m.users(entry.slot()) : countOwners(m, cached);
+                                checks.expect(owners == 1, mm, va);
                             }
                         });
                     }),
@@ -102,18 +109,15 @@ final class OwnershipInvariants {
     private OwnershipInvariants() {}
 
     /** Present mappings plus migration entries. */
-    private static int mappings(Machine m, Pfn page) {
+    private static int countMappings(Machine m, Pfn page) {
         return m.mappings(page)
                 + m.entries(
                         Pte.Migration.class, e -> m.migrationTarget(e.page()).equals(page));
     }
 
     /** The number of PTEs, migration entries and swap entries for the page. */
-    private static int owners(Machine m, Pfn page) {
+    private static int countOwners(Machine m, Pfn page) {
         SlotId slot = m.slotOf(page);
-        return m.mappings(page)
-                + m.entries(
-                        Pte.Migration.class, e -> m.migrationTarget(e.page()).equals(page))
-                + (slot == null ? 0 : m.users(slot));
+        return countMappings(m, page) + (slot == null ? 0 : m.users(slot));
     }
 }

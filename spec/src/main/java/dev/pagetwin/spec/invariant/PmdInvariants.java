@@ -13,7 +13,8 @@ import java.util.Objects;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * A THP keeps its PMD mapping. The PTEs that replace one map the same pages, so no invariant of states sees the loss.
+ * Checks that a THP does not lose its PMD mapping (a <em>leaf</em> in the state) without need. The PTEs that replace a
+ * PMD mapping map the same pages, so no invariant of states would see the loss.
  */
 final class PmdInvariants {
     static final List<Invariant> ALL = List.of(Invariant.named("PmdIsSplitOnlyIfNeeded")
@@ -24,7 +25,7 @@ final class PmdInvariants {
                 if (old.leaves() != now.leaves()) {
                     old.leaves().forEach((va, leaf) -> {
                         if (!now.leaves().has(va) && now.ptes().has(va)) {
-                            checks.expect(isRequested(step, id, va) || isDivided(now, va, leaf.pages()), id, va);
+                            checks.expect(isRequested(step, id, va) || needsSplit(now, va, leaf.pages()), id, va);
                         }
                     });
                 }
@@ -32,6 +33,7 @@ final class PmdInvariants {
 
     private PmdInvariants() {}
 
+    /** Whether the step asks for this split, or is a fork that must copy the pinned folio page by page. */
     private static boolean isRequested(TakenStep step, MmId id, Va va) {
         if (step.op() instanceof Pmd.Split split) {
             return split.mm().equals(id) && split.va().equals(va);
@@ -42,23 +44,28 @@ final class PmdInvariants {
                 && step.before().pinsOfFolio(page) > 0;
     }
 
-    private static boolean isDivided(Mm mm, Va first, int pages) {
+    /**
+     * Whether the pages now lie in different VMAs, are treated differently by the call in progress, or are about to
+     * move to an address that is misaligned for a PMD.
+     */
+    private static boolean needsSplit(Mm mm, Va first, int pages) {
         for (int i = 1; i < pages; i++) {
             Va va = first.plus(i);
             if (!Objects.equals(mm.vmas().get(va), mm.vmas().get(first))
-                    || fate(mm.call(), va) != fate(mm.call(), first)) {
+                    || pendingChange(mm.call(), va) != pendingChange(mm.call(), first)) {
                 return true;
             }
         }
         return mm.call() instanceof Call.Moving move
-                && fate(move, first) == Fate.MOVED
+                && pendingChange(move, first) == PendingChange.MOVED
                 && (first.index() + MoveRanges.distance(move)) % pages != 0;
     }
 
     /**
-     * What a call in progress has yet to do with a PTE. mremap unmaps its destination and its tail one after the other.
+     * What a call in progress has yet to do with a PTE. REPLACED is the destination of an mremap. It differs from
+     * ZAPPED, because mremap unmaps its destination and its truncated tail separately.
      */
-    private enum Fate {
+    private enum PendingChange {
         KEPT,
         PROTECTED,
         ZAPPED,
@@ -66,16 +73,16 @@ final class PmdInvariants {
         REPLACED
     }
 
-    private static Fate fate(@Nullable Call call, Va va) {
+    private static PendingChange pendingChange(@Nullable Call call, Va va) {
         if (call instanceof Call.Protecting protecting && va.isBetween(protecting.next(), protecting.last())) {
-            return Fate.PROTECTED;
+            return PendingChange.PROTECTED;
         }
         if (call instanceof Call.Zapping zapping && va.isBetween(zapping.first(), zapping.last())) {
-            return Fate.ZAPPED;
+            return PendingChange.ZAPPED;
         }
         if (call instanceof Call.Moving move && va.isIn(move.from(), move.len())) {
-            return MoveRanges.isUnmapped(move, va) ? Fate.ZAPPED : Fate.MOVED;
+            return MoveRanges.isUnmapped(move, va) ? PendingChange.ZAPPED : PendingChange.MOVED;
         }
-        return call instanceof Call.Moving move && MoveRanges.isUnmapped(move, va) ? Fate.REPLACED : Fate.KEPT;
+        return call instanceof Call.Moving move && MoveRanges.isUnmapped(move, va) ? PendingChange.REPLACED : PendingChange.KEPT;
     }
 }

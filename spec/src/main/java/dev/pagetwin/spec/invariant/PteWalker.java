@@ -15,7 +15,10 @@ import dev.pagetwin.spec.state.SlotId;
 import dev.pagetwin.spec.state.Tags;
 import dev.pagetwin.spec.state.Va;
 
-/** Visits a machine's PTEs together with their expected content. */
+/**
+ * Visits the PTEs of one kind in all address spaces, for the invariants. The visitor also gets {@code stored}, the data
+ * and tags that the program last stored at that address.
+ */
 final class PteWalker {
     private PteWalker() {}
 
@@ -30,30 +33,29 @@ final class PteWalker {
     }
 
     static void present(Machine m, Visitor<Pte.Present> visitor) {
-        each(m, Pte.Present.class, visitor);
+        visitAll(m, Pte.Present.class, visitor);
     }
 
     static void zero(Machine m, Visitor<Pte.Zero> visitor) {
-        each(m, Pte.Zero.class, visitor);
+        visitAll(m, Pte.Zero.class, visitor);
     }
 
     static void swapped(Machine m, Visitor<Pte.Swap> visitor) {
-        each(m, Pte.Swap.class, visitor);
+        visitAll(m, Pte.Swap.class, visitor);
     }
 
     static void migrating(Machine m, Visitor<Pte.Migration> visitor) {
-        each(m, Pte.Migration.class, visitor);
+        visitAll(m, Pte.Migration.class, visitor);
     }
 
-    private static <P extends Pte> void each(Machine m, Class<P> kind, Visitor<P> visitor) {
+    private static <P extends Pte> void visitAll(Machine m, Class<P> kind, Visitor<P> visitor) {
         for (int mm = 0; mm < m.bounds().mms(); mm++) {
             MmId id = MmId.of(mm);
             Mm space = m.mms().get(id);
-            for (int page = 0;
-                    space != null
-                            && !space.ptes().isEmpty()
-                            && page < m.bounds().vas();
-                    page++) {
+            if (space == null || space.ptes().isEmpty()) {
+                continue;
+            }
+            for (int page = 0; page < m.bounds().vas(); page++) {
                 Va va = Va.of(page);
                 Pte pte = space.ptes().get(va);
                 if (pte != null && pte.getClass() == kind) {
@@ -63,6 +65,10 @@ final class PteWalker {
         }
     }
 
+    /**
+     * Visits the content that is reached by other means than a present PTE: swap entries, migration entries, the page
+     * that a swap fault is about to map, and the shmem file. The visitor gets the page as a fault would restore it.
+     */
     static void nonPresent(Machine m, NonPresentVisitor visitor) {
         swapped(m, (mm, va, entry, stored) -> visitor.visit(mm, va, afterSwapIn(m, entry.slot()), stored));
         migrating(m, (mm, va, entry, stored) -> visitor.visit(mm, va, m.page(m.migrationTarget(entry.page())), stored));

@@ -1,5 +1,7 @@
 package dev.pagetwin.spec.invariant;
 
+import dev.pagetwin.spec.state.MmId;
+import dev.pagetwin.spec.state.Mm;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Checks;
 import dev.pagetwin.spec.KernelCheck;
@@ -17,11 +19,14 @@ import dev.pagetwin.spec.state.SlotId;
 import java.util.BitSet;
 import java.util.List;
 
-/** Reclaim takes only the pages and slots that it may. */
+/**
+ * Invariants of the steps of reclaim: it writes a dirty page back before it frees it, leaves mlocked pages alone, and
+ * takes only available swap slots. Below, {@code users(slot)} is the swap count, and a folio is {@code cached} if it is
+ * in the swap cache.
+ */
 final class ReclaimInvariants {
     static final List<Invariant> ALL = List.of(
-            // The model keeps the data of a swap cache page only in that page, so NoLostData cannot see a missing
-            // write.
+            // NoLostData cannot see a missing write, because the model keeps no second copy of a swap cache page.
             Invariant.named("DirtyPageIsWrittenBack")
                     .says(
                             "A page that is newer than its copy in swap stays dirty until it is unmapped and written back, or given up.")
@@ -30,14 +35,7 @@ final class ReclaimInvariants {
             Invariant.named("MlockedPageStays")
                     .says("A page in a VM_LOCKED VMA stays mapped until the program moves it or punches it out.")
                     .onKernels(KernelCheck.NEEDS_STEPS)
-                    .checkedOnSteps((step, checks) ->
-                            step.forChangedMms((id, old, now) -> old.vmas().forEach((va, vma) -> {
-                                if (vma.locked() && old.present(va) != null) {
-                                    boolean stays = now.ptes().has(va) && now.swap(va) == null;
-                                    boolean isMoved = old.call() instanceof Call.Moving && now.swap(va) == null;
-                                    checks.expect(stays || isMoved || step.op() instanceof Punch, id, va);
-                                }
-                            }))),
+                    .checkedOnSteps((step, checks) -> step.forChangedMms((id, old, now) -> checkMlocked(step, id, old, now, checks))),
 
             // swapoff makes one pass, and a slot in the swap slot cache still has its last owner's saved tags.
             Invariant.named("NewSlotWasAvailable")
@@ -47,6 +45,16 @@ final class ReclaimInvariants {
                     .checkedOnSteps(ReclaimInvariants::checkNewSlots));
 
     private ReclaimInvariants() {}
+
+    private static void checkMlocked(TakenStep step, MmId id, Mm old, Mm now, Checks checks) {
+    old.vmas().forEach((va, vma) -> {
+    if (vma.locked() && old.present(va) != null) {
+    boolean stays = now.ptes().has(va) && now.swap(va) == null;
+    boolean isMoved = old.call() instanceof Call.Moving && now.swap(va) == null;
+    checks.expect(stays || isMoved || step.op() instanceof Punch, id, va);
+    }
+    });
+    }
 
     /** The pages whose folio is dirty: by its flag, by a PTE, or by a tracer that is about to set the flag. */
     static BitSet dirtyPages(Machine m) {
@@ -79,34 +87,37 @@ final class ReclaimInvariants {
     private static void checkDirtyPages(TakenStep step, Checks checks) {
         Machine before = step.before();
         Machine after = step.after();
-        if (before == after
-                || !before.folios().any(Folio::cached) && !after.folios().any(Folio::cached)) {
+        if (before == after || (!before.folios().any(Folio::cached) && !after.folios().any(Folio::cached))) {
             return;
         }
         for (Pfn page : before.bounds().pfns()) {
             SlotId slot = before.slotOf(page);
             if (slot == null) {
+                // A page that gets a new slot has no copy in swap yet, so it must be dirty.
                 SlotId newSlot = after.slotOf(page);
                 if (newSlot != null && before.slot(newSlot).state() != SlotState.IN_USE) {
                     checks.expect(after.folio(page).dirty(), page);
                 }
             } else if (after.free(page)) {
-                checks.expect(
-                        !before.folio(page).writeback() && (!isNewer(before, page) || after.users(slot) == 0), page);
-            } else if (isNewer(before, page)
+                // A swap cache page may be freed only if swap has its content, or if nobody needs that content.
+                boolean losesNothing = !isNewerThanSwap(before, page) || after.users(slot) == 0;
+                checks.expect(!before.folio(page).writeback() && losesNothing, page);
+                } else if (isNewerThanSwap(before, page)
                     || before.page(page).data() != after.page(page).data()) {
-                Pfn holder = after.migrationTarget(page);
-                boolean isGivenUp = after.users(slot) == 0 && (after.slotOf(holder) == null || !isMapped(after, page));
-                checks.expect(isGivenUp || isNewer(after, holder) || writesBack(step, page), page);
+                // The page differs from its copy in swap. Unless it is given up or written now, it must stay dirty.
+                Pfn currentPage = after.migrationTarget(page);
+                boolean isGivenUp = after.users(slot) == 0 && (after.slotOf(currentPage) == null || !isMapped(after, page));
+                checks.expect(isGivenUp || isNewerThanSwap(after, currentPage) || writesBack(step, page), page);
             }
         }
     }
 
     /**
-     * Whether a page counts as newer than its copy in swap, whichever of its PTEs goes first. Zap and COW drop the
-     * dirty bit of an anonymous page, so PTEs vouch for it only if all are dirty, and no swap entry remains.
+     * Whether the kernel is sure to know that the page is newer than its copy in swap. The folio's dirty flag is
+     * enough. Dirty PTEs are weaker, since zap and COW drop the dirty bit of an anonymous page. So they count only if
+     * all PTEs of the page are dirty, and no swap entry remains.
      */
-    private static boolean isNewer(Machine m, Pfn page) {
+    private static boolean isNewerThanSwap(Machine m, Pfn page) {
         if (m.free(page)) {
             return false;
         }
@@ -131,8 +142,8 @@ final class ReclaimInvariants {
     }
 
     /**
-     * A store through a remaining PTE could tear the copy. An asynchronous device has its copy only when writeback
-     * ends.
+     * Whether the step properly writes the page to swap. The folio must be unmapped, since a store through a remaining
+     * PTE could tear the copy. On an asynchronous device it must then be under writeback.
      */
     private static boolean writesBack(TakenStep step, Pfn page) {
         Machine m = step.before();
@@ -159,7 +170,10 @@ final class ReclaimInvariants {
         return m.slot(slot).state() == SlotState.FREE && m.deviceStateOf(slot) == SwapDeviceState.ON;
     }
 
-    /** A large folio may pass over free slots that are not contiguous. */
+    /**
+     * Whether the step took this slot although a device of higher priority had a free one. A large folio may do so,
+     * because it needs contiguous slots.
+     */
     private static boolean passesOverADevice(TakenStep step, SlotId slot) {
         Bounds bounds = step.before().bounds();
         int device = bounds.swapDeviceOf(slot).index();

@@ -17,7 +17,14 @@ import dev.pagetwin.spec.state.Va;
 import java.util.List;
 import java.util.function.Predicate;
 
-/** A process takes a folio for itself exactly if nobody shares it. */
+/**
+ * Checks the two decisions that depend on whether a folio is shared. A write fault must reuse a page that nobody else
+ * has, and copy one that somebody has. {@code MADV_FREE} must make a folio lazyfree, so that reclaim may discard it,
+ * exactly if no other process can lose data by that.
+ *
+ * <p>Here an <em>owner</em> needs the folio's content. A <em>user</em> is an owner, or merely holds a lock or a
+ * reference.
+ */
 final class SharingInvariants {
     static final List<Invariant> ALL = List.of(
             // A reuse of a shared page shows a store to others. A needless copy leaves a device with the old page.
@@ -56,7 +63,10 @@ final class SharingInvariants {
         }
     }
 
-    /** A swap cache page that becomes exclusive gives up its slot, whose copy a store would outdate. */
+    /**
+     * A page that is not yet exclusive may be reused only if it has no other user. It must then leave the swap cache,
+     * because a store would outdate the copy in swap.
+     */
     private static void checkReuse(TakenStep step, MmId mm, Va va, Checks checks) {
         Machine m = step.before();
         Pfn page = step.pageBefore(mm, va);
@@ -65,7 +75,10 @@ final class SharingInvariants {
         }
     }
 
-    /** Releases differ in when they copy a page of a large folio. */
+    /**
+     * A small page may be copied only if it has another user. Linux releases differ for large folios, so those may
+     * always be copied.
+     */
     private static void checkCopy(TakenStep step, MmId mm, Va va, Checks checks) {
         Machine m = step.before();
         Pfn page = step.pageBefore(mm, va);
@@ -74,18 +87,27 @@ final class SharingInvariants {
         }
     }
 
+    /**
+     * Checks the result of {@code MADV_FREE} on an unlocked folio that is not lazyfree yet.
+     *
+     * @param large whether the operation is the one for large folios; each operation skips folios of the other kind
+     */
     private static void checkAdvice(TakenStep step, MmId mm, Va va, boolean large, Checks checks) {
         Machine m = step.before();
         Pfn page = step.pageBefore(mm, va);
         if (page != null && !m.folio(page).locked() && !m.folio(page).lazyFree()) {
-            boolean mayGo =
-                    m.folio(page).large() == large && (!hasOtherOwner(m, mm, page) || isKeptByOthersPtes(m, mm, page));
-            checks.expect(!step.after().free(page) && step.after().folio(page).lazyFree() == mayGo, mm, va);
+            boolean mustBecomeLazyFree =
+                    m.folio(page).large() == large && (!hasOtherOwner(m, mm, page) || isProtectedByOthersDirtyPtes(m, mm, page));
+            checks.expect(!step.after().free(page) && step.after().folio(page).lazyFree() == mustBecomeLazyFree, mm, va);
         }
     }
 
-    /** Whether only the PTEs of other processes say that a folio is in use, and each of them does. */
-    private static boolean isKeptByOthersPtes(Machine m, MmId mm, Pfn page) {
+    /**
+     * Whether every PTE of another process for the folio is dirty, and the folio itself is neither dirty, in the swap
+     * cache nor KSM. Linux then makes it lazyfree though it is shared, since those dirty PTEs keep reclaim from
+     * discarding it.
+     */
+    private static boolean isProtectedByOthersDirtyPtes(Machine m, MmId mm, Pfn page) {
         Folio folio = m.folio(page);
         Predicate<Pte> isClean = pte -> pte instanceof Pte.Present entry
                 && !entry.dirty()

@@ -23,7 +23,11 @@ import dev.pagetwin.spec.state.Va;
 import java.util.BitSet;
 import java.util.List;
 
-/** The fields of a folio, a swap slot or an address space fit together. */
+/**
+ * Invariants of the model's own representation: the fields of a folio, a swap slot or an address space fit together.
+ * They catch an operation that builds a state without meaning, such as a KSM page that is large. Real kernels are not
+ * checked for them.
+ */
 final class StructureInvariants {
     private static final KernelCheck MODEL_ONLY = KernelCheck.none("it describes the model's representation");
 
@@ -52,8 +56,7 @@ final class StructureInvariants {
                     .checkedBy((m, accounting, checks) ->
                             m.mms().forEach((id, mm) -> checkAddressSpace(m, id, mm, checks))),
 
-            // A contpte block has one access flag for all its PTEs, so core mm may rely on the age only of a whole
-            // folio.
+            // The PTEs of a contpte block share one access flag, so only the age of a whole folio is reliable.
             Invariant.named("FolioPtesAgeTogether")
                     .says("If one PTE of a folio is certainly old, so are the others in its address space.")
                     .onKernels(MODEL_ONLY)
@@ -77,11 +80,15 @@ final class StructureInvariants {
                                 slot.index(), folio.order(), m.bounds().slots()));
     }
 
+    /**
+     * Whether the holder of the folio's lock fits its state. Only migration has a destination ({@code to}), khugepaged
+     * locks exactly the folios that it collapses, reclaim works in the swap cache, and pageout on shmem.
+     */
     private static boolean lockFits(Machine m, Pfn head, Folio folio) {
         if (folio.to() != null) {
             return folio.lock() == FolioLock.MIGRATION && !(folio.moved() && folio.cached());
         }
-        if ((folio.lock() == FolioLock.COLLAPSE) != m.mms().any(mm -> collapses(m, mm, head))) {
+        if ((folio.lock() == FolioLock.COLLAPSE) != m.mms().any(mm -> isCollapsing(m, mm, head))) {
             return false;
         }
         return switch (folio.lock()) {
@@ -92,7 +99,7 @@ final class StructureInvariants {
         };
     }
 
-    private static boolean collapses(Machine m, Mm mm, Pfn head) {
+    private static boolean isCollapsing(Machine m, Mm mm, Pfn head) {
         return mm.call() instanceof Call.Collapsing call
                 && mm.ptes().keys().stream()
                         .anyMatch(va -> call.ptesLocked(va)
@@ -104,29 +111,35 @@ final class StructureInvariants {
         // Collapse only reads the page, so it does not wait for the write to end.
         boolean mayBeUnderWriteback = !folio.locked() || folio.lock() == FolioLock.COLLAPSE;
         boolean isAnonymous = folio.cached() || folio.ksm() || folio.lazyFree();
-        return !(isAnonymous && m.file().holds(head))
-                && (!folio.writeback() || folio.cached() && mayBeUnderWriteback)
-                && !(folio.lazyFree() && folio.cached())
-                && !(folio.ksm() && folio.large());
+        if (isAnonymous && m.file().holds(head)) {
+            return false;
+        }
+        if (folio.writeback() && !(folio.cached() && mayBeUnderWriteback)) {
+            return false;
+        }
+        return !(folio.lazyFree() && folio.cached()) && !(folio.ksm() && folio.large());
     }
 
+    /** Whether no page is in a second folio, is mapped after migration has copied it, or is wrongly exclusive. */
     private static boolean pagesFit(Machine m, Accounting accounting, Pfn head, Folio folio) {
         boolean isCopied = folio.to() != null && !folio.awaitsCopy();
         for (int i = 0; i < folio.pages(); i++) {
             Pfn page = head.plus(i);
             boolean isMapped = accounting.mappings().at(page) > 0;
             boolean isInTwoFolios = i > 0 && m.folios().has(page);
-            boolean isWronglyExclusive = m.page(page).exclusive()
-                    && (!isMapped && !m.installs(page)
-                            || folio.ksm()
-                            || m.file().holds(page));
-            if (isInTwoFolios || isCopied && isMapped || isWronglyExclusive) {
+            boolean hasNoOwner = !isMapped && !m.installs(page);
+            boolean isWronglyExclusive = m.page(page).exclusive() && (hasNoOwner || folio.ksm() || m.file().holds(page));
+            if (isInTwoFolios || (isCopied && isMapped) || isWronglyExclusive) {
                 return false;
             }
         }
         return true;
     }
 
+    /**
+     * A slot has data, or is claimed by a read that bypasses the swap cache, only while it is in use and has no swap
+     * cache page. It waits in the swap slot cache only while that is enabled.
+     */
     private static boolean slotFits(Machine m, SlotId id, Slot slot) {
         boolean dataIsOnDevice = slot.state() == SlotState.IN_USE && m.cachedAt(id) == null;
         if (!dataIsOnDevice && (slot.data() != 0 || m.claimed(id))) {
@@ -135,6 +148,7 @@ final class StructureInvariants {
         return slot.state() != SlotState.IN_SLOT_CACHE || m.bounds().profile().slotCache() && !m.swapoffRunning();
     }
 
+    /** Checks the PMD mappings (leaves), and that exactly the private pages have expected content (a ghost). */
     private static void checkAddressSpace(Machine m, MmId id, Mm mm, Checks checks) {
         int order = m.bounds().order();
         mm.leaves()
@@ -152,6 +166,7 @@ final class StructureInvariants {
         }
     }
 
+    /** Checks that no folio has both an old PTE and one that is not old. The sets hold the folios' head pages. */
     private static void checkAges(Machine m, MmId id, Mm mm, Checks checks) {
         BitSet withOldPte = new BitSet();
         BitSet withOtherPte = new BitSet();
@@ -164,7 +179,11 @@ final class StructureInvariants {
         }
     }
 
-    /** A save at unmap misses a large folio's pages that were zapped before. No swap entry refers to their slots. */
+    /**
+     * Whether anybody may need the saved tags of a clean swap cache page: a swap entry does, and so does a mapping if
+     * tags are saved at writeback. Saving at unmap skips the pages of a large folio that were zapped before, but no
+     * swap entry refers to their slots.
+     */
     private static boolean needsSavedTags(Machine m, Pfn page, SlotId slot) {
         return m.users(slot) > 0 || m.bounds().profile().save() == Profile.SaveAt.WRITEBACK && m.mappings(page) > 0;
     }

@@ -19,7 +19,10 @@ import dev.pagetwin.spec.state.Pfn;
 import dev.pagetwin.spec.state.Pte;
 import java.util.List;
 
-/** A step that succeeds has done its work. A kernel that did nothing would keep every invariant of states. */
+/**
+ * Checks that a step which reports success has done its work. Without this, a kernel that did nothing would satisfy
+ * every invariant of states.
+ */
 final class SuccessInvariants {
     static final List<Invariant> ALL = List.of(Invariant.named("SuccessHasItsEffect")
             .says(
@@ -37,7 +40,10 @@ final class SuccessInvariants {
 
     private SuccessInvariants() {}
 
-    /** A PTE that waits for tag storage takes a further fault. */
+    /**
+     * After a fault the PTE permits the access, unless it waits for tag storage and so takes a further fault. After
+     * {@link WritableSwapIn}, a new PTE is writable exactly if its page is exclusive and its VMA writable.
+     */
     private static void checkFault(TakenStep step, Checks checks) {
         PageFault fault = PageFault.of(step);
         if (fault != null) {
@@ -58,7 +64,7 @@ final class SuccessInvariants {
         }
     }
 
-    /** A batch moves its call on by several PTEs. */
+    /** Whether the operation finishes some work, or advances its call by a batch of PTEs. */
     private static boolean mustChangeState(Op op) {
         return Ops.kindOf(op).ends() != Ends.NOTHING
                 || op instanceof Batch.Fork
@@ -67,6 +73,7 @@ final class SuccessInvariants {
                 || op instanceof Batch.Protect;
     }
 
+    /** After an unmap the PTE is not present, and after a split the folios have the requested sizes. */
     private static void checkReclaim(TakenStep step, Checks checks) {
         Op op = step.op();
         if (op instanceof Reclaim.Unmap unmap) {
@@ -87,8 +94,9 @@ final class SuccessInvariants {
     }
 
     /**
-     * An uneven split halves the folio again and again, and leaves each half without the page whole, unless that is of
-     * order 1.
+     * Checks the sizes of the folios after a split. An even split gives all of them the order {@code into}. An uneven
+     * split halves the folio, then the half with the page, and so on. Each other half (the buddy) stays whole, unless
+     * it has two pages, since there are no folios of order 1.
      */
     private static void checkSplit(TakenStep step, Split split, Checks checks) {
         checks.expect(step.after().pagesOf(split.page()).size() == 1 << split.into(), split.page());

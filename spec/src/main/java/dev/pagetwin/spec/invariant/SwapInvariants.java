@@ -9,7 +9,11 @@ import dev.pagetwin.spec.state.SlotId;
 import java.util.List;
 import java.util.Objects;
 
-/** Swap slots are in use exactly while something refers to them. */
+/**
+ * Invariants of swap slots: a slot is in use exactly while something refers to it. That can be a swap entry
+ * ({@code m.users} counts them), a page in the swap cache ({@code m.cachedAt}), or a read that bypasses the swap cache
+ * ({@code m.claimed}).
+ */
 final class SwapInvariants {
     static final List<Invariant> ALL = List.of(
             // A swap entry for a freed slot would alias the slot's next owner.

@@ -19,7 +19,7 @@ final class TagInvariants {
                     .checkedBy((m, accounting, checks) -> {
                         m.pages().forEach((page, content) -> {
                             if (content.tagState() == TagState.LOCKED) {
-                                checks.expect(clearing(m, page) == 1, page);
+                                checks.expect(countCallsClearingTags(m, page) == 1, page);
                             }
                         });
                     }),
@@ -40,15 +40,10 @@ final class TagInvariants {
 
     private TagInvariants() {}
 
-    private static int clearing(Machine m, Pfn page) {
-        int[] n = {0};
-        m.mms().forEach((id, mm) -> {
-            boolean clears = mm.call() instanceof Call.Protecting p
-                    && p.clearing()
-                    && mm.ptes().get(p.next()) instanceof Pte.Present e
-                    && e.page().equals(page);
-            n[0] += clears ? 1 : 0;
-        });
-        return n[0];
+    private static int countCallsClearingTags(Machine m, Pfn page) {
+        return m.mms().count(mm -> mm.call() instanceof Call.Protecting mprotect
+         && mprotect.clearing()
+         && mm.ptes().get(mprotect.next()) instanceof Pte.Present entry
+         && entry.page().equals(page));
     }
 }

@@ -1,5 +1,7 @@
 package dev.pagetwin.spec.invariant;
 
+import dev.pagetwin.spec.state.Pfn;
+import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.KernelCheck;
 import dev.pagetwin.spec.id.Prot;
 import dev.pagetwin.spec.invariant.Invariant.Attribute;
@@ -47,9 +49,8 @@ final class TagStorageInvariants {
                         m.mms()
                                 .forEach((mm, space) -> space.ptes().forEach((va, pte) -> {
                                     if (pte instanceof Pte.Present entry && entry.waits()) {
-                                        boolean vma = !space.vmas().has(va)
-                                                || space.vmas().at(va).mte();
-                                        checks.expect(entry.prot() == Prot.NONE && entry.tagged() && vma, mm, va);
+                                        boolean vmaIsTaggedOrGone = !space.vmas().has(va) || space.vmas().at(va).mte();
+                                        checks.expect(entry.prot() == Prot.NONE && entry.tagged() && vmaIsTaggedOrGone, mm, va);
                                     }
                                 }));
                     }),
@@ -88,14 +89,7 @@ final class TagStorageInvariants {
                     .checkedBy((m, accounting, checks) -> {
                         m.folios().forEach((head, folio) -> {
                             if (m.managed() && folio.large()) {
-                                checks.expect(
-                                        m.pagesOf(head).stream()
-                                                        .map(page ->
-                                                                m.page(page).reserved())
-                                                        .distinct()
-                                                        .count()
-                                                == 1,
-                                        head);
+                                checks.expect(hasUniformStorage(m, head), head);
                             }
                         });
                     }),
@@ -118,14 +112,20 @@ final class TagStorageInvariants {
                     .checkedBy((m, accounting, checks) -> {
                         m.mms().forEach((mm, space) -> {
                             if (space.call() instanceof Call.Reserving call) {
-                                boolean wants = m.pagesOf(call.page()).stream().allMatch(m::taggable)
+                                boolean needsThisBlock = m.pagesOf(call.page()).stream().allMatch(m::taggable)
                                         && m.blocks(call.page()).contains(call.next())
                                         && !m.hasStorage(call.page());
-                                boolean alone = m.mms().count(other -> other.call() instanceof Call.Reserving) == 1;
-                                checks.expect(wants && alone, mm);
+                                boolean isOnlyReservation = m.mms().count(other -> other.call() instanceof Call.Reserving) == 1;
+                                checks.expect(needsThisBlock && isOnlyReservation, mm);
                             }
                         });
                     }));
 
     private TagStorageInvariants() {}
+
+    /** Whether all pages of the folio have tag storage reserved, or none has. */
+    private static boolean hasUniformStorage(Machine m, Pfn head) {
+    boolean headIsReserved = m.page(head).reserved();
+    return m.pagesOf(head).stream().allMatch(page -> m.page(page).reserved() == headIsReserved);
+    }
 }

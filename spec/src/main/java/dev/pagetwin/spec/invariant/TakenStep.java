@@ -75,8 +75,9 @@ public record TakenStep(Machine before, Op op, boolean hasRace, Result result, M
     }
 
     /**
-     * The fork, moving mremap or MADV_DONTNEED that the step begins in an address space; or else its call in progress,
-     * or null.
+     * Returns the call that this step is part of in an address space, or null. For the step that begins a fork, a
+     * moving mremap or {@code MADV_DONTNEED}, the call is built from the operation's arguments. For any other step it
+     * is the call that was in progress before.
      */
     public @Nullable Call call(MmId id) {
         if (op instanceof Fork fork && fork.mm().equals(id)) {

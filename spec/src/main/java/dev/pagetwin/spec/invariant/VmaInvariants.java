@@ -29,7 +29,14 @@ import java.util.Objects;
 import java.util.function.UnaryOperator;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** PTEs follow their VMAs, and VMAs follow the program's calls. */
+/**
+ * Checks that PTEs follow their VMAs, and that VMAs follow the program's calls. The model stores a VMA's attributes
+ * once for each page.
+ *
+ * <p>For the second invariant, each system call is translated to a {@link Request}: a range, and the VMA that each page
+ * of it must have afterwards. The translation uses none of the operations' code, so that the two cannot share a
+ * mistake.
+ */
 final class VmaInvariants {
     static final List<Invariant> ALL = List.of(
             // Hardware reads only the PTE, so a VMA protects nothing by itself.
@@ -41,7 +48,7 @@ final class VmaInvariants {
                             .forEach((id, mm) -> mm.ptes().forEach((va, pte) -> {
                                 if (!isPending(mm.call(), va)) {
                                     Vma vma = mm.vmas().get(va);
-                                    checks.expect(vma != null && follows(m, pte, vma), id, va);
+                                    checks.expect(vma != null && matchesVma(m, pte, vma), id, va);
                                 }
                             }))),
             Invariant.named("VmasChangeAsRequested")
@@ -62,7 +69,7 @@ final class VmaInvariants {
         return call instanceof Call.Moving moving && moving.next() == null && MoveRanges.isUnmapped(moving, va);
     }
 
-    private static boolean follows(Machine m, Pte pte, Vma vma) {
+    private static boolean matchesVma(Machine m, Pte pte, Vma vma) {
         boolean mapsShmem = pte instanceof Pte.Present present && m.file().holds(present.page());
         if (!(pte instanceof Pte.Migration) && mapsShmem != vma.shared()) {
             return false;
@@ -82,24 +89,26 @@ final class VmaInvariants {
         Vma apply(@Nullable Vma old, int pagesIntoRange);
     }
 
+    /** What a call asks for: the change of each of {@code len} pages from {@code first}, in one address space. */
     private record Request(MmId mm, Va first, int len, Change change) {}
 
+    /** Checks each page: within the requested range it has the requested VMA, and elsewhere its old one. */
     private static void checkVmas(TakenStep step, Checks checks) {
         Request request = request(step.op(), step.before());
         step.after().mms().forEach((id, now) -> {
             Mm old = step.before().mms().get(id);
-            Request own = request != null && request.mm().equals(id) ? request : null;
+            Request ownRequest = request != null && request.mm().equals(id) ? request : null;
             if (old != null && step.call(id) instanceof Call.Moving move) {
                 Call.Moving rollback =
                         new Call.Moving(move.to(), move.size(), move.from(), move.len(), null, /* back= */ true);
                 checkMove(id, old, now, step.failed() ? rollback : move, checks);
-            } else if (own != null || old == null || old.vmas() != now.vmas()) {
+            } else if (ownRequest != null || old == null || old.vmas() != now.vmas()) {
                 for (Va va : now.vmas().universe()) {
                     Vma expected =
                             old == null || now.exiting() ? null : old.vmas().get(va);
-                    if (own != null && va.isIn(own.first(), own.len())) {
-                        expected = own.change()
-                                .apply(expected, va.index() - own.first().index());
+                    if (ownRequest != null && va.isIn(ownRequest.first(), ownRequest.len())) {
+                        expected = ownRequest.change()
+                                .apply(expected, va.index() - ownRequest.first().index());
                         checks.expect(Objects.equals(expected, now.vmas().get(va)), id, va);
                     } else if (!Objects.equals(expected, now.vmas().get(va))) {
                         checks.expect(false, id, va);
@@ -109,7 +118,10 @@ final class VmaInvariants {
         });
     }
 
-    /** The two ranges of a moving mremap are judged when it ends. A rollback returns to VMAs that have stayed. */
+    /**
+     * Checks a step of a moving mremap. Other addresses must never change. The source and the destination are checked
+     * only when the call ends. A rollback ({@code back}) moves to the old range, whose VMAs are still there.
+     */
     private static void checkMove(MmId id, Mm old, Mm now, Call.Moving move, Checks checks) {
         Vma source = old.vmas().get(move.from());
         for (Va va : now.vmas().universe()) {
@@ -119,7 +131,7 @@ final class VmaInvariants {
             if (isTarget && !move.back() && source != null) {
                 expected = continued(source, va.index() - move.to().index());
             }
-            if (now.call() == null || !isSource && !isTarget) {
+            if (now.call() == null || (!isSource && !isTarget)) {
                 checks.expect(Objects.equals(expected, now.vmas().get(va)), id, va);
             }
         }
@@ -161,9 +173,10 @@ final class VmaInvariants {
         return attributeRequest(op);
     }
 
+    /** The request of a call that only changes attributes of existing VMAs, or null. */
     private static @Nullable Request attributeRequest(Op op) {
         if (op instanceof Mprotect call) {
-            return changing(
+            return changeExistingVmas(
                     call.mm(),
                     call.va(),
                     call.len(),
@@ -176,13 +189,13 @@ final class VmaInvariants {
                             old.wipeOnFork()));
         }
         if (op instanceof Mlock call) {
-            return changing(call.mm(), call.va(), call.len(), old -> withLock(old, /* locked= */ true));
+            return changeExistingVmas(call.mm(), call.va(), call.len(), old -> withLock(old, /* locked= */ true));
         }
         if (op instanceof Munlock call) {
-            return changing(call.mm(), call.va(), call.len(), old -> withLock(old, /* locked= */ false));
+            return changeExistingVmas(call.mm(), call.va(), call.len(), old -> withLock(old, /* locked= */ false));
         }
         return op instanceof MadviseFork call
-                ? changing(call.mm(), call.va(), call.len(), old -> withAdvice(old, call.advice()))
+                ? changeExistingVmas(call.mm(), call.va(), call.len(), old -> withAdvice(old, call.advice()))
                 : null;
     }
 
@@ -207,7 +220,7 @@ final class VmaInvariants {
         return new Vma(vma.prot(), vma.mte(), vma.offset(), vma.locked(), dontCopy, wipe);
     }
 
-    private static Request changing(MmId mm, Va first, int len, UnaryOperator<Vma> change) {
+    private static Request changeExistingVmas(MmId mm, Va first, int len, UnaryOperator<Vma> change) {
         return new Request(mm, first, len, (old, i) -> old == null ? null : change.apply(old));
     }
 }

@@ -11,7 +11,10 @@ import java.util.Map;
 import java.util.Optional;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** The transitions of a contpte block in one step, counted for coverage. */
+/**
+ * The ways in which one step can change a contpte block, an aligned group of PTEs that a TLB may hold as one entry.
+ * They are counted so that a coverage report can show which of them a run has tested.
+ */
 public enum BlockChange {
     /** Installed as contpte in an empty range. */
     INSTALLED_CONT,
@@ -28,64 +31,69 @@ public enum BlockChange {
     /** Moved to a misaligned address, and so mapped by individual PTEs. */
     MOVED_UNFOLDED;
 
-    /** Counts the block transitions in one step's events. */
+    /**
+     * Adds the block changes in one step's events to the counts. A step that has written to blocks ends with one
+     * {@link BlockAfterStep} event for each.
+     */
     public static void count(List<HardwareEvent> events, Map<BlockChange, Long> counts) {
         if (events.isEmpty() || !(events.get(events.size() - 1) instanceof BlockAfterStep)) {
             return;
         }
         Map<BlockChange, Long> found = new EnumMap<>(BlockChange.class);
-        boolean apart = false;
+        boolean filledWithoutCont = false;
         for (HardwareEvent event : events) {
-            if (event instanceof BlockAfterStep left) {
-                List<Translation> before = before(left, events);
-                BlockChange change = of(before, left);
-                apart |= before.isEmpty() && change == null && !left.valid().isEmpty();
+            if (event instanceof BlockAfterStep block) {
+                List<Translation> oldPtes = oldTranslations(block, events);
+                BlockChange change = classify(oldPtes, block);
+                filledWithoutCont |= oldPtes.isEmpty() && change == null && !block.valid().isEmpty();
                 if (change != null) {
                     found.merge(change, 1L, Long::sum);
                 }
             }
         }
+        // A step that clears one whole block and fills another has moved the block.
         if (found.containsKey(CLEARED_WHOLE)) {
             if (found.containsKey(INSTALLED_CONT)) {
                 found.put(MOVED_CONT, 1L);
             }
-            if (apart) {
+            if (filledWithoutCont) {
                 found.put(MOVED_UNFOLDED, 1L);
             }
         }
         found.forEach((change, n) -> counts.merge(change, n, Long::sum));
     }
 
-    private static @Nullable BlockChange of(List<Translation> before, BlockAfterStep left) {
-        boolean was = before.stream().anyMatch(Translation::contiguous);
-        if (left.contiguous()) {
-            if (was) {
+    /** Returns the change of one block, or null if it was contpte neither before nor after the step. */
+    private static @Nullable BlockChange classify(List<Translation> oldPtes, BlockAfterStep block) {
+        boolean wasContiguous = oldPtes.stream().anyMatch(Translation::contiguous);
+        if (block.contiguous()) {
+            if (wasContiguous) {
                 return STAYED_CONT;
             }
-            return before.isEmpty() ? INSTALLED_CONT : FOLDED;
+            return oldPtes.isEmpty() ? INSTALLED_CONT : FOLDED;
         }
-        if (!was) {
+        if (!wasContiguous) {
             return null;
         }
-        return left.valid().isEmpty() ? CLEARED_WHOLE : UNFOLDED;
+        return block.valid().isEmpty() ? CLEARED_WHOLE : UNFOLDED;
     }
 
     /** The previous translations of the block's modified PTEs. */
-    private static List<Translation> before(BlockAfterStep left, List<HardwareEvent> events) {
-        List<Translation> before = new ArrayList<>();
-        boolean[] seen = new boolean[left.entries().size()];
+    private static List<Translation> oldTranslations(BlockAfterStep block, List<HardwareEvent> events) {
+        List<Translation> oldPtes = new ArrayList<>();
+        boolean[] seen = new boolean[block.entries().size()];
         for (HardwareEvent event : events) {
             if (event instanceof PteWritten written
                     && written.pages() == 1
-                    && written.mm().equals(left.mm())) {
-                int place = written.va().index() - left.first().index();
-                if (place >= 0 && place < seen.length && !seen[place]) {
-                    seen[place] = true;
-                    Optional.ofNullable(written.was()).ifPresent(before::add);
+                    && written.mm().equals(block.mm())) {
+                int indexInBlock = written.va().index() - block.first().index();
+                if (indexInBlock >= 0 && indexInBlock < seen.length && !seen[indexInBlock]) {
+                    seen[indexInBlock] = true;
+                    Optional.ofNullable(written.was()).ifPresent(oldPtes::add);
                 }
             }
         }
-        return before;
+        return oldPtes;
     }
 
     /** The name in reports, such as {@code installed cont}. */

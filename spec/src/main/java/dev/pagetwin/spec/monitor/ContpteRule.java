@@ -45,6 +45,9 @@ public enum ContpteRule {
             KernelCheck.PAGES,
             everyContpteBlock(block -> block.folios().size() == 1));
 
+    private static final int PAGE_BITS_4K = 12;
+    private static final int PAGE_BITS_16K = 14;
+
     private final String title;
     private final String sentence;
     private final Rationale rationale;
@@ -57,11 +60,12 @@ public enum ContpteRule {
 
     /** The entries in a block, with pages of 2^pageBits bytes, at the level where an entry covers 2^shift bytes. */
     public static int blockSize(int pageBits, int shift) {
-        // 4K pages have blocks of 16 entries, 64K pages of 32, and 16K pages of 128 PTEs or 32 PMDs.
-        if (pageBits == 12) {
+        if (pageBits == PAGE_BITS_4K) {
             return 16;
         }
-        return pageBits == 14 && shift == pageBits ? 128 : 32;
+        // With 16K pages a block has 128 PTEs, or 32 PMDs. With 64K pages it has 32 entries at either level.
+        boolean isPteLevel = shift == pageBits;
+        return pageBits == PAGE_BITS_16K && isPteLevel ? 128 : 32;
     }
 
     public String title() {
@@ -106,6 +110,7 @@ public enum ContpteRule {
         };
     }
 
+    /** Whether one PTE obeys the rule. It is compared with the nearest valid PTE before it, if there is one. */
     private boolean holdsAt(List<@Nullable Descriptor> ptes, int index, int size) {
         Descriptor pte = ptes.get(index);
         if (pte == null) {
@@ -115,12 +120,15 @@ public enum ContpteRule {
         while (previous >= 0 && ptes.get(previous) == null) {
             previous--;
         }
-        Descriptor other = previous < 0 ? null : ptes.get(previous);
+        Descriptor previousPte = previous < 0 ? null : ptes.get(previous);
         return switch (this) {
             case WHOLE -> pte.contiguous();
-            case ALIGNED ->
-                pte.frame() % size == index && (other == null || other.frame() - previous == pte.frame() - index);
-            case UNIFORM -> other == null || other.permitsLike(pte);
+            case ALIGNED -> {
+                long firstFrame = pte.frame() - index;
+                boolean continuesPrevious = previousPte == null || previousPte.frame() - previous == firstFrame;
+                yield pte.frame() % size == index && continuesPrevious;
+            }
+            case UNIFORM -> previousPte == null || previousPte.permitsLike(pte);
         };
     }
 }

@@ -63,8 +63,8 @@ public record Descriptor(
     }
 
     /**
-     * Whether the other differs as a fold or an unfold makes it: in {@code PTE_CONT}, and by the dirty state of the
-     * block.
+     * Whether the other descriptor is this one after its contpte block was folded or unfolded: {@code PTE_CONT}
+     * differs, and the other may have become dirty with its block.
      */
     boolean isRefoldedAs(Descriptor other) {
         return frame == other.frame
@@ -75,6 +75,7 @@ public record Descriptor(
                 && allowsNoMoreThan(other);
     }
 
+    /** Whether both descriptors have the same permissions and memory attributes. */
     boolean permitsLike(Descriptor other) {
         return tagged == other.tagged
                 && user == other.user
@@ -83,7 +84,7 @@ public record Descriptor(
                 && attributes == other.attributes;
     }
 
-    /** {@code pte_dirty}. */
+    /** Whether Linux takes the entry for dirty ({@code pte_dirty}): by the hardware's state or by its own bit. */
     boolean written() {
         return dirty || softwareDirty;
     }

@@ -8,7 +8,14 @@ import java.util.List;
 import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** An event inside a step that hardware or lockless readers can observe. */
+/**
+ * An event inside a step of the model that hardware or a lockless reader could observe. The implementation records
+ * these events in order while it takes a step, and each {@link Monitor} then checks the list. Invariants cannot do
+ * that, since they see only the states before and after the step.
+ *
+ * <p>A <em>tag storage block</em> is memory that holds either the tags of other pages or data. A <em>contpte block</em>
+ * is an aligned group of PTEs that a TLB may hold as one entry.
+ */
 public sealed interface HardwareEvent {
     /** The page was allocated; its tags are uninitialised. */
     record Allocated(Pfn page) implements HardwareEvent {}
@@ -64,8 +71,8 @@ public sealed interface HardwareEvent {
     record Marked(Va va, boolean dirty, boolean contiguous) implements HardwareEvent {}
 
     /**
-     * After a step with a racing store, the implementation has none of the allowed outcomes, and lacks a dirty bit of
-     * one.
+     * A store raced with the step, and its dirty bit was lost: the implementation's state is none of the allowed ones,
+     * and a PTE or folio is clean that one of them has dirty.
      */
     record EndedClean() implements HardwareEvent {}
 

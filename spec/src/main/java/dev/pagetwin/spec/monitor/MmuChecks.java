@@ -6,7 +6,14 @@ import java.util.List;
 import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** The {@link MmuRule}s, applied to the events of a model or a kernel. */
+/**
+ * Applies the {@link MmuRule}s to a sequence of {@link MmuEvent}s, from the model or from a traced kernel, and holds
+ * the results: the violations, and how often each rule applied. The rules themselves are in {@link Tlb},
+ * {@link TagExposure} and {@link Rewrites}, which report here.
+ *
+ * <p>Most violations are failures. A rule without a known source or harm only <em>asks for review</em>; see
+ * {@link Rationale}. The caller chooses which {@link Exemption}s are granted.
+ */
 public final class MmuChecks {
     private final Set<Exemption> granted;
     private final long[] reached = new long[MmuRule.values().length];
@@ -43,7 +50,7 @@ public final class MmuChecks {
         return feed.checks;
     }
 
-    /** Takes the events of a long run in pieces, and keeps only those that a later breach could name. */
+    /** Checks a long run piece by piece, so that the caller need not keep all its events. */
     public static final class Feed {
         private final MmuChecks checks;
         private final Tlb tlb;
@@ -130,7 +137,10 @@ public final class MmuChecks {
      * broken.
      */
     boolean exempts(Exemption exemption) {
-        exempted[exemption.ordinal()] += granted.contains(exemption) ? 1 : 0;
-        return granted.contains(exemption);
+        if (!granted.contains(exemption)) {
+            return false;
+        }
+        exempted[exemption.ordinal()]++;
+        return true;
     }
 }

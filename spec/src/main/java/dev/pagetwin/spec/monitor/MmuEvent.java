@@ -2,7 +2,14 @@ package dev.pagetwin.spec.monitor;
 
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** What a CPU does that matters to user translations. Addresses and sizes are in pages. */
+/**
+ * One action of a CPU that matters to the translation of user addresses: a page table store, a TLB flush, a barrier,
+ * and so on. The events come from the trace of a real kernel, or from {@link ModelTlbs}. {@link MmuChecks} checks a
+ * sequence of them against the {@link MmuRule}s.
+ *
+ * <p>Addresses and sizes are in pages. An {@code asid} identifies an address space, and a {@code frame} is a page frame
+ * number.
+ */
 public sealed interface MmuEvent {
     /**
      * The position of an entry in a page table.
@@ -18,9 +25,10 @@ public sealed interface MmuEvent {
     }
 
     /**
-     * An entry was written; null is an invalid one. A table that is linked or unlinked gives one for each of its
-     * entries.
+     * A page table entry was written. Linking or unlinking a whole table gives one such event for each of its entries.
      *
+     * @param was the old descriptor, or null if it was invalid
+     * @param now the new descriptor, or null if it is invalid
      * @param atomic whether the old value was read in the same access
      * @param cpus one bit for each CPU that has run this address space
      */
@@ -67,15 +75,16 @@ public sealed interface MmuEvent {
      */
     record Barrier(boolean full, boolean local, int cpu) implements MmuEvent {}
 
-    /** A {@code DMB} or a store-release, on any CPU. Only the first after a {@link TagsFilled} is needed. */
+    /** A {@code DMB} or a store-release, on any CPU. A trace may omit all but the first after a {@link TagsFilled}. */
     record Ordered() implements MmuEvent {}
 
     /**
-     * A thread began a system call. If that succeeds, no write may go through the old translations of some pages,
-     * nor through those of the PTEs whose {@link Placeholder} it removes.
+     * A thread began a system call that revokes access to a range, such as munmap or mprotect. Once the call has
+     * succeeded, no write may go through the old translations of that range. The same holds for each PTE whose
+     * {@link Placeholder} the call removes.
      *
-     * @param end exclusive
-     * @param reads whether no read may either
+     * @param end the exclusive end of the range
+     * @param reads whether the call revokes read access too
      */
     record Revoking(int asid, long first, long end, boolean reads, long thread) implements MmuEvent {}
 
@@ -86,7 +95,7 @@ public sealed interface MmuEvent {
         }
     }
 
-    /** A thread has dropped a spinlock. Only the first after a change of a valid entry is needed. */
+    /** A thread has dropped a spinlock. A trace may omit all but the first after a change of a valid entry. */
     record Unlocked(long thread) implements MmuEvent {}
 
     /**
@@ -98,7 +107,7 @@ public sealed interface MmuEvent {
     /** An address space has lost its last page table, and never runs again. */
     record Ended(int asid) implements MmuEvent {}
 
-    /** No thread could run, so none was merely preempted before its flush. */
+    /** No thread could run. So a thread that still owes a flush has gone to sleep, and was not merely preempted. */
     record Idle() implements MmuEvent {}
 
     /** A frame was cleared, or a page was copied into it. That is how hardware sees an allocation. */
@@ -107,6 +116,10 @@ public sealed interface MmuEvent {
     /** Frames went to or came from the page allocator. Hardware cannot see this. */
     record Recycled(long frame, long frames) implements MmuEvent {}
 
-    /** Tags of a frame were written; {@code all} if by the instructions that initialise or restore whole pages. */
+    /**
+     * Tags of a frame were written.
+     *
+     * @param wholePage whether by the instructions that initialise or restore whole pages
+     */
     record TagsFilled(long frame, boolean wholePage, long thread) implements MmuEvent {}
 }

@@ -2,7 +2,11 @@ package dev.pagetwin.spec.monitor;
 
 import dev.pagetwin.spec.KernelCheck;
 
-/** Arm's rules for changing a page table that is in use. {@link MmuChecks} applies them. */
+/**
+ * Arm's rules for changing a page table that is in use. {@link MmuChecks} applies them. Each rule has four texts: its
+ * name in reports, the rule as a sentence, its source, and the harm that a violation does, in which {@code {0}} stands
+ * for the address. A rule with an empty harm fails no run, and only asks for review.
+ */
 public enum MmuRule {
     /** Without the break, a TLB holds two translations of one address, and may use either or raise a conflict abort. */
     BREAK_BEFORE_MAKE(

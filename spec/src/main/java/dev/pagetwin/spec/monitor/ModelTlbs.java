@@ -15,15 +15,23 @@ import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Applies the {@link MmuRule}s to a step of the model: one thread, atomic PTE accesses, and flushes with their
- * barriers.
+ * Applies the {@link MmuRule}s to a step of the model. The rules are written for the events of a real kernel
+ * ({@link MmuEvent}), so this class translates the model's simpler {@link HardwareEvent}s: the step runs in one thread
+ * on one CPU, each PTE is written atomically, each flush is a complete {@code DSB}, {@code TLBI}, {@code DSB}, and the
+ * step ends with a return to user space.
  */
 final class ModelTlbs {
-    private static final Barrier DSB = new Barrier(/* full= */ true, /* local= */ false, 0);
+    private static final int THE_CPU = 0;
+    private static final long THE_THREAD = 0;
+    private static final int FIRST_ASID = 0;
+    private static final Barrier DSB = new Barrier(/* full= */ true, /* local= */ false, THE_CPU);
 
     private ModelTlbs() {}
 
-    /** The breaches of a rule about stale translations, for any {@link Agent}. */
+    /**
+     * Returns the step's violations of a rule. If some flush misses an {@link Agent}, the step is checked once for each
+     * agent, with only the flushes that reach it.
+     */
     static List<Breach> breaches(MmuRule rule, List<HardwareEvent> step, Bounds bounds) {
         if (flushesAtOnce(step)) {
             return List.of();
@@ -35,7 +43,7 @@ final class ModelTlbs {
         for (Agent agent : agentsDiffer ? List.of(Agent.values()) : List.of(Agent.CPU)) {
             List<MmuEvent> events = seenBy(agent, step, bounds.contPtes());
             if (!events.isEmpty()) {
-                events.add(new Returned(0, 0));
+                events.add(new Returned(FIRST_ASID, THE_THREAD));
                 // A local flush is enough where the other CPUs' entries are only stricter.
                 Set<Exemption> granted = agent == Agent.OTHER_CPU ? Set.of(Exemption.SPURIOUS_FAULT) : Set.of();
                 breaches.addAll(MmuChecks.of(events, bounds.profile().cpu().bbmLevel(), granted)
@@ -62,11 +70,12 @@ final class ModelTlbs {
         return true;
     }
 
-    private static List<MmuEvent> seenBy(Agent agent, List<HardwareEvent> step, int block) {
+    /** Translates the step's PTE writes, and those of its flushes that reach the agent. */
+    private static List<MmuEvent> seenBy(Agent agent, List<HardwareEvent> step, int contPtes) {
         List<MmuEvent> events = new ArrayList<>();
         for (HardwareEvent event : step) {
             if (event instanceof PteWritten written) {
-                events.add(stored(written, block));
+                events.add(stored(written, contPtes));
             } else if (event instanceof Flushed flush && flush.agents().contains(agent)) {
                 long end = flush.last().index() + 1;
                 events.add(DSB);
@@ -76,17 +85,16 @@ final class ModelTlbs {
                         end,
                         Invalidated.ANY,
                         /* lastLevel= */ true,
-                        /* local= */ false,
-                        0));
+                        /* local= */ false, THE_CPU));
                 events.add(DSB);
             }
         }
         return events;
     }
 
-    static Stored stored(PteWritten written, int block) {
-        Entry entry = new Entry(written.mm().index(), written.va().index(), written.pages(), block);
-        return new Stored(entry, descriptor(written.was()), descriptor(written.now()), /* atomic= */ true, 1, 0);
+    static Stored stored(PteWritten written, int contPtes) {
+        Entry entry = new Entry(written.mm().index(), written.va().index(), written.pages(), contPtes);
+        return new Stored(entry, descriptor(written.was()), descriptor(written.now()), /* atomic= */ true, /* cpus= */ 1 << THE_CPU, THE_THREAD);
     }
 
     static @Nullable Descriptor descriptor(@Nullable Translation pte) {
@@ -103,7 +111,6 @@ final class ModelTlbs {
                         pte.writes(),
                         pte.dirty(),
                         /* young= */ true,
-                        /* special= */ false,
-                        0);
+                        /* special= */ false, /* attributes= */ 0);
     }
 }

@@ -10,7 +10,8 @@ import java.util.List;
 import java.util.function.Function;
 
 /**
- * A named property of the events within one step and of the resulting page tables.
+ * A named rule about the order of the {@link HardwareEvent}s within one step, such as "a PTE is flushed before it maps
+ * another page". {@link Monitors} lists them all.
  *
  * @param sentence the property in one positive sentence
  */

@@ -6,7 +6,10 @@ import dev.pagetwin.spec.monitor.HardwareEvent.ReadLockless;
 import dev.pagetwin.spec.monitor.HardwareEvent.Translation;
 import java.util.List;
 
-/** What a step owes to another CPU that uses the page table meanwhile. {@code Raced} says what that CPU may do. */
+/**
+ * The monitors for a step during which another CPU uses the page table. {@code Raced} says what that CPU may do: its
+ * stores set dirty bits, which the step must not lose, and it may read a PTE without the lock.
+ */
 final class RaceMonitors {
     static final Monitor NO_LOST_DIRTY_BIT = new Monitor(MmuRule.NO_LOST_DIRTY_BIT, (before, events, checks) -> {
         for (HardwareEvent event : events) {
@@ -34,6 +37,7 @@ final class RaceMonitors {
 
     private RaceMonitors() {}
 
+    /** Whether the PTE had the value that was read, and each young or dirty bit in it comes from the same mapping. */
     private static boolean isConsistent(ReadLockless read, List<HardwareEvent> events) {
         boolean existed = false;
         boolean young = false;
@@ -53,8 +57,10 @@ final class RaceMonitors {
     /** Whether the PTE is the reader's own, or one that could be in a contpte block with it. */
     private static boolean isOfSameMapping(Held held, ReadLockless read) {
         Translation pte = held.pte();
-        return pte.page().index() - held.va().index()
-                        == read.pte().page().index() - read.va().index()
+        // Within a block, frame and address advance together, so their difference is the same for all its PTEs.
+        int heldOffset = pte.page().index() - held.va().index();
+        int readOffset = read.pte().page().index() - read.va().index();
+        return heldOffset == readOffset
                 && pte.writable() == read.pte().writable()
                 && pte.tagged() == read.pte().tagged();
     }

@@ -8,14 +8,18 @@ import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Checks {@link MmuRule#DIRTY_STATE_IS_KEPT}. A new entry counts as the rewrite of an old one if the same thread maps
- * the same frame before it drops a spinlock. A later entry may come from a page fault.
+ * Checks {@link MmuRule#DIRTY_STATE_IS_KEPT}: when the kernel rewrites a dirty PTE, the new PTE or the folio must be
+ * dirty.
+ *
+ * <p>A new entry counts as the rewrite of an old one if the same thread maps the same frame before it drops a spinlock.
+ * A later entry may come from a page fault. If a rewrite turns a dirty entry into a clean one, the violation is
+ * prepared, and reported once a {@link MmuEvent.CleanFolio} event shows that the folio is clean too.
  */
 final class Rewrites {
     private final MmuChecks checks;
 
     /** For each thread, its stores since it last dropped a spinlock. */
-    private final Map<Long, Section> sections = new HashMap<>();
+    private final Map<Long, CriticalSection> sections = new HashMap<>();
 
     /** The threads in a call that takes only write access away, as {@code MADV_FREE} does. */
     private final Set<Long> revokingWrites = new HashSet<>();
@@ -26,10 +30,10 @@ final class Rewrites {
 
     void apply(MmuEvent event) {
         if (event instanceof Stored store) {
-            sections.computeIfAbsent(store.thread(), unused -> new Section()).store(store);
+            sections.computeIfAbsent(store.thread(), unused -> new CriticalSection()).store(store);
         } else if (event instanceof MmuEvent.CleanFolio clean) {
-            Section section = sections.get(clean.thread());
-            Breach lost = section == null ? null : section.cleaned.remove(clean.frame());
+            CriticalSection section = sections.get(clean.thread());
+            Breach lost = section == null ? null : section.pendingBreaches.remove(clean.frame());
             if (lost != null) {
                 checks.add(lost);
             }
@@ -43,28 +47,30 @@ final class Rewrites {
         }
     }
 
-    private final class Section {
+    /** The stores of one thread since it last dropped a spinlock. */
+    private final class CriticalSection {
         /** The stores that removed an entry, by the entry's first frame. */
         private final Map<Long, Stored> removed = new HashMap<>();
 
         /** For each frame whose entry lost its dirty state, the violation to report if the folio is clean too. */
-        private final Map<Long, Breach> cleaned = new HashMap<>();
+        private final Map<Long, Breach> pendingBreaches = new HashMap<>();
 
         /** The size in pages of the largest removed entry. */
-        private long largest = 1;
+        private long largestPages = 1;
 
         void store(Stored store) {
             Descriptor was = store.was();
             Descriptor now = store.now();
             if (was != null && !was.table() && !was.special()) {
                 removed.put(was.frame(), store);
-                largest = Math.max(largest, store.entry().pages());
+                largestPages = Math.max(largestPages, store.entry().pages());
             }
             if (now != null && !now.table()) {
                 Stored old = predecessor(now.frame());
-                Descriptor held = old == null ? null : old.was();
-                if (old != null && held != null && (old == store || old.now() == null)) {
-                    compare(old, held, store, now);
+                Descriptor oldDescriptor = old == null ? null : old.was();
+                // The entry is either changed in place by this store, or was cleared by an earlier one.
+                if (old != null && oldDescriptor != null && (old == store || old.now() == null)) {
+                    compare(old, oldDescriptor, store, now);
                 }
             }
         }
@@ -74,21 +80,23 @@ final class Rewrites {
             if (removed.containsKey(frame)) {
                 return removed.get(frame);
             }
-            Stored block = removed.get(frame & -largest);
-            return block != null && block.entry().pages() == largest ? block : null;
+            long alignedFrame = frame & -largestPages;
+            Stored hugeEntry = removed.get(alignedFrame);
+            return hugeEntry != null && hugeEntry.entry().pages() == largestPages ? hugeEntry : null;
         }
 
+        /** Prepares a violation if the rewrite loses the dirty state, and withdraws one if the new entry is dirty. */
         private void compare(Stored old, Descriptor was, Stored store, Descriptor now) {
             boolean inPlace = old.entry().equals(store.entry()) && was.mapsLike(now) && was.permitsLike(now);
             // MADV_FREE may clear the two bits in either order.
-            boolean freed = inPlace && (!now.young() || revokingWrites.contains(store.thread()));
+            boolean isMadvFree = inPlace && (!now.young() || revokingWrites.contains(store.thread()));
             if (was.written()) {
                 checks.expect(MmuRule.DIRTY_STATE_IS_KEPT, null);
             }
             if (now.written()) {
-                cleaned.remove(now.frame());
-            } else if (was.written() && !(freed && checks.exempts(Exemption.LAZY_FREE))) {
-                cleaned.put(now.frame(), new Breach(MmuRule.DIRTY_STATE_IS_KEPT, old, null, null, store));
+                pendingBreaches.remove(now.frame());
+            } else if (was.written() && !(isMadvFree && checks.exempts(Exemption.LAZY_FREE))) {
+                pendingBreaches.put(now.frame(), new Breach(MmuRule.DIRTY_STATE_IS_KEPT, old, null, null, store));
             }
         }
     }

@@ -8,13 +8,20 @@ import dev.pagetwin.spec.monitor.MmuEvent.Stored;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * A descriptor that has left its page table. A TLB may hold it until a {@code DSB}, a {@code TLBI} and a {@code DSB}.
+ * A page table entry that was overwritten, but that a TLB may still hold. {@link Tlb} keeps one of these until the
+ * entry is flushed.
+ *
+ * <p>A complete flush has three parts, all on one CPU: a {@code DSB} that makes the store visible to table walkers, a
+ * {@code TLBI} that covers the entry, and a {@code DSB} that waits for the {@code TLBI}. This class follows that
+ * sequence, and remembers the best attempt so far, so that a report can say what was missing.
  */
 final class StaleTranslation {
+    /** The store that overwrote the entry. */
     final Stored store;
+    /** The old descriptor, which the TLB may hold. */
     final Descriptor held;
 
-    /** The first idle moment since the translation became stale, or null. */
+    /** The first moment since the store at which no thread could run, or null. */
     MmuEvent.@Nullable Idle idle;
 
     /** Whether the page table has an equivalent descriptor again, so that this one does no harm. */
@@ -30,13 +37,15 @@ final class StaleTranslation {
     boolean contentsKept;
 
     /** One bit for each CPU whose next TLBI comes after the store, for every walker. */
-    private int orderedOn;
+    private int cpusPastFirstDsb;
 
+    /** What the best flush so far has lacked. */
     private Shortfall shortfall = Shortfall.NO_TLBI;
-    private @Nullable Invalidated closest;
+    /** The {@code TLBI} of that flush, or null if there has been none. */
+    private @Nullable Invalidated closestTlbi;
 
     /** One bit for each CPU whose next full barrier completes the flush. */
-    private int invalidatedBy;
+    private int cpusPastTlbi;
 
     StaleTranslation(Stored store, Descriptor held) {
         this.store = store;
@@ -44,16 +53,19 @@ final class StaleTranslation {
     }
 
     boolean sawTlbi() {
-        return closest != null;
+        return closestTlbi != null;
     }
 
+    /** Applies a {@code TLBI}. The translation stays stale at least until the next barrier. */
     void invalidate(Invalidated tlbi) {
-        Shortfall left = shortfallOf(tlbi);
-        if (left.compareTo(shortfall) > 0) {
-            shortfall = left;
-            closest = tlbi;
+        Shortfall missing = shortfallOf(tlbi);
+        if (missing.compareTo(shortfall) > 0) {
+            shortfall = missing;
+            closestTlbi = tlbi;
         }
-        invalidatedBy |= left == Shortfall.NO_DSB_AFTER ? 1 << tlbi.cpu() : 0;
+        if (missing == Shortfall.NO_DSB_AFTER) {
+            cpusPastTlbi |= bitOf(tlbi.cpu());
+        }
     }
 
     /**
@@ -78,7 +90,7 @@ final class StaleTranslation {
         if (tlbi.local() && store.beyond(tlbi.cpu())) {
             return Shortfall.LOCAL_ONLY;
         }
-        return (orderedOn & 1 << tlbi.cpu()) != 0 ? Shortfall.NO_DSB_AFTER : Shortfall.NO_DSB_BEFORE;
+        return (cpusPastFirstDsb & bitOf(tlbi.cpu())) != 0 ? Shortfall.NO_DSB_AFTER : Shortfall.NO_DSB_BEFORE;
     }
 
     /** Applies a barrier, and returns whether that completes the flush. */
@@ -86,27 +98,32 @@ final class StaleTranslation {
         if (dsb.local() && store.beyond(dsb.cpu())) {
             return false;
         }
-        orderedOn |= 1 << dsb.cpu();
-        return dsb.full() && (invalidatedBy & 1 << dsb.cpu()) != 0;
-    }
+        cpusPastFirstDsb |= bitOf(dsb.cpu());
+        return dsb.full() && (cpusPastTlbi & bitOf(dsb.cpu())) != 0;
+        }
+
+        private static int bitOf(int cpu) {
+            return 1 << cpu;
+        }
 
     /**
      * Whether a TLB could hold this translation and the new one for the same address. A table descriptor conflicts only
      * at its own entry.
      */
     boolean conflictsWith(Entry entry, Descriptor installed) {
-        Entry own = store.entry();
-        if (own.asid() != entry.asid()) {
+        Entry staleEntry = store.entry();
+        if (staleEntry.asid() != entry.asid()) {
             return false;
         }
-        if (own.page() == entry.page() && own.pages() == entry.pages()) {
+        if (staleEntry.page() == entry.page() && staleEntry.pages() == entry.pages()) {
             return !held.mapsLike(installed);
         }
-        long old = own.reach(held);
-        long now = entry.reach(installed);
-        return old != now
-                && (own.page() ^ entry.page()) < Math.max(old, now)
-                && !(old > now ? held : installed).table();
+        long oldReach = staleEntry.reach(held);
+        long newReach = entry.reach(installed);
+        // Both ranges are naturally aligned, so they overlap if the addresses differ only within the larger one.
+        boolean overlap = (staleEntry.page() ^ entry.page()) < Math.max(oldReach, newReach);
+        Descriptor larger = oldReach > newReach ? held : installed;
+        return oldReach != newReach && overlap && !larger.table();
     }
 
     /** Whether the thread cleared this contiguous block, and now maps the same frames with other permissions. */
@@ -136,7 +153,10 @@ final class StaleTranslation {
         return held.user() && (call.reads() || held.dirty());
     }
 
-    /** The condition of {@link Exemption#DEFERRED_FLUSH}. */
+    /**
+     * Whether {@link Exemption#DEFERRED_FLUSH} applies: another thread fills the cleared PTE before the flush, and no
+     * write through this translation can be lost.
+     */
     boolean mayOutlast(Stored fill, Descriptor installed) {
         boolean losesWrites = contentsKept && held.dirty() && !differsOnlyInSize(fill.entry(), installed);
         return store.thread() != fill.thread() && store.now() == null && !losesWrites;
@@ -155,7 +175,11 @@ final class StaleTranslation {
         return held.frame() < first + count && first < held.frame() + frames && (now == null || !now.mapsLike(held));
     }
 
-    /** The breach if no flush has come in time. A block's stale entry that is only stricter costs at most a fault. */
+    /**
+     * Returns the violation to report when the flush has not come by the given event. It is the milder rule if a
+     * contiguous block was set again and the stale entry permits no more than the new one, since that costs at most a
+     * fault.
+     */
     Breach overdue(MmuEvent due) {
         Stored refill = setAgain;
         Descriptor now = refill == null ? null : refill.now();
@@ -166,6 +190,6 @@ final class StaleTranslation {
     }
 
     Breach breach(MmuRule rule, MmuEvent tooEarly) {
-        return new Breach(rule, store, shortfall, closest, tooEarly);
+        return new Breach(rule, store, shortfall, closestTlbi, tooEarly);
     }
 }

@@ -12,50 +12,55 @@ import java.util.function.Predicate;
 import java.util.function.ToLongFunction;
 
 /**
- * The stale translations of one address space. Exit and fork make one for every PTE, so most events must avoid a full
- * scan.
+ * The stale translations of one address space, oldest first. Exit and fork make one for every PTE, so a scan of all of
+ * them for every event would take quadratic time. Two indexes, and a set of the events already applied, avoid most
+ * scans. The methods that iterate backwards stop at the first translation that an earlier event has updated.
  */
 final class StaleTranslations {
     /** Up to this many translations, a scan is cheaper than an index. */
-    private static final int FEW = 16;
+    private static final int SCAN_LIMIT = 16;
+    /** The index by frame has one key for so many consecutive frames. */
+    private static final int FRAMES_PER_KEY = 16;
 
     private final List<StaleTranslation> translations = new ArrayList<>();
     private final Index byBlock = new Index(stale -> block(stale.store.entry()));
-    private final Index byFrame = new Index(stale -> stale.held.frame() / FEW);
+    private final Index byFrame = new Index(stale -> stale.held.frame() / FRAMES_PER_KEY);
 
     /** The events that would change nothing if they came again. */
-    private final Set<MmuEvent> applied = new HashSet<>();
+    private final Set<MmuEvent> appliedEvents = new HashSet<>();
 
     void add(StaleTranslation stale) {
         translations.add(stale);
-        applied.clear();
+        appliedEvents.clear();
     }
 
     void invalidate(Invalidated tlbi) {
-        boolean own = tlbi.asid() == Invalidated.ANY
+        boolean isForThisSpace = tlbi.asid() == Invalidated.ANY
                 || tlbi.asid() == translations.get(0).store.entry().asid();
-        // The flush of another address space matters only to the report of those that have seen no other.
+        // A TLBI for another address space flushes nothing here. A translation that has seen no TLBI yet records
+        // it all the same, so that a report can point to the wrong ASID.
         for (int i = translations.size() - 1;
-                i >= 0 && (own || !translations.get(i).sawTlbi());
+                i >= 0 && (isForThisSpace || !translations.get(i).sawTlbi());
                 i--) {
             translations.get(i).invalidate(tlbi);
         }
-        if (own) {
-            applied.clear();
+        if (isForThisSpace) {
+            appliedEvents.clear();
         }
     }
 
+    /** Records the idle moment in each translation that has not seen one yet. */
     void idle(MmuEvent.Idle idle) {
         for (int i = translations.size() - 1; i >= 0 && translations.get(i).idle == null; i--) {
             translations.get(i).idle = idle;
-            applied.clear();
+            appliedEvents.clear();
         }
     }
 
     /** Removes the translations that an event retires, and returns whether none is left. */
-    boolean drain(MmuEvent event, Predicate<StaleTranslation> ends) {
-        if ((translations.size() <= FEW || applied.add(event))
-                && translations.removeIf(stale -> stale.restored || ends.test(stale))) {
+    boolean retire(MmuEvent event, Predicate<StaleTranslation> isRetired) {
+        boolean needsScan = translations.size() <= SCAN_LIMIT || appliedEvents.add(event);
+        if (needsScan && translations.removeIf(stale -> stale.restored || isRetired.test(stale))) {
             byBlock.clear();
             byFrame.clear();
         }
@@ -70,18 +75,19 @@ final class StaleTranslations {
 
     /** A superset of the translations that may share a TLB entry with this page table entry. */
     List<StaleTranslation> near(Entry entry) {
-        return translations.size() <= FEW || entry.pages() > 1
+        return translations.size() <= SCAN_LIMIT || entry.pages() > 1
                 ? translations
                 : byBlock.find(translations, block(entry), block(entry));
     }
 
     /** A superset of the translations that reach one of these frames. */
     List<StaleTranslation> reaching(long frame, long frames) {
-        return translations.size() <= FEW
+        return translations.size() <= SCAN_LIMIT
                 ? translations
-                : byFrame.find(translations, frame / FEW, (frame + frames - 1) / FEW);
+                : byFrame.find(translations, frame / FRAMES_PER_KEY, (frame + frames - 1) / FRAMES_PER_KEY);
     }
 
+    /** The number of the aligned group of {@code CONT_PTES} entries that contains this entry. */
     private static long block(Entry entry) {
         return entry.page() / entry.block();
     }
@@ -90,24 +96,25 @@ final class StaleTranslations {
     private static final class Index {
         private final ToLongFunction<StaleTranslation> key;
         private final Map<Long, List<StaleTranslation>> ptes = new HashMap<>();
-        private final List<StaleTranslation> upper = new ArrayList<>();
-        private int size;
+        private final List<StaleTranslation> upperLevelEntries = new ArrayList<>();
+        private int indexedCount;
 
         Index(ToLongFunction<StaleTranslation> key) {
             this.key = key;
         }
 
+        /** Indexes the translations added since the last call, and returns those with a key from first to last. */
         List<StaleTranslation> find(List<StaleTranslation> translations, long first, long last) {
-            while (size < translations.size()) {
-                StaleTranslation stale = translations.get(size++);
+            while (indexedCount < translations.size()) {
+                StaleTranslation stale = translations.get(indexedCount++);
                 if (stale.store.entry().pages() > 1) {
-                    upper.add(stale);
+                    upperLevelEntries.add(stale);
                 } else {
                     ptes.computeIfAbsent(key.applyAsLong(stale), unused -> new ArrayList<>())
                             .add(stale);
                 }
             }
-            List<StaleTranslation> found = new ArrayList<>(upper);
+            List<StaleTranslation> found = new ArrayList<>(upperLevelEntries);
             for (long at = first; at <= last; at++) {
                 found.addAll(ptes.getOrDefault(at, List.of()));
             }
@@ -116,8 +123,8 @@ final class StaleTranslations {
 
         void clear() {
             ptes.clear();
-            upper.clear();
-            size = 0;
+            upperLevelEntries.clear();
+            indexedCount = 0;
         }
     }
 }

@@ -11,9 +11,18 @@ import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * {@link MmuRule#TAGS_BEFORE_MAPPING} and {@link MmuRule#BARRIER_AFTER_TAGS}.
- * Hardware cannot tell a new page from an old one that is cleared, so only what one
- * thread does before it returns to user space is compared.
+ * Checks that the tags of a new page are written ({@link MmuRule#TAGS_BEFORE_MAPPING}) and ordered by a barrier
+ * ({@link MmuRule#BARRIER_AFTER_TAGS}) before a PTE <em>exposes</em> them, that is, gives user space access to them.
+ * There are three violations:
+ *
+ * <ul>
+ *   <li>a frame gets new data, and is exposed without new tags;
+ *   <li>a frame is exposed, and all its tags are initialised afterwards;
+ *   <li>a frame gets new tags, and is exposed without a barrier in between.
+ * </ul>
+ *
+ * <p>Hardware cannot tell a new page from an old one that is cleared. So only events of one thread are compared, and
+ * only until that thread returns to user space.
  */
 final class TagExposure {
     private final MmuChecks checks;
@@ -30,7 +39,7 @@ final class TagExposure {
     private final Map<Long, Stored> exposed = new HashMap<>();
 
     /** For each thread, the frames that it has added to the maps above. */
-    private final Map<Long, Set<Long>> touched = new HashMap<>();
+    private final Map<Long, Set<Long>> framesByThread = new HashMap<>();
 
     /** The frames whose tags were written since the last barrier. */
     private Set<Long> unordered = new HashSet<>();
@@ -44,64 +53,79 @@ final class TagExposure {
             store(store);
         } else if (event instanceof Filled fill) {
             newData.put(fill.frame(), fill);
-            touch(fill.thread(), fill.frame());
+            rememberFrame(fill.thread(), fill.frame());
             exposed.remove(fill.frame());
         } else if (event instanceof TagsFilled tags) {
-            newTags.put(tags.frame(), tags);
-            unordered.add(tags.frame());
-            touch(tags.thread(), tags.frame());
-            newData.remove(tags.frame());
-            Stored early = exposed.remove(tags.frame());
-            if (early != null && tags.wholePage() && early.thread() == tags.thread() && !isZeroPage(early.now())) {
-                checks.add(new Breach(MmuRule.TAGS_BEFORE_MAPPING, early, null, null, tags));
-            }
+            fillTags(tags);
         } else if (event instanceof MmuEvent.Ordered || event instanceof MmuEvent.Barrier dsb && !dsb.local()) {
             unordered = new HashSet<>();
         } else if (event instanceof Returned returned) {
-            for (Long frame : touched.getOrDefault(returned.thread(), Set.of())) {
-                newData.computeIfPresent(frame, (unused, fill) -> fill.thread() == returned.thread() ? null : fill);
-                newTags.computeIfPresent(frame, (unused, tags) -> tags.thread() == returned.thread() ? null : tags);
-                exposed.computeIfPresent(frame, (unused, store) -> store.thread() == returned.thread() ? null : store);
+            forgetThread(returned.thread());
             }
-            touched.remove(returned.thread());
-        }
+            }
+
+            private void fillTags(TagsFilled tags) {
+            newTags.put(tags.frame(), tags);
+            unordered.add(tags.frame());
+            rememberFrame(tags.thread(), tags.frame());
+            newData.remove(tags.frame());
+            Stored earlierStore = exposed.remove(tags.frame());
+            if (earlierStore != null && tags.wholePage() && earlierStore.thread() == tags.thread() && !isExemptZeroPage(earlierStore.now())) {
+            checks.add(new Breach(MmuRule.TAGS_BEFORE_MAPPING, earlierStore, null, null, tags));
+            }
+            }
+
+            /** Removes the events of a thread from the maps. Another thread may have replaced some of them. */
+            private void forgetThread(long thread) {
+            for (Long frame : framesByThread.getOrDefault(thread, Set.of())) {
+            newData.computeIfPresent(frame, (unused, fill) -> fill.thread() == thread ? null : fill);
+            newTags.computeIfPresent(frame, (unused, tags) -> tags.thread() == thread ? null : tags);
+            exposed.computeIfPresent(frame, (unused, store) -> store.thread() == thread ? null : store);
+            }
+            framesByThread.remove(thread);
+            }
+
+            private void rememberFrame(long thread, long frame) {
+        framesByThread.computeIfAbsent(thread, unused -> new HashSet<>()).add(frame);
     }
 
-    private void touch(long thread, long frame) {
-        touched.computeIfAbsent(thread, unused -> new HashSet<>()).add(frame);
-    }
-
-    private boolean isZeroPage(@Nullable Descriptor pte) {
+    private boolean isExemptZeroPage(@Nullable Descriptor pte) {
         return pte != null && pte.special() && !pte.writable() && checks.exempts(Exemption.ZERO_PAGE);
     }
 
     private void store(Stored store) {
         Descriptor was = store.was();
         Descriptor now = store.now();
-        boolean before = was != null && was.exposesTags();
-        boolean after = now != null && now.exposesTags();
-        if (was != null && now != null && before == after && was.frame() == now.frame()) {
+        boolean wasExposing = was != null && was.exposesTags();
+        boolean isExposing = now != null && now.exposesTags();
+        if (was != null && now != null && wasExposing == isExposing && was.frame() == now.frame()) {
             return;
         }
-        for (long i = 0; was != null && before && i < store.entry().pages(); i++) {
-            exposed.remove(was.frame() + i);
+        if (was != null && wasExposing) {
+        for (long i = 0; i < store.entry().pages(); i++) {
+        exposed.remove(was.frame() + i);
         }
-        for (long i = 0; now != null && after && i < store.entry().pages(); i++) {
-            Filled fill = newData.remove(now.frame() + i);
-            TagsFilled tags = newTags.remove(now.frame() + i);
-            boolean untagged = fill != null
-                    && fill.thread() == store.thread()
-                    && (tags == null || tags.thread() != store.thread());
-            checks.expect(
-                    MmuRule.TAGS_BEFORE_MAPPING,
-                    untagged ? new Breach(MmuRule.TAGS_BEFORE_MAPPING, store, null, null, fill) : null);
-            if (tags != null && tags.thread() == store.thread()) {
-                MmuRule rule = MmuRule.BARRIER_AFTER_TAGS;
-                checks.expect(
-                        rule, unordered.contains(tags.frame()) ? new Breach(rule, store, null, null, tags) : null);
-            }
-            exposed.put(now.frame() + i, store);
-            touch(store.thread(), now.frame() + i);
         }
+        if (now != null && isExposing) {
+        for (long i = 0; i < store.entry().pages(); i++) {
+        expose(now.frame() + i, store);
+        }
+        }
+        }
+
+        /** Checks both rules for one frame whose tags the store exposes. */
+        private void expose(long frame, Stored store) {
+        Filled fill = newData.remove(frame);
+        TagsFilled tags = newTags.remove(frame);
+        boolean hasNewData = fill != null && fill.thread() == store.thread();
+        boolean hasNewTags = tags != null && tags.thread() == store.thread();
+        MmuRule tagsFirst = MmuRule.TAGS_BEFORE_MAPPING;
+        checks.expect(tagsFirst, hasNewData && !hasNewTags ? new Breach(tagsFirst, store, null, null, fill) : null);
+        if (hasNewTags) {
+        MmuRule barrier = MmuRule.BARRIER_AFTER_TAGS;
+        checks.expect(barrier, unordered.contains(frame) ? new Breach(barrier, store, null, null, tags) : null);
+        }
+        exposed.put(frame, store);
+        rememberFrame(store.thread(), frame);
     }
 }

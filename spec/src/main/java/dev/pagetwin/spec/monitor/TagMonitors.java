@@ -6,7 +6,14 @@ import dev.pagetwin.spec.state.Pfn;
 import java.util.HashMap;
 import java.util.Map;
 
-/** Tags are written before they are declared valid, and only to their own storage. */
+/**
+ * The monitors for memory tags: tags are written before they are declared valid, and only to their own storage. Each
+ * has a name, its rule as a sentence, a {@link Rationale}, the way in which real kernels are checked for it, and the
+ * code that checks the events of one step.
+ *
+ * <p>With dynamic tag storage, a <em>block</em> of memory holds either the tags of other pages or ordinary data. It is
+ * reserved when it changes to tags, and released when it changes back.
+ */
 final class TagMonitors {
     /**
      * Lockless readers trust the flag. A page's tags count as unwritten from its allocation until all of them are

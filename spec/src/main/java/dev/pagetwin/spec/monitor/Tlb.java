@@ -17,37 +17,42 @@ import java.util.function.Predicate;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The stale translations that TLBs and walk caches may hold, whether or not an access has loaded them. A run starts
- * with none.
+ * Checks the {@link MmuRule}s about TLB flushes, one {@link MmuEvent} at a time. It assumes the worst: TLBs and walk
+ * caches hold every valid entry, whether or not an access has loaded it.
+ *
+ * <ol>
+ *   <li>A store that replaces a valid entry leaves a {@link StaleTranslation}. A run starts with none.
+ *   <li>A complete flush ({@code DSB}, {@code TLBI}, {@code DSB}) retires that translation.
+ *   <li>Until then, it is a violation to install a conflicting entry, to reuse the frame, or to return to user space.
+ * </ol>
+ *
+ * <p>{@link MmuChecks#expect} with null counts a rule as reached, and reports nothing.
  */
 final class Tlb {
 
     private final MmuChecks checks;
+    /** The CPU's level of FEAT_BBM, which says what may change without break-before-make. */
     private final int bbmLevel;
 
     /** The stale translations by ASID. An address space without any has no entry. */
     private final Map<Integer, StaleTranslations> staleByAsid = new LinkedHashMap<>();
 
     /** The threads that have made a translation stale since they left user space. */
-    private final Set<Long> owing = new HashSet<>();
+    private final Set<Long> threadsOwingFlush = new HashSet<>();
 
+    /** The threads that have ever returned to user space. All others are taken for kernel threads. */
     private final Set<Long> userThreads = new HashSet<>();
 
-    /** A call that revokes access, and the flushes of other threads that it relies on. */
-    private record Awaited(MmuEvent.Revoking call, Set<StaleTranslation> owed) {}
-
-    /** Each thread's revoking call in progress. */
-    private final Map<Long, Awaited> awaited = new HashMap<>();
-
-    /**
-     * Suspected violations by ASID, which teardown would excuse. They count once the address space runs again, or the
-     * address is flushed after all.
-     */
-    private final Map<Integer, List<Breach>> ifAlive = new LinkedHashMap<>();
+    private final SuspectedBreaches suspects;
+    private final DirtyBitChecks dirtyBits;
+    private final RevokingCalls revokingCalls;
 
     Tlb(MmuChecks checks, int bbmLevel) {
         this.checks = checks;
         this.bbmLevel = bbmLevel;
+        this.suspects = new SuspectedBreaches(checks);
+        this.dirtyBits = new DirtyBitChecks(checks, suspects);
+        this.revokingCalls = new RevokingCalls(checks);
     }
 
     void apply(MmuEvent event) {
@@ -55,37 +60,37 @@ final class Tlb {
             store(store);
         } else if (event instanceof Invalidated tlbi) {
             staleByAsid.values().forEach(space -> space.invalidate(tlbi));
-            confirm(tlbi.asid(), breach -> tlbi.names(breach.store().entry()));
+            suspects.confirm(tlbi.asid(), breach -> tlbi.names(breach.store().entry()));
         } else if (event instanceof Barrier dsb) {
-            drain(dsb, stale -> stale.await(dsb));
+            retire(dsb, stale -> stale.await(dsb));
         } else if (event instanceof Filled fill) {
-            reuse(fill, fill.frame(), 1);
+            checkReuse(fill, fill.frame(), 1);
         } else if (event instanceof MmuEvent.Recycled pages) {
-            reuse(pages, pages.frame(), pages.frames());
+            checkReuse(pages, pages.frame(), pages.frames());
         } else if (event instanceof MmuEvent.Revoking call) {
-            List<StaleTranslation> owed = staleIn(call.asid(), stale -> stale.isRevokedBy(call));
-            awaited.put(call.thread(), new Awaited(call, new HashSet<>(owed)));
+            revokingCalls.begin(call, this::staleIn);
         } else if (event instanceof MmuEvent.Placeholder change) {
-            replace(change);
+            changePlaceholder(change);
         } else if (event instanceof Returned returned) {
-            endCall(returned);
+            revokingCalls.end(returned, this::staleIn);
             leaveKernel(returned);
         } else if (event instanceof MmuEvent.Idle idle) {
             staleByAsid.values().forEach(space -> space.idle(idle));
         } else if (event instanceof MmuEvent.Ended ended) {
-            end(ended.asid());
+            suspects.settle(ended.asid());
         }
     }
 
+    /** Records the old entry as stale, and checks the new entry against the stale translations near it. */
     private void store(Stored store) {
         Descriptor was = store.was();
         Descriptor now = store.now();
-        checkDirtyState(store, was, now);
+        dirtyBits.check(store);
         if (was != null && !isHarmlessInTlb(was, now)) {
             staleByAsid
                     .computeIfAbsent(store.entry().asid(), unused -> new StaleTranslations())
                     .add(new StaleTranslation(store, was));
-            owing.add(store.thread());
+            threadsOwingFlush.add(store.thread());
         }
         if (now != null) {
             List<StaleTranslation> near = near(store.entry());
@@ -93,30 +98,13 @@ final class Tlb {
                 if (!stale.restored
                         && stale.store != store
                         && stale.store.entry().equals(store.entry())) {
-                    refill(stale, store, now);
+                    noteNewEntry(stale, store, now);
                 }
             }
             if (was == null && now.contiguous()) {
                 checks.expect(MmuRule.BLOCK_FLUSHED_BEFORE_SET, null);
             }
-            checks.expect(MmuRule.BREAK_BEFORE_MAKE, conflict(near, store, now));
-        }
-    }
-
-    private void checkDirtyState(Stored store, @Nullable Descriptor was, @Nullable Descriptor now) {
-        if (was != null && was.writable() && !was.dirty()) {
-            boolean safe = store.atomic()
-                    || now != null && now.dirty()
-                    || now != null && was.old().equals(now) && checks.exempts(Exemption.LAZY_FREE);
-            Breach breach = safe ? null : new Breach(MmuRule.NO_LOST_DIRTY_BIT, store, null, null, null);
-            checks.expect(MmuRule.NO_LOST_DIRTY_BIT, now == null ? null : breach);
-            if (breach != null && now == null) {
-                suspect(breach);
-            }
-        }
-        if (now != null && now.writable() && now.softwareDirty()) {
-            MmuRule rule = MmuRule.DIRTY_FOR_HARDWARE;
-            checks.expect(rule, now.dirty() ? null : new Breach(rule, store, null, null, null));
+            checks.expect(MmuRule.BREAK_BEFORE_MAKE, findConflict(near, store, now));
         }
     }
 
@@ -125,26 +113,18 @@ final class Tlb {
         return space == null ? List.of() : space.near(entry);
     }
 
-    private void replace(MmuEvent.Placeholder change) {
-        Awaited by = awaited.get(change.thread());
+    private void changePlaceholder(MmuEvent.Placeholder change) {
         for (StaleTranslation stale : near(change.entry())) {
             if (stale.store.now() == null && stale.store.entry().equals(change.entry())) {
-                if (stale.store.thread() == change.thread()) {
-                    stale.contentsKept = change.set();
-                    // A correct call flushes before it removes the entry, so the rule counts as reached here.
-                    if (by == null && awaited.values().stream().anyMatch(other -> stale.isRevokedBy(other.call))) {
-                        checks.expect(MmuRule.OWED_FLUSH_IS_AWAITED, null);
-                    }
-                } else if (by != null && !change.set() && stale.contentsKept && stale.allowsRevokedAccess(by.call)) {
-                    by.owed.add(stale);
-                }
+                revokingCalls.changePlaceholder(change, stale);
             }
         }
     }
 
-    private void refill(StaleTranslation stale, Stored store, Descriptor now) {
+    /** Updates a stale translation whose page table entry gets a valid descriptor again. */
+    private void noteNewEntry(StaleTranslation stale, Stored store, Descriptor now) {
         boolean setAgain = stale.isSetAgainBy(store.thread(), now);
-        if (setAgain && checks.exempts(Exemption.LATE_BLOCK_FLUSH) || stale.setAgain != null) {
+        if ((setAgain && checks.exempts(Exemption.LATE_BLOCK_FLUSH)) || stale.setAgain != null) {
             stale.setAgain = store;
             return;
         }
@@ -156,33 +136,41 @@ final class Tlb {
 
     /** Whether it does no harm if a TLB holds one descriptor while the page table has the other. */
     private boolean isHarmlessInTlb(Descriptor held, @Nullable Descriptor now) {
-        if (now != null && bbmLevel >= Cpu.BBM_WITHOUT_ABORTS && held.isRefoldedAs(now)) {
+        if (now == null) {
+            return false;
+        }
+        if (bbmLevel >= Cpu.BBM_WITHOUT_ABORTS && held.isRefoldedAs(now)) {
             return true;
         }
-        return now != null
-                && held.mapsLike(now)
-                && (held.old().equals(now.old())
-                        || held.allowsNoMoreThan(now) && checks.exempts(Exemption.SPURIOUS_FAULT));
+        if (!held.mapsLike(now)) {
+            return false;
+        }
+        boolean differsOnlyInFlags = held.old().equals(now.old());
+        return differsOnlyInFlags || (held.allowsNoMoreThan(now) && checks.exempts(Exemption.SPURIOUS_FAULT));
     }
 
-    private @Nullable Breach conflict(List<StaleTranslation> near, Stored store, Descriptor installed) {
+    /** Returns the violation of break-before-make by the installed descriptor, or null. */
+    private @Nullable Breach findConflict(List<StaleTranslation> near, Stored store, Descriptor installed) {
         for (StaleTranslation stale : near) {
-            if (!stale.restored
-                    && stale.conflictsWith(store.entry(), installed)
-                    && !(bbmLevel >= Cpu.BBM_WITHOUT_ABORTS && stale.differsOnlyInSize(store.entry(), installed))
-                    && !(stale.mayOutlast(store, installed) && checks.exempts(Exemption.DEFERRED_FLUSH))) {
+            if (stale.restored || !stale.conflictsWith(store.entry(), installed)) {
+                continue;
+            }
+            boolean cpuAllowsIt =
+                    bbmLevel >= Cpu.BBM_WITHOUT_ABORTS && stale.differsOnlyInSize(store.entry(), installed);
+            if (!cpuAllowsIt && !(stale.mayOutlast(store, installed) && checks.exempts(Exemption.DEFERRED_FLUSH))) {
                 return stale.breach(MmuRule.BREAK_BEFORE_MAKE, store);
             }
         }
         return null;
     }
 
-    private void reuse(MmuEvent event, long frame, long frames) {
+    /** Checks that no stale translation reaches frames that are freed or get new content. */
+    private void checkReuse(MmuEvent event, long frame, long frames) {
         checks.expect(MmuRule.NO_REUSE_BEFORE_FLUSH, null);
         for (StaleTranslations space : staleByAsid.values()) {
             for (StaleTranslation stale : space.reaching(frame, frames)) {
                 if (!stale.restored && stale.stillReaches(frame, frames)) {
-                    suspect(stale.breach(MmuRule.NO_REUSE_BEFORE_FLUSH, event));
+                    suspects.add(stale.breach(MmuRule.NO_REUSE_BEFORE_FLUSH, event));
                 }
             }
         }
@@ -193,22 +181,14 @@ final class Tlb {
         return space == null ? List.of() : space.matching(wanted);
     }
 
-    private void endCall(Returned returned) {
-        Awaited by = awaited.remove(returned.thread());
-        if (by != null && !by.owed.isEmpty() && returned.succeeded()) {
-            List<StaleTranslation> left = staleIn(returned.asid(), by.owed::contains);
-            MmuRule rule = MmuRule.OWED_FLUSH_IS_AWAITED;
-            checks.expect(rule, left.isEmpty() ? null : left.get(0).breach(rule, returned));
-        }
-    }
-
+    /** Reports and retires the stale translations whose flush was due before this return to user space. */
     private void leaveKernel(Returned returned) {
-        confirm(returned.asid(), unused -> true);
+        suspects.confirm(returned.asid(), unused -> true);
         userThreads.add(returned.thread());
-        if (owing.remove(returned.thread())) {
+        if (threadsOwingFlush.remove(returned.thread())) {
             checks.expect(MmuRule.NO_STALE_TRANSLATION, null);
         }
-        drain(returned, stale -> {
+        retire(returned, stale -> {
             // A kernel thread never returns. Its flush is overdue if it has slept, and the process runs again.
             MmuEvent due = null;
             if (stale.store.thread() == returned.thread()) {
@@ -220,31 +200,14 @@ final class Tlb {
         });
     }
 
-    private void drain(MmuEvent event, Predicate<StaleTranslation> ends) {
+    private void retire(MmuEvent event, Predicate<StaleTranslation> ends) {
         if (!staleByAsid.isEmpty()) {
-            staleByAsid.values().removeIf(space -> space.drain(event, ends));
+            staleByAsid.values().removeIf(space -> space.retire(event, ends));
         }
-    }
-
-    private void suspect(Breach breach) {
-        ifAlive.computeIfAbsent(breach.store().entry().asid(), unused -> new ArrayList<>())
-                .add(breach);
-    }
-
-    private void confirm(int asid, Predicate<Breach> shown) {
-        List<Breach> suspects = ifAlive.get(asid);
-        if (suspects != null) {
-            suspects.removeIf(breach -> shown.test(breach) && checks.add(breach));
-        }
-    }
-
-    private void end(int asid) {
-        confirm(asid, unused -> !checks.exempts(Exemption.DEAD_ASID));
-        ifAlive.remove(asid);
     }
 
     /** Settles the suspected violations, after the last event. */
     void end() {
-        List.copyOf(ifAlive.keySet()).forEach(this::end);
+        suspects.settleAll();
     }
 }

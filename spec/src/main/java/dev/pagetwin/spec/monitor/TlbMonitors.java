@@ -1,5 +1,6 @@
 package dev.pagetwin.spec.monitor;
 
+import dev.pagetwin.spec.Checks;
 import dev.pagetwin.spec.KernelCheck;
 import dev.pagetwin.spec.monitor.HardwareEvent.PteWritten;
 import dev.pagetwin.spec.monitor.HardwareEvent.Translation;
@@ -10,47 +11,25 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.function.Predicate;
 
-/** TLBs never hold a wrong translation, and every contpte block is well formed. */
+/**
+ * The monitors for TLB maintenance in the model. Each looks at the hardware events of one step: the PTEs that it has
+ * written, and the ranges that it has flushed. Those about stale TLB entries get their violations from
+ * {@link ModelTlbs}, and report one check for each PTE concerned, so that coverage shows how often the rule applied.
+ */
 final class TlbMonitors {
-    static final Monitor BREAK_BEFORE_MAKE = ofNewPtes(MmuRule.BREAK_BEFORE_MAKE, unused -> true);
+    static final Monitor BREAK_BEFORE_MAKE = forNewPtes(MmuRule.BREAK_BEFORE_MAKE, unused -> true);
     static final Monitor BLOCK_FLUSHED_BEFORE_SET =
-            ofNewPtes(MmuRule.BLOCK_FLUSHED_BEFORE_SET, Translation::contiguous);
+            forNewPtes(MmuRule.BLOCK_FLUSHED_BEFORE_SET, Translation::contiguous);
 
-    static final Monitor DIRTY_FOR_HARDWARE = new Monitor(MmuRule.DIRTY_FOR_HARDWARE, (before, events, checks) -> {
-        for (HardwareEvent event : events) {
-            if (event instanceof PteWritten written) {
-                Translation now = written.now();
-                if (now != null && now.writable() && now.dirty()) {
-                    checks.expect(now.writes(), written.va());
-                }
-            }
-        }
-    });
+    static final Monitor DIRTY_FOR_HARDWARE = new Monitor(MmuRule.DIRTY_FOR_HARDWARE, TlbMonitors::checkDirtyForHardware);
 
     /** A flush that is deferred to the caller counts as part of the step. */
-    static final Monitor NO_STALE_TRANSLATION = new Monitor(MmuRule.NO_STALE_TRANSLATION, (before, events, checks) -> {
-        int block = before.bounds().contPtes();
-        List<Breach> breaches = ModelTlbs.breaches(MmuRule.NO_STALE_TRANSLATION, events, before.bounds());
-        Set<Entry> checked = new HashSet<>();
-        for (HardwareEvent event : events) {
-            if (event instanceof PteWritten written) {
-                Entry entry = ModelTlbs.stored(written, block).entry();
-                if (checked.add(entry)) {
-                    checks.expect(
-                            breaches.isEmpty()
-                                    || breaches.stream()
-                                            .noneMatch(breach ->
-                                                    breach.store().entry().equals(entry)),
-                            written.va());
-                }
-            }
-        }
-    });
+    static final Monitor NO_STALE_TRANSLATION = new Monitor(MmuRule.NO_STALE_TRANSLATION, TlbMonitors::checkNoStaleTranslation);
 
     /**
-     * An access that hits the TLB sets no access flag. On arm64, all aging that the model has ends with a flush: {@code
-     * folio_referenced}, {@code MADV_COLD} and {@code MADV_FREE}. The PTEs of a contpte block share the flag, so a
-     * flush of any of them is enough.
+     * An access that hits the TLB does not set the access flag, so a PTE that was made old must be flushed. On arm64,
+     * {@code folio_referenced}, {@code MADV_COLD} and {@code MADV_FREE} all do so, and the model has no other aging.
+     * The PTEs of a contpte block share the flag, so a flush of any of them is enough.
      */
     static final Monitor AGED_PTE_IS_FLUSHED = new Monitor(
             "AgedPteIsFlushed",
@@ -59,21 +38,76 @@ final class TlbMonitors {
                     "the comment in __ptep_clear_flush_young()",
                     "accesses to {0} leave its PTE old, so reclaim may evict a page in use"),
             KernelCheck.none("MGLRU, DAMON and idle page tracking omit this flush on purpose"),
-            (before, events, checks) -> {
-                int block = before.bounds().contPtes();
-                for (int i = 0; i < events.size(); i++) {
-                    if (events.get(i) instanceof PteWritten aged && agesEntry(aged, events.subList(i, events.size()))) {
-                        int first = aged.va().index() & -block;
-                        boolean flushed = events.subList(i, events.size()).stream()
-                                .anyMatch(later -> later instanceof HardwareEvent.Flushed flush
-                                        && flush.agents().contains(Agent.OTHER_CPU)
-                                        && flush.overlaps(aged.mm(), first, block));
-                        checks.expect(flushed, aged.va());
+            TlbMonitors::checkAgedPtesAreFlushed);
+
+            private TlbMonitors() {}
+
+            private static void checkDirtyForHardware(Monitor.Context before, List<HardwareEvent> events, Checks checks) {
+                for (HardwareEvent event : events) {
+                    if (event instanceof PteWritten written) {
+                        Translation now = written.now();
+                        if (now != null && now.writable() && now.dirty()) {
+                            // writable() is the permission in software, and writes() the one that hardware sees.
+                            checks.expect(now.writes(), written.va());
+                        }
                     }
                 }
-            });
+            }
 
-    private TlbMonitors() {}
+            /** Makes one check for each entry that the step has written, however often it wrote that entry. */
+            private static void checkNoStaleTranslation(Monitor.Context before, List<HardwareEvent> events, Checks checks) {
+                int contPtes = before.bounds().contPtes();
+                List<Breach> breaches = ModelTlbs.breaches(MmuRule.NO_STALE_TRANSLATION, events, before.bounds());
+                Set<Entry> checked = new HashSet<>();
+                for (HardwareEvent event : events) {
+                    if (event instanceof PteWritten written) {
+                        Entry entry = ModelTlbs.stored(written, contPtes).entry();
+                        if (checked.add(entry)) {
+                            checks.expect(!isLeftStale(entry, breaches), written.va());
+                        }
+                    }
+                }
+            }
+
+            private static boolean isLeftStale(Entry entry, List<Breach> breaches) {
+                for (Breach breach : breaches) {
+                    if (breach.store().entry().equals(entry)) {
+                        return true;
+                    }
+                }
+                return false;
+            }
+
+            private static void checkAgedPtesAreFlushed(Monitor.Context before, List<HardwareEvent> events, Checks checks) {
+                int contPtes = before.bounds().contPtes();
+                for (int i = 0; i < events.size(); i++) {
+                    if (events.get(i) instanceof PteWritten written) {
+                        List<HardwareEvent> rest = events.subList(i, events.size());
+                        if (agesEntry(written, rest)) {
+                            checks.expect(flushesBlockOf(written, contPtes, rest), written.va());
+                        }
+                    }
+                }
+            }
+
+            /** Whether one of the events flushes a PTE of the written PTE's contpte block, on the other CPUs too. */
+            private static boolean flushesBlockOf(PteWritten written, int contPtes, List<HardwareEvent> events) {
+                int blockStart = written.va().index() / contPtes * contPtes;
+                return events.stream()
+                        .anyMatch(event -> event instanceof HardwareEvent.Flushed flush
+                                && flush.agents().contains(Agent.OTHER_CPU)
+                                && flush.overlaps(written.mm(), blockStart, contPtes));
+            }
+
+            /** Whether one of the violations consists in this write coming before a flush. */
+            private static boolean cameTooEarly(PteWritten written, int contPtes, List<Breach> breaches) {
+                for (Breach breach : breaches) {
+                    if (Objects.equals(ModelTlbs.stored(written, contPtes), breach.other())) {
+                        return true;
+                    }
+                }
+                return false;
+            }
 
     /** Whether a write replaces a young entry, and the next valid one is old. {@code rest} begins with that write. */
     private static boolean agesEntry(PteWritten write, List<HardwareEvent> rest) {
@@ -94,10 +128,15 @@ final class TlbMonitors {
         return false;
     }
 
-    /** The monitor of a rule that a PTE breaks by being set too early. */
-    private static Monitor ofNewPtes(MmuRule rule, Predicate<Translation> applies) {
+    /**
+     * Returns the monitor of a rule that is broken by installing a PTE before an earlier one is flushed.
+     *
+     * @param applies selects the new PTEs that the rule is about
+     */
+    private static Monitor forNewPtes(MmuRule rule, Predicate<Translation> applies) {
         return new Monitor(rule, (before, events, checks) -> {
-            int block = before.bounds().contPtes();
+            int contPtes = before.bounds().contPtes();
+            // Computed on first use, since most steps install no such PTE.
             List<Breach> breaches = null;
             for (HardwareEvent event : events) {
                 if (event instanceof PteWritten written) {
@@ -106,12 +145,7 @@ final class TlbMonitors {
                         if (breaches == null) {
                             breaches = ModelTlbs.breaches(rule, events, before.bounds());
                         }
-                        checks.expect(
-                                breaches.isEmpty()
-                                        || breaches.stream()
-                                                .noneMatch(breach -> Objects.equals(
-                                                        ModelTlbs.stored(written, block), breach.other())),
-                                written.va());
+                        checks.expect(!cameTooEarly(written, contPtes, breaches), written.va());
                     }
                 }
             }
