@@ -13,10 +13,17 @@ import java.util.List;
 import java.util.Map;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** Updates the committed counterexamples. Hand-written prose is kept if the steps are unchanged. */
+/**
+ * Implements {@code hunt --bless}, which updates the counterexample files that the repository has for the seeded bugs.
+ *
+ * <p>A newly found counterexample replaces the committed one if it is shorter, or if the committed one is for other
+ * bounds or another comparison mode. If both have the same steps, the file is refreshed and keeps its hand-written
+ * description.
+ */
 final class Bless {
     private final Path directory;
-    private final Map<String, CexFile> present = new LinkedHashMap<>();
+    /** The files that exist before the search. */
+    private final Map<String, CexFile> committedByBugId = new LinkedHashMap<>();
 
     /** Reads the existing files, so that errors appear before the search. */
     Bless(Path directory, List<SeededBug> bugs) {
@@ -25,7 +32,7 @@ final class Bless {
         for (SeededBug bug : bugs) {
             Path file = file(bug);
             if (Files.exists(file)) {
-                present.put(bug.id(), CexFiles.read(file));
+                committedByBugId.put(bug.id(), CexFiles.read(file));
             }
         }
     }
@@ -36,7 +43,7 @@ final class Bless {
 
     /** Writes the file if it is missing or differs in more than prose, and returns a status message. */
     String bless(SeededBug bug, Counterexample found) {
-        CexFile old = present.get(bug.id());
+        CexFile old = committedByBugId.get(bug.id());
         Counterexample written = old == null ? found : merged(old.counterexample(), found);
         if (written == null) {
             return "kept: as short, other steps";
@@ -54,11 +61,11 @@ final class Bless {
     /** The replacement, or null to keep the old file. */
     private static @Nullable Counterexample merged(Counterexample old, Counterexample found) {
         if (!sameSteps(old, found)) {
-            boolean better = !sameMachine(old, found)
-                    || found.steps().size() < old.steps().size();
-            return better ? found.named(old.id(), old.title()) : null;
+            boolean isShorter = found.steps().size() < old.steps().size();
+            boolean replacesOld = isShorter || !sameMachine(old, found);
+            return replacesOld ? found.named(old.id(), old.title()) : null;
         }
-        // The same steps from another seed are no news, and what an exhaustive search proved is not taken back.
+        // The steps are the same. Keep the old prose, the old source (its seed), and any proof that they are minimal.
         return found.named(old.id(), old.title())
                 .withDescription(old.description(), old.why())
                 .withEnd(found.end() == null ? old.end() : found.end())
@@ -66,6 +73,7 @@ final class Bless {
                 .withSource(old.source());
     }
 
+    /** Whether both counterexamples have the same model bounds and the same comparison mode. */
     private static boolean sameMachine(Counterexample old, Counterexample found) {
         // A file keeps its own bounds when its bug moves to another preset.
         boolean moved = !old.preset().equals(found.preset());

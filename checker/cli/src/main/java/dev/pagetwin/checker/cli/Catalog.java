@@ -29,11 +29,23 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Function;
 
-/** A list that {@code pagetwin list} prints, as text and as JSON. */
+/**
+ * One of the lists that {@code pagetwin list} prints: designs, presets, seeded bugs, invariants or operations. Each
+ * factory method builds both forms of its list, and {@link #print} chooses between them.
+ *
+ * @param lines the text form: for each item, a heading and indented paragraphs
+ * @param json the form for {@code --json}: for each item, a record whose components become the keys
+ */
 public record Catalog(List<String> lines, List<? extends Object> json) {
-    /** An invariant, a monitor or a property of progress. */
+    /**
+     * A property that the checker verifies.
+     *
+     * @param kind "invariant" (checked after a step), "monitor" (checked during a step) or "progress" (liveness)
+     * @param sentence what the property demands
+     * @param onKernels whether and how real kernels are checked for it too
+     */
     public record Property(String name, String kind, String sentence, KernelCheck onKernels) {
-        /** All that is checked in the model. */
+        /** Returns every property that is checked in the model. */
         public static List<Property> all() {
             List<Property> properties = new ArrayList<>();
             Invariants.ALL.forEach(invariant -> properties.add(
@@ -94,7 +106,7 @@ public record Catalog(List<String> lines, List<? extends Object> json) {
                         Printer.bounds(preset.bounds()) + " "
                                 + Printer.profile(preset.bounds().profile()),
                         "enabled: " + String.join(", ", preset.operations()),
-                        "disabled: " + (frozen(preset).isEmpty() ? "none" : String.join(", ", frozen(preset)))),
+                        "disabled: " + (disabledOperations(preset).isEmpty() ? "none" : String.join(", ", disabledOperations(preset)))),
                 PresetJson::of);
     }
 
@@ -129,7 +141,12 @@ public record Catalog(List<String> lines, List<? extends Object> json) {
         return of(kinds, kind -> OpHelp.lines(kind, bounds), kind -> OperationJson.of(kind, bounds));
     }
 
-    /** The text of an item is a heading followed by paragraphs. */
+    /**
+     * Builds a catalog of any items.
+     *
+     * @param text gives an item's heading, followed by its paragraphs, which are then wrapped and indented
+     * @param json gives an item's record for {@code --json}
+     */
     public static <T> Catalog of(List<T> items, Function<T, List<String>> text, Function<T, Record> json) {
         List<String> lines = new ArrayList<>();
         for (T item : items) {
@@ -140,38 +157,40 @@ public record Catalog(List<String> lines, List<? extends Object> json) {
         return new Catalog(lines, items.stream().map(json).toList());
     }
 
-    private static Map<String, Integer> numbers(Bounds b) {
+    /** The bounds by their JSON keys. The bounds of optional features are left out where they are unused. */
+    private static Map<String, Integer> boundsByName(Bounds bounds) {
         Map<String, Integer> numbers = new LinkedHashMap<>();
-        numbers.put("mms", b.mms());
-        numbers.put("vas", b.vas());
-        numbers.put("pages", b.pages());
-        numbers.put("slots", b.slots());
-        numbers.put("granules", b.granules());
-        numbers.put("tags", b.tags());
-        numbers.put("data", b.data());
-        if (b.devices() > 1) {
-            numbers.put("devices", b.devices());
+        numbers.put("mms", bounds.mms());
+        numbers.put("vas", bounds.vas());
+        numbers.put("pages", bounds.pages());
+        numbers.put("slots", bounds.slots());
+        numbers.put("granules", bounds.granules());
+        numbers.put("tags", bounds.tags());
+        numbers.put("data", bounds.data());
+        if (bounds.devices() > 1) {
+            numbers.put("devices", bounds.devices());
         }
-        if (b.offsets() > 0) {
-            numbers.put("offsets", b.offsets());
+        if (bounds.offsets() > 0) {
+            numbers.put("offsets", bounds.offsets());
         }
-        if (b.cont() > 0) {
-            numbers.put("cont", b.cont());
+        if (bounds.cont() > 0) {
+            numbers.put("cont", bounds.cont());
         }
         return numbers;
     }
 
+    /** The kernel settings of a preset, by their JSON keys. */
     private static Map<String, String> profile(Profile profile) {
-        Map<String, String> words = new TreeMap<>();
-        words.put("save", ValueText.text(profile.save()));
-        words.put("slotcache", profile.slotCache() ? "on" : "off");
-        words.put("device", ValueText.text(profile.device()));
-        words.put("scrub", profile.scrub() ? "on" : "off");
-        return words;
+        Map<String, String> settings = new TreeMap<>();
+        settings.put("save", ValueText.text(profile.save()));
+        settings.put("slotcache", profile.slotCache() ? "on" : "off");
+        settings.put("device", ValueText.text(profile.device()));
+        settings.put("scrub", profile.scrub() ? "on" : "off");
+        return settings;
     }
 
     /** The disabled operations, sorted. */
-    private static List<String> frozen(Preset preset) {
+    private static List<String> disabledOperations(Preset preset) {
         return preset.frozen().stream().sorted().toList();
     }
 
@@ -181,6 +200,12 @@ public record Catalog(List<String> lines, List<? extends Object> json) {
         }
     }
 
+    /**
+     * A seeded bug in JSON.
+     *
+     * @param breaks the property that the bug violates
+     * @param shortest the number of steps in its shortest counterexample, or 0 if it has none
+     */
     private record BugJson(
             String id,
             String category,
@@ -205,6 +230,13 @@ public record Catalog(List<String> lines, List<? extends Object> json) {
 
     private record PropertyJson(String name, String kind, String sentence, String harm, String source) {}
 
+    /**
+     * An operation in JSON.
+     *
+     * @param by who performs the operation
+     * @param inAll the number of its different steps within the bounds
+     * @param arguments the number of values that each argument can have
+     */
     private record OperationJson(String name, String meaning, String by, long inAll, Map<String, Integer> arguments) {
         static OperationJson of(OpKind kind, Bounds bounds) {
             Map<String, Integer> arguments = new LinkedHashMap<>();
@@ -215,15 +247,20 @@ public record Catalog(List<String> lines, List<? extends Object> json) {
         }
     }
 
+    /**
+     * A preset in JSON.
+     *
+     * @param frozen the operations that the preset disables
+     */
     record PresetJson(
             String name, String theme, Map<String, Integer> bounds, Map<String, String> profile, List<String> frozen) {
         static PresetJson of(Preset preset) {
             return new PresetJson(
                     preset.name(),
                     preset.theme(),
-                    numbers(preset.bounds()),
+                    boundsByName(preset.bounds()),
                     Catalog.profile(preset.bounds().profile()),
-                    Catalog.frozen(preset));
+                    disabledOperations(preset));
         }
     }
 }

@@ -27,7 +27,13 @@ import picocli.CommandLine.ArgGroup;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** {@code pagetwin check}. */
+/**
+ * {@code pagetwin check}: tests a design with random steps. A design is the implementation under test: the reference,
+ * another built-in one, or a user's class.
+ *
+ * <p>This class only turns the options into a call of {@link DesignTarget#check}. With {@code --watch},
+ * {@link DesignWatch} repeats that call each time the user saves the design.
+ */
 @CommandLine.Command(
         name = "check",
         header = "Test the implementation or a design with random steps.",
@@ -99,7 +105,7 @@ final class CheckCommand extends Command {
         }
         if (watch) {
             reject("with --watch", "--bisect", "--engine", "--master", "--shards", "--conf");
-            // No save can mend these.
+            // Validate the presets and the outputs now, since no edit of the design could correct an error in them.
             PresetSelection.of("--preset", presets.names());
             reports.checkWritable(out);
             return new DesignWatch(this, designs, this::replayAndCheck, this::report).follow();
@@ -110,28 +116,32 @@ final class CheckCommand extends Command {
         });
     }
 
+    /** Runs the work, prints and writes its reports, and returns the exit code. */
     private int report(Function<RunContext, RunResult> work) {
         return reports.run(this, budgetOptions.budget(), seedOptions.seed(), threads, out, work);
     }
 
-    /** The replay loads the design for itself. The lines and fields that it reaches must not count for the search. */
-    private RunResult replayAndCheck(DesignOptions version, @Nullable Counterexample lastFailure, RunContext context) {
+    /**
+     * One round of {@code --watch}: replays the failure of the previous round, and searches only if that now passes.
+     * The replay and the search each load the design, so that the replay does not add to the search's coverage.
+     */
+    private RunResult replayAndCheck(DesignOptions designOptions, @Nullable Counterexample lastFailure, RunContext context) {
         if (lastFailure != null) {
-            Design design = version.design();
+            Design design = designOptions.design();
             RunResult stillFailing = LastFailure.replay(lastFailure, design, comparison.of(design), context);
             if (stillFailing != null) {
                 return stillFailing;
             }
         }
-        return check(version, context);
+        return check(designOptions, context);
     }
 
-    private RunResult check(DesignOptions version, RunContext context) {
+    private RunResult check(DesignOptions designOptions, RunContext context) {
         try (@Nullable SearchCluster cluster = engine.connect()) {
-            Design design = version.selected();
+            Design design = designOptions.selected();
             Compare compare = comparison.of(design);
             RandomCheck.Settings settings =
-                    new RandomCheck.Settings(presets.names(), counterexamples, verbose, version.on(cluster, compare));
+                    new RandomCheck.Settings(presets.names(), counterexamples, verbose, designOptions.on(cluster, compare));
             return new DesignTarget(design, compare, settings, null).check(context);
         }
     }

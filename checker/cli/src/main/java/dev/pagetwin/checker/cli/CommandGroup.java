@@ -4,8 +4,9 @@ import dev.pagetwin.checker.cli.options.Command;
 import java.util.List;
 
 /**
- * A further program, whose commands share a first word. It is found as a service, so that this module need not know it.
- * An implementation is itself the picocli command of that word.
+ * A set of subcommands that another module adds under one word, such as {@code pagetwin linux ...}. {@link Commands}
+ * finds the groups with {@code ServiceLoader}, so that this module does not depend on them. The implementing class is
+ * itself the picocli command for that word.
  */
 public interface CommandGroup {
     /** The classes of the commands, in the order of the help. */

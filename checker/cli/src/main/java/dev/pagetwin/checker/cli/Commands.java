@@ -34,15 +34,18 @@ public final class Commands {
             return parser;
         }
         for (CommandGroup group : ServiceLoader.load(CommandGroup.class, Commands.class.getClassLoader())) {
-            CommandLine ofGroup = new CommandLine(group);
-            parser.addSubcommand(ofGroup);
-            boolean isRequested = words.indexOf(ofGroup.getCommandName()) == 0;
-            addCommands(ofGroup, group.commands(), isRequested ? words.subList(1, words.size()) : List.of());
+            CommandLine groupParser = new CommandLine(group);
+            parser.addSubcommand(groupParser);
+            boolean isRequested = words.indexOf(groupParser.getCommandName()) == 0;
+            addCommands(groupParser, group.commands(), isRequested ? words.subList(1, words.size()) : List.of());
         }
         return parser;
     }
 
-    /** Adds the command that the first word names, or else all commands. Returns whether one was enough. */
+    /**
+     * Adds only the command that the first word names, and returns true. If the word names none, adds all commands and
+     * returns false. {@code help} and {@code completion} count as none, since they describe all the others.
+     */
     private static boolean addCommands(
             CommandLine parent, List<Class<? extends Command>> commands, List<String> words) {
         List<Class<? extends Command>> requested = commands.stream()
@@ -58,7 +61,7 @@ public final class Commands {
     }
 
     private static String name(Class<?> command) {
-        CommandLine.Command about = command.getAnnotation(CommandLine.Command.class);
-        return about == null ? "" : about.name();
+        CommandLine.Command annotation = command.getAnnotation(CommandLine.Command.class);
+        return annotation == null ? "" : annotation.name();
     }
 }

@@ -17,7 +17,7 @@ final class CompletionCommand extends Command {
     public Integer call() {
         CommandLine program = commandLine().getCommandSpec().root().commandLine();
         String script = AutoComplete.bash(program.getCommandName(), program);
-        // Where a file is taken, so is the name of a bug.
+        // Commands accept a seeded bug's name in place of a file, so add those names to picocli's file completion.
         out().print(script.replace(
                 "positionals=$( compgen -f -- \"${curr_word}\" )",
                 "positionals=$( compgen -f -- \"${curr_word}\"; compgen -W \"" + String.join("\n", Names.bugs())

@@ -25,61 +25,65 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * Tells whether the files of a design have changed since a round of the watch began. A design has few files, so they
- * are polled. Events would be lost when a directory above them is moved, or a link is turned elsewhere. Not
- * thread-safe.
+ * Detects that the user has saved one of a design's files, for {@link DesignWatch}.
+ *
+ * <p>A round is one check of the design. At its start, this class records a stamp of each file: the inode number, size
+ * and change time. Later it polls the files and compares the stamps. Polling is cheap, as a design has few files, and
+ * file system events would be lost when a parent directory is moved or a symbolic link is retargeted.
+ *
+ * <p>Not thread-safe.
  */
 final class DesignSaves {
-    /** The time between two looks. Files count as saved once they stay the same for so long. */
+    /** The time between two polls. A save counts as complete once the files stay the same for this long. */
     static final Duration INTERVAL = Duration.ofMillis(150);
 
-    private static final Pattern CODE = Pattern.compile(".*\\.(class|jar|JAR)");
-    private static final Pattern PACKAGE = Pattern.compile("\\p{javaJavaIdentifierPart}+");
+    private static final Pattern CLASS_OR_JAR = Pattern.compile(".*\\.(class|jar|JAR)");
+    private static final Pattern PACKAGE_NAME = Pattern.compile("\\p{javaJavaIdentifierPart}+");
 
     /** The paths that the user has given: a Java file, jars, and directories of classes. */
-    private final List<Path> given;
+    private final List<Path> watchedPaths;
 
     /** The directories in which the compiler has looked for sources in this round. */
     private final Set<Path> sourceDirectories = new LinkedHashSet<>();
 
     /** The stamp that each file had before this round read it. */
-    private final Map<Path, String> checked = new HashMap<>();
+    private final Map<Path, String> initialStamps = new HashMap<>();
 
-    /** The files whose change has been seen in this round. One may be as before by now, if it came and went. */
+    /** The files that were seen to change in this round. A file stays here even if it returns to its initial state. */
     private final Set<Path> changed = new TreeSet<>();
 
-    DesignSaves(List<Path> given) {
-        this.given = given;
+    DesignSaves(List<Path> watchedPaths) {
+        this.watchedPaths = watchedPaths;
     }
 
-    /** Takes the files as they are now for unchanged. */
+    /** Starts a round: later changes are measured against the files as they are now. */
     void beginRound() {
         sourceDirectories.clear();
         changed.clear();
-        checked.clear();
-        checked.putAll(stampAll());
+        initialStamps.clear();
+        initialStamps.putAll(stampAll());
     }
 
     /** Also follows the Java files of a directory. Call it before they are read, so that no save is missed. */
     void followSources(Path directory) {
         if (sourceDirectories.add(directory)) {
-            stamp(sourcesIn(directory)).forEach(checked::putIfAbsent);
+            stamp(sourcesIn(directory)).forEach(initialStamps::putIfAbsent);
         }
     }
 
-    /** Whether a file was changed, added or deleted in this round. Once true, it stays so until the next. */
+    /** Whether a file was changed, added or deleted in this round. Once true, it stays true until the next round. */
     boolean hasChanged() {
-        look();
+        poll();
         return !changed.isEmpty();
     }
 
-    /** Waits until files have changed and are at rest, and returns their names. Returns none after a stop. */
+    /** Waits until a save is complete, and returns the names of the changed files. The list is empty after a stop. */
     List<String> await(Stop stop) {
-        Map<Path, String> latest = look();
+        Map<Path, String> latest = poll();
         while (!stop.requested()) {
             LockSupport.parkNanos(INTERVAL.toNanos());
             Map<Path, String> earlier = latest;
-            latest = look();
+            latest = poll();
             if (latest.equals(earlier) && !changed.isEmpty()) {
                 return changed.stream().map(Directories::name).distinct().toList();
             }
@@ -88,22 +92,22 @@ final class DesignSaves {
     }
 
     /** Notes the files that have changed, and returns the present stamps. */
-    private Map<Path, String> look() {
+    private Map<Path, String> poll() {
         Map<Path, String> now = stampAll();
-        Stream.concat(now.keySet().stream(), checked.keySet().stream())
-                .filter(file -> !Objects.equals(now.get(file), checked.get(file)))
+        Stream.concat(now.keySet().stream(), initialStamps.keySet().stream())
+                .filter(file -> !Objects.equals(now.get(file), initialStamps.get(file)))
                 .forEach(changed::add);
         return now;
     }
 
     private Map<Path, String> stampAll() {
         List<Path> files = new ArrayList<>();
-        given.forEach(path -> files.addAll(Files.isDirectory(path) ? codeBelow(path) : List.of(path)));
+        watchedPaths.forEach(path -> files.addAll(Files.isDirectory(path) ? classesAndJarsBelow(path) : List.of(path)));
         sourceDirectories.forEach(directory -> files.addAll(sourcesIn(directory)));
         return stamp(files);
     }
 
-    /** Every save changes a file's stamp. A missing file has none. */
+    /** Returns the stamp of each file that exists. */
     private static Map<Path, String> stamp(List<Path> files) {
         Map<Path, String> stamps = new HashMap<>();
         for (Path file : files) {
@@ -117,22 +121,22 @@ final class DesignSaves {
         return stamps;
     }
 
-    /** The class files and jars below a directory, which may also get the files that a check writes. */
-    private static List<Path> codeBelow(Path top) {
+    /** The class files and jars below a directory. Other files are ignored, since the check may write reports there. */
+    private static List<Path> classesAndJarsBelow(Path top) {
         List<Path> files = new ArrayList<>();
         try {
             Files.walkFileTree(top, Set.of(FileVisitOption.FOLLOW_LINKS), Integer.MAX_VALUE, new SimpleFileVisitor<>() {
                 @Override
                 public FileVisitResult preVisitDirectory(Path directory, BasicFileAttributes attributes) {
-                    // A name such as .git, or that of pagetwin's own temporary classes, is not that of a package.
+                    // Skip directories that cannot be Java packages, such as .git and pagetwin's temporary ones.
                     boolean mayHoldClasses = directory.equals(top)
-                            || PACKAGE.matcher(Directories.name(directory)).matches();
+                            || PACKAGE_NAME.matcher(Directories.name(directory)).matches();
                     return mayHoldClasses ? FileVisitResult.CONTINUE : FileVisitResult.SKIP_SUBTREE;
                 }
 
                 @Override
                 public FileVisitResult visitFile(Path file, BasicFileAttributes attributes) {
-                    if (CODE.matcher(Directories.name(file)).matches()) {
+                    if (CLASS_OR_JAR.matcher(Directories.name(file)).matches()) {
                         files.add(file);
                     }
                     return FileVisitResult.CONTINUE;
@@ -149,7 +153,7 @@ final class DesignSaves {
         return files;
     }
 
-    /** None if the directory is missing. */
+    /** The Java sources in a directory; empty if the directory is missing. */
     private static List<Path> sourcesIn(Path directory) {
         String[] names = directory.toFile().list();
         return names == null

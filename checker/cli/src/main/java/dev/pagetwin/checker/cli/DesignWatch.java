@@ -26,18 +26,28 @@ import java.util.function.ToIntFunction;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * {@code check --watch}: checks a design again at each save, until Ctrl-C. Each round loads the design anew. The rounds
- * share only the JVM's compiled code, which is what makes them fast, and the steps of the last failure.
+ * Implements {@code check --watch}, which checks the user's design again at each save, until Ctrl-C.
+ *
+ * <p>One check is a round:
+ * <ol>
+ *   <li>Compile and load the design afresh.
+ *   <li>Run the check on another thread, while this thread polls the design's files.
+ *   <li>If a file changes meanwhile, cancel the round, since its result is out of date. Otherwise report the result.
+ *   <li>Unload the design, undo its changes to the JVM's settings, and wait for a save.
+ * </ol>
+ *
+ * <p>Rounds share only the JVM's compiled code, which makes them fast, and the last failure, which the next round
+ * replays first.
  */
 final class DesignWatch {
     /** How long a cancelled round gets to end. Only a design that is stuck inside the JDK needs more. */
-    private static final Duration PATIENCE = Duration.ofSeconds(5);
+    private static final Duration CANCEL_TIMEOUT = Duration.ofSeconds(5);
 
     /** The check of one version of the design. */
     @FunctionalInterface
     interface Check {
         /**
-         * @param version has the compiled design, and serves only this round
+         * @param version this round's own copy of the options, which holds the compiled design
          * @param lastFailure the counterexample to replay first, or null
          */
         RunResult run(DesignOptions version, @Nullable Counterexample lastFailure, RunContext context);
@@ -54,6 +64,7 @@ final class DesignWatch {
     private final ToIntFunction<Function<RunContext, RunResult>> reporting;
 
     private @Nullable Counterexample lastFailure;
+    /** The exit code of the last round that finished. */
     private int exitCode = ExitCode.INCONCLUSIVE;
 
     /** @param reporting runs some work, prints and writes its reports, and returns its exit code */
@@ -73,11 +84,11 @@ final class DesignWatch {
      */
     int follow() {
         command.pollsStop();
-        // Java would else go on reading a jar as it was when it was first opened.
+        // With the cache on, Java would keep reading the old contents of a jar that has been rebuilt.
         URLConnection.setDefaultUseCaches("jar", false);
         DesignSaves saves = new DesignSaves(designs.watchedPaths());
         while (true) {
-            boolean finished = round(saves);
+            boolean finished = runRound(saves);
             if (finished && !command.stop().requested()) {
                 printLine("watch: waiting for a save; Ctrl-C ends");
             }
@@ -90,16 +101,19 @@ final class DesignWatch {
         }
     }
 
-    /** Returns false if the round was cancelled. An error that would end the command is only printed. */
-    private boolean round(DesignSaves saves) {
-        List<String> unwritten = command.root().unwritten();
+    /**
+     * Runs and reports one round, and returns false if it was cancelled. An error that would end a plain {@code check},
+     * such as a compile error, is only printed here, so that the user can correct it.
+     */
+    private boolean runRound(DesignSaves saves) {
+        List<String> writeErrors = command.root().unwritten();
         JvmSettings settings = new JvmSettings();
-        // A cancelled round may outlive its turn. What it then compiles must not reach a later round.
+        // Each round has its own copy, since the thread of a cancelled round may still be running and compiling.
         DesignOptions version = designs.unloadedCopy();
         saves.beginRound();
         try {
             int code = reporting.applyAsInt(context -> compileAndCheck(version, saves, context));
-            exitCode = unwritten.isEmpty() ? code : ExitCode.BAD_INPUT;
+            exitCode = writeErrors.isEmpty() ? code : ExitCode.BAD_INPUT;
             return true;
         } catch (Cancelled e) {
             return false;
@@ -108,14 +122,15 @@ final class DesignWatch {
             return true;
         } finally {
             command.out().flush();
-            unwritten.forEach(error -> printLine("pagetwin: " + error));
-            unwritten.clear();
+            writeErrors.forEach(error -> printLine("pagetwin: " + error));
+            writeErrors.clear();
             version.unload();
             Thrown.forgetPlaces();
             settings.restore();
         }
     }
 
+    /** Returns the round's result, and remembers its failure for the next round. May throw {@link Cancelled}. */
     private RunResult compileAndCheck(DesignOptions version, DesignSaves saves, RunContext context) {
         RunResult result;
         try {
@@ -123,33 +138,36 @@ final class DesignWatch {
             result = checkUntilSave(version, saves, context);
         } catch (RuntimeException | Error e) {
             // The error may come from a file that was half written.
-            throw isOvertaken(saves) ? new Cancelled() : Thrown.rethrow(e);
+            if (isStoppedOrOutdated(saves)) {
+                throw new Cancelled();
+            }
+            throw Thrown.rethrow(e);
         }
-        Path written = result.tests().stream()
+        Path counterexampleFile = result.tests().stream()
                 .filter(context::fails)
                 .map(TestResult::counterexample)
                 .filter(Objects::nonNull)
                 .findFirst()
                 .orElse(null);
-        if (isOvertaken(saves)) {
-            throw cancelled(written);
+        if (isStoppedOrOutdated(saves)) {
+            throw cancelled(counterexampleFile);
         }
-        lastFailure = written == null ? null : CexFiles.read(written).counterexample();
+        lastFailure = counterexampleFile == null ? null : CexFiles.read(counterexampleFile).counterexample();
         return result;
     }
 
-    private boolean isOvertaken(DesignSaves saves) {
+    private boolean isStoppedOrOutdated(DesignSaves saves) {
         return command.stop().requested() || saves.hasChanged();
     }
 
-    private Cancelled cancelled(@Nullable Path written) {
-        if (written != null) {
-            printLine("watch: the cancelled search has written " + written + ", which may not be fully shrunk");
+    private Cancelled cancelled(@Nullable Path counterexampleFile) {
+        if (counterexampleFile != null) {
+            printLine("watch: the cancelled search has written " + counterexampleFile + ", which may not be fully shrunk");
         }
         return new Cancelled();
     }
 
-    /** Checks on another thread, and asks that to stop at a save. */
+    /** Runs the check on another thread, and asks it to stop early at a save or at Ctrl-C. */
     private RunResult checkUntilSave(DesignOptions version, DesignSaves saves, RunContext context) {
         AtomicBoolean cancel = new AtomicBoolean();
         Counterexample replayed = lastFailure;
@@ -158,12 +176,12 @@ final class DesignWatch {
         thread.setDaemon(true);
         thread.start();
         RunResult result = null;
-        while (result == null && !isOvertaken(saves)) {
+        while (result == null && !isStoppedOrOutdated(saves)) {
             result = resultWithin(DesignSaves.INTERVAL, task);
         }
         if (result == null) {
             cancel.set(true);
-            result = resultWithin(PATIENCE, task);
+            result = resultWithin(CANCEL_TIMEOUT, task);
         }
         if (result == null) {
             printLine("watch: the cancelled search does not stop, and keeps a CPU busy; look for an endless loop");
@@ -172,7 +190,7 @@ final class DesignWatch {
         return result;
     }
 
-    /** Null if the task is still running. Throws what the task has thrown. */
+    /** Waits for the task's result, and returns null on a timeout. Rethrows an exception of the task. */
     private static @Nullable RunResult resultWithin(Duration time, FutureTask<RunResult> task) {
         try {
             return task.get(time.toMillis(), TimeUnit.MILLISECONDS);

@@ -27,7 +27,10 @@ import picocli.CommandLine;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** {@code pagetwin explore}. */
+/**
+ * {@code pagetwin explore}: tests a design in every reachable state of small models. This class validates the options,
+ * and leaves the search to {@link ExhaustiveCheck}.
+ */
 @CommandLine.Command(
         name = "explore",
         header = "Test every state of a small model.",
@@ -96,10 +99,10 @@ final class ExploreCommand extends Command {
     /** @throws BadInput if the options conflict, the bug or design is unknown, or an output is not writable */
     @Override
     public Integer call() {
-        SeededBug wanted = bug == null ? null : Names.bug("--bug", bug);
+        SeededBug seededBug = bug == null ? null : Names.bug("--bug", bug);
         rejectConflicts();
         search.checkWritable();
-        return reports.run(this, Budget.DEFAULT, 0, null, out, context -> explore(wanted, context));
+        return reports.run(this, Budget.DEFAULT, /* seed= */ 0, /* threads= */ null, out, context -> explore(seededBug, context));
     }
 
     private void rejectConflicts() {
@@ -117,11 +120,11 @@ final class ExploreCommand extends Command {
         }
     }
 
-    private RunResult explore(@Nullable SeededBug wanted, RunContext context) {
+    private RunResult explore(@Nullable SeededBug seededBug, RunContext context) {
         Design chosen = designs.design();
         Compare compare = comparison.of(chosen);
         ExhaustiveCheck check =
-                search.check(wanted == null ? chosen : wanted.design(), compare, wanted, specOnly, depth);
+                search.check(seededBug == null ? chosen : seededBug.design(), compare, seededBug, specOnly, depth);
         try (@Nullable SearchCluster cluster = engine.connect(checkpoint)) {
             return check.run(
                     new Explorer(Options.defaults().withWorkers(threads)),

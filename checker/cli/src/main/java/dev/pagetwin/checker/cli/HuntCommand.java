@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.cli;
 
+import java.util.concurrent.atomic.AtomicReference;
 import dev.pagetwin.checker.cli.options.BudgetOptions;
 import dev.pagetwin.checker.cli.options.Command;
 import dev.pagetwin.checker.cli.options.Converters;
@@ -40,7 +41,13 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code pagetwin hunt}. */
+/**
+ * {@code pagetwin hunt}: a command for maintainers, which tests the checker itself. A seeded bug is a deliberately
+ * faulty variant of the implementation. For each one, the command runs a random search and shrinks the counterexample.
+ * A bug that is found counts as a passed test.
+ *
+ * <p>With {@code --bless}, the results also update the counterexamples in the repository; see {@link Bless}.
+ */
 @CommandLine.Command(
         name = "hunt",
         hidden = true,
@@ -49,7 +56,7 @@ import picocli.CommandLine.Parameters;
         footer = {"", "Examples:", "  pagetwin hunt --all --seed 1", "  pagetwin hunt unuse-forgets-restore --out found"
         })
 final class HuntCommand extends Command {
-    private static final Duration DEFAULT = Duration.ofSeconds(60);
+    private static final Duration DEFAULT_TIME_PER_BUG = Duration.ofSeconds(60);
 
     @Parameters(
             paramLabel = "BUG",
@@ -88,8 +95,9 @@ final class HuntCommand extends Command {
     private Reports reports = new Reports();
 
     private final Throughput throughput = new Throughput();
+    /** One result for each bug that has been searched for so far. */
     private final List<TestResult> tests = new ArrayList<>();
-    private long taken;
+    private long totalSteps;
 
     /**
      * @throws BadInput if a bug is unknown, an option does not apply, or not exactly one of names and {@code --all} is
@@ -105,22 +113,22 @@ final class HuntCommand extends Command {
     }
 
     private RunResult hunt(List<SeededBug> bugs, Progress reporter) {
-        Bless blessing = bless ? new Bless(Counterexamples.directory(), bugs) : null;
+        Bless blesser = bless ? new Bless(Counterexamples.directory(), bugs) : null;
         List<HuntReport.Row> rows = new ArrayList<>();
         throughput.at("all bugs", 0);
         for (SeededBug bug : bugs) {
             String label = (rows.size() + 1) + " of " + bugs.size() + ", " + bug.id();
-            HuntReport.Row row = row(bug, label, blessing, reporter);
+            HuntReport.Row row = huntBug(bug, label, blesser, reporter);
             if (row.caught().counterexample() == null && stop().requested()) {
                 break;
             }
             rows.add(row);
         }
-        List<String> left = bugs.subList(rows.size(), bugs.size()).stream()
+        List<String> unsearched = bugs.subList(rows.size(), bugs.size()).stream()
                 .map(SeededBug::id)
                 .toList();
-        HuntReport report = new HuntReport(seedOptions.seed(), rows, left);
-        left.forEach(id -> tests.add(ModelVerdicts.judge(new Hunted(id, /* found= */ false, "interrupted"))));
+        HuntReport report = new HuntReport(seedOptions.seed(), rows, unsearched);
+        unsearched.forEach(id -> tests.add(ModelVerdicts.judge(new Hunted(id, /* found= */ false, "interrupted"))));
         List<RunPage.Found> links = rows.stream()
                 .flatMap(row -> Failures.link(row.caught().counterexample()).stream())
                 .toList();
@@ -129,11 +137,13 @@ final class HuntCommand extends Command {
                 report.lines(),
                 report.conclusion(),
                 report.json(),
-                last -> RunPages.of(report, links, throughput).html(last));
+                lastLine -> RunPages.of(report, links, throughput).html(lastLine));
     }
 
     private List<SeededBug> bugs() {
-        if (allBugs == !names.isEmpty()) {
+        boolean hasNames = !names.isEmpty();
+        // Exactly one of the two must be given.
+        if (allBugs == hasNames) {
             throw new BadInput("hunt: expected the names of bugs, or --all; see pagetwin list bugs");
         }
         if (allBugs) {
@@ -146,55 +156,82 @@ final class HuntCommand extends Command {
         return bugs;
     }
 
-    private HuntReport.Row row(SeededBug bug, String label, @Nullable Bless blessing, Progress reporter) {
+    /**
+     * Searches for one bug, adds its result to {@link #tests}, and returns its row of the report.
+     *
+     * @param label the text for the progress display
+     * @param blesser null without {@code --bless}
+     */
+    private HuntReport.Row huntBug(SeededBug bug, String label, @Nullable Bless blesser, Progress reporter) {
         long startNanos = System.nanoTime();
         Compare comparison = compare == null ? bug.compare() : compare;
-        Hunt.Detected caught = new Hunt(seedOptions.seed(), stop())
-                .bug(bug, comparison, budgetOptions.limit(DEFAULT), progress(label, startNanos, reporter));
+        Hunt.Detected detection = new Hunt(seedOptions.seed(), stop())
+                .bug(bug, comparison, budgetOptions.limit(DEFAULT_TIME_PER_BUG), progress(label, startNanos, reporter));
         long nanos = System.nanoTime() - startNanos;
-        taken += caught.steps();
-        throughput.at("all bugs", taken);
-        Counterexample cex = caught.counterexample();
-        List<String> files = new ArrayList<>();
+        totalSteps += detection.steps();
+        throughput.at("all bugs", totalSteps);
+        Counterexample cex = detection.counterexample();
+        // What happened to the bug's files, for the report.
+        List<String> fileNotes = new ArrayList<>();
         if (cex != null) {
-            TestResult test = ModelVerdicts.judge(
-                    new Hunted(bug.id(), /* found= */ true, cex.divergence().summary()));
-            Path directory = out != null ? out : reports.html();
-            Path file = directory == null ? null : directory.resolve(bug.id() + Counterexamples.EXTENSION);
-            if (file != null && tryWrite(file, cex, reports.json())) {
-                files.add("written");
-                String replay = FailureAdvice.replayCommand(
-                        cex, bug.design(), file.toAbsolutePath().normalize().toString());
-                test = test.withCounterexample(file)
-                        .withLocation(Locations.of(cex, file.toString()))
-                        .withHtml(() -> CexPage.ofFailure(cex, RecordedRun.of(cex, bug.design()), bug.design(), replay)
-                                .html());
+            Path file = writeCounterexample(bug, cex);
+            if (file != null) {
+                fileNotes.add("written");
             }
-            tests.add(test);
+            tests.add(resultOfFoundBug(bug, cex, file));
+            if (blesser != null) {
+                fileNotes.add(tryBless(blesser, bug, cex));
+            }
         } else if (!stop().requested()) {
-            tests.add(ModelVerdicts.judge(new Hunted(
-                    bug.id(),
-                    /* found= */ false,
-                    "not found in " + caught.steps() + " random steps in " + bug.preset())));
+            String reason = "not found in " + detection.steps() + " random steps in " + bug.preset();
+            tests.add(ModelVerdicts.judge(new Hunted(bug.id(), /* found= */ false, reason)));
         }
-        if (cex != null && blessing != null) {
-            boolean cut = cex.minimal().claim() == Minimal.Claim.UNFINISHED && stop().requested();
-            files.add(cut ? "not blessed: interrupted" : blessed(blessing, bug, cex));
+        return new HuntReport.Row(detection, String.join("; ", fileNotes), nanos);
         }
-        return new HuntReport.Row(caught, String.join("; ", files), nanos);
-    }
 
-    private String blessed(Bless blessing, SeededBug bug, Counterexample cex) {
-        String[] outcome = {"not written"};
-        root().tryWrite(() -> outcome[0] = blessing.bless(bug, cex));
-        return outcome[0];
-    }
+        /** Writes to the directory of {@code --out}, or else of {@code --html}. Returns null if no file was written. */
+        private @Nullable Path writeCounterexample(SeededBug bug, Counterexample cex) {
+            Path directory = out != null ? out : reports.html();
+            if (directory == null) {
+                return null;
+            }
+            Path file = directory.resolve(bug.id() + Counterexamples.EXTENSION);
+            return tryWrite(file, cex, reports.json()) ? file : null;
+        }
 
+        /** The test result for a bug that was found, with links to its counterexample if that is in a file. */
+        private static TestResult resultOfFoundBug(SeededBug bug, Counterexample cex, @Nullable Path file) {
+            TestResult test = ModelVerdicts.judge(new Hunted(bug.id(), /* found= */ true, cex.divergence().summary()));
+            if (file == null) {
+                return test;
+            }
+            String replay = FailureAdvice.replayCommand(cex, bug.design(), file.toAbsolutePath().normalize().toString());
+            return test.withCounterexample(file)
+                    .withLocation(Locations.of(cex, file.toString()))
+                    .withHtml(() -> CexPage.ofFailure(cex, RecordedRun.of(cex, bug.design()), bug.design(), replay).html());
+        }
+
+        /** Updates the bug's committed counterexample, and returns a status for the report. */
+        private String tryBless(Bless blesser, SeededBug bug, Counterexample cex) {
+            boolean shrinkingWasInterrupted = cex.minimal().claim() == Minimal.Claim.UNFINISHED && stop().requested();
+            if (shrinkingWasInterrupted) {
+                return "not blessed: interrupted";
+            }
+            AtomicReference<String> status = new AtomicReference<>("not written");
+            root().tryWrite(() -> status.set(blesser.bless(bug, cex)));
+            return status.get();
+        }
+
+    /** Shows one bug's search as a share of the step budget, or of the time budget if the steps are unlimited. */
     private Progress progress(String label, long startNanos, Progress reporter) {
-        long nanos = budgetOptions.time(DEFAULT).toNanos();
-        return (activity, steps, max) -> reporter.at(
-                String.format(Locale.ROOT, "%s, %,d steps", label, steps),
-                max == Long.MAX_VALUE ? System.nanoTime() - startNanos : steps,
-                max == Long.MAX_VALUE ? nanos : max);
+        long budgetNanos = budgetOptions.time(DEFAULT_TIME_PER_BUG).toNanos();
+        return (activity, steps, maxSteps) -> {
+            String text = String.format(Locale.ROOT, "%s, %,d steps", label, steps);
+            if (maxSteps == Long.MAX_VALUE) {
+                reporter.at(text, System.nanoTime() - startNanos, budgetNanos);
+            } else {
+                reporter.at(text, steps, maxSteps);
+            }
+        };
     }
 }

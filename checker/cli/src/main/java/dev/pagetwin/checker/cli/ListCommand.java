@@ -12,7 +12,7 @@ import picocli.CommandLine;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code pagetwin list}. */
+/** {@code pagetwin list}: chooses one of the lists of {@link Catalog} or {@link PresetLists}, and prints it. */
 @CommandLine.Command(
         name = "list",
         header = "List designs, presets, seeded bugs, operations and more.",
@@ -63,12 +63,7 @@ final class ListCommand extends Command {
             case "designs" -> Catalog.designs();
             case "features" -> PresetLists.features(word);
             case "presets" ->
-                word.isEmpty()
-                        ? PresetLists.families()
-                        : Catalog.presets(
-                                Presets.members(word).isEmpty()
-                                        ? PresetSelection.of("list presets", List.of(word))
-                                        : Presets.members(word));
+                presetCatalog();
             case "bugs" -> Catalog.bugs();
             case "ops" -> Catalog.ops(PresetSelection.one("--preset", preset).bounds(), word);
             case "invariants" -> Catalog.invariants();
@@ -79,6 +74,16 @@ final class ListCommand extends Command {
         return ExitCode.PASS;
     }
 
+    /** Lists the families of presets, or in full the family or the single preset that the word names. */
+    private Catalog presetCatalog() {
+        if (word.isEmpty()) {
+            return PresetLists.families();
+        }
+        boolean namesFamily = !Presets.members(word).isEmpty();
+        return Catalog.presets(namesFamily ? Presets.members(word) : PresetSelection.of("list presets", List.of(word)));
+    }
+
+    /** The names of the lists, for shell completion and the error message. */
     static final class Lists implements Iterable<String> {
         @Override
         public Iterator<String> iterator() {

@@ -22,7 +22,10 @@ import picocli.CommandLine.Help;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.UnmatchedArgumentException;
 
-/** The entry point. */
+/**
+ * The entry point of {@code pagetwin}. It parses the command line with picocli, runs the command, and turns any
+ * exception into a short message on stderr and an {@link ExitCode}.
+ */
 public final class Main {
     private Main() {}
 
@@ -38,8 +41,6 @@ public final class Main {
         if (writeError != null) {
             err.println("pagetwin: " + writeError);
             err.flush();
-        }
-        if (writeError != null) {
             code = ExitCode.BAD_INPUT;
         }
         System.exit(List.of(args).contains("--bisect") ? ExitCode.forBisect(code) : code);
@@ -49,42 +50,44 @@ public final class Main {
         return new PrintWriter(new OutputStreamWriter(to, StandardCharsets.UTF_8), false);
     }
 
-    /** Runs a command that can be interrupted; its exit code. */
+    /** Runs the command that the arguments name, and returns its exit code. Unlike {@link #main}, it does not exit. */
     static int run(PrintWriter out, PrintWriter err, Interrupt interrupt, String... args) {
         Pagetwin root = new Pagetwin(interrupt);
-        CommandLine line =
+        CommandLine parser =
                 configured(Commands.parser(root, args), root).setOut(out).setErr(err);
         try {
-            String moved =
-                    OldSpellings.error(List.of(args), line.getSubcommands().keySet());
-            if (moved != null) {
-                err.println("pagetwin: " + Output.oneLine(moved));
+            String spellingError =
+                    OldSpellings.error(List.of(args), parser.getSubcommands().keySet());
+            if (spellingError != null) {
+                err.println("pagetwin: " + Output.oneLine(spellingError));
                 return ExitCode.BAD_INPUT;
             }
-            int code = line.execute(args);
+            int code = parser.execute(args);
             root.unwritten().stream().distinct().forEach(text -> err.println("pagetwin: " + Output.oneLine(text)));
-            return root.unwritten().isEmpty() || code == ExitCode.BISECT_SKIP ? code : ExitCode.BAD_INPUT;
+            // A file that could not be written overrides the verdict, unless git bisect is told to skip this commit.
+            boolean hasWriteErrors = !root.unwritten().isEmpty();
+            return hasWriteErrors && code != ExitCode.BISECT_SKIP ? ExitCode.BAD_INPUT : code;
         } catch (Throwable e) {
             root.unwritten().forEach(text -> err.println("pagetwin: " + Output.oneLine(text)));
-            return thrown(root, err, e);
+            return reportUnexpected(root, err, e);
         } finally {
             out.flush();
             err.flush();
         }
     }
 
-    private static CommandLine configured(CommandLine line, Pagetwin root) {
-        line.setColorScheme(Help.defaultColorScheme(Terminal.colours() ? Help.Ansi.ON : Help.Ansi.OFF));
-        if (!line.getSubcommands().containsKey(OldSpellings.SECOND_PROGRAM)) {
-            line.getCommandSpec().usageMessage().footer("", OldSpellings.POINTER);
+    private static CommandLine configured(CommandLine parser, Pagetwin root) {
+        parser.setColorScheme(Help.defaultColorScheme(Terminal.colours() ? Help.Ansi.ON : Help.Ansi.OFF));
+        if (!parser.getSubcommands().containsKey(OldSpellings.SECOND_PROGRAM)) {
+            parser.getCommandSpec().usageMessage().footer("", OldSpellings.POINTER);
         }
-        line.setUsageHelpWidth(Wrap.WIDTH);
-        line.setParameterExceptionHandler((e, args) -> badUsage(e));
-        line.setExecutionExceptionHandler((e, command, parsed) -> failed(root, command.getErr(), e));
-        return line;
+        parser.setUsageHelpWidth(Wrap.WIDTH);
+        parser.setParameterExceptionHandler((e, args) -> reportBadUsage(e));
+        parser.setExecutionExceptionHandler((e, command, parsed) -> failed(root, command.getErr(), e));
+        return parser;
     }
 
-    private static int badUsage(ParameterException e) {
+    private static int reportBadUsage(ParameterException e) {
         CommandLine command = e.getCommandLine();
         String message = usageError(e);
         String name = command.getCommandSpec().qualifiedName();
@@ -93,20 +96,21 @@ public final class Main {
         return ExitCode.BAD_INPUT;
     }
 
+    /** Words picocli's error like our other messages: what was found, and what was expected. */
     private static String usageError(ParameterException e) {
-        if (e instanceof UnmatchedArgumentException u && !u.getUnmatched().isEmpty()) {
-            boolean command = !e.getCommandLine().getSubcommands().isEmpty();
-            List<String> similar = u.getSuggestions();
-            String guess = similar.isEmpty() ? "" : "; did you mean " + String.join(" or ", similar) + "?";
+        if (e instanceof UnmatchedArgumentException unmatched && !unmatched.getUnmatched().isEmpty()) {
+            boolean expectsCommand = !e.getCommandLine().getSubcommands().isEmpty();
+            List<String> suggestions = unmatched.getSuggestions();
+            String guess = suggestions.isEmpty() ? "" : "; did you mean " + String.join(" or ", suggestions) + "?";
             String problem;
-            if (u.isUnknownOption()) {
+            if (unmatched.isUnknownOption()) {
                 problem = "but this command has no such option";
-            } else if (command) {
+            } else if (expectsCommand) {
                 problem = "expected a command";
             } else {
                 problem = "expected an option";
             }
-            return "found '" + u.getUnmatched().get(0) + "', " + problem + guess;
+            return "found '" + unmatched.getUnmatched().get(0) + "', " + problem + guess;
         }
         return String.valueOf(e.getMessage()).replaceFirst("^Error: ", "");
     }
@@ -122,7 +126,7 @@ public final class Main {
             return ExitCode.INCONCLUSIVE;
         }
         if (!(e instanceof BadInput bad)) {
-            return thrown(root, err, e);
+            return reportUnexpected(root, err, e);
         }
         bad.lines().forEach(text -> err.println("pagetwin: " + Output.oneLine(text)));
         if (root.stackTrace()) {
@@ -131,24 +135,27 @@ public final class Main {
         return ExitCode.BAD_INPUT;
     }
 
-    private static int thrown(Pagetwin root, PrintWriter err, Throwable e) {
+    /**
+     * Reports an exception that no command throws on purpose. A full heap is INCONCLUSIVE; anything else is our bug.
+     */
+    private static int reportUnexpected(Pagetwin root, PrintWriter err, Throwable e) {
         for (Throwable cause = e; cause != null; cause = cause.getCause()) {
             if (cause instanceof OutOfMemoryError) {
                 err.println("pagetwin: INCONCLUSIVE: " + fullHeap());
                 return ExitCode.INCONCLUSIVE;
             }
         }
-        return internal(root, err, e);
+        return reportInternalError(root, err, e);
     }
 
     /** The out-of-memory message. */
     static String fullHeap() {
-        long max = Runtime.getRuntime().maxMemory() >> 20;
+        long maxMib = Runtime.getRuntime().maxMemory() / (1024 * 1024);
         return String.format(
-                Locale.ROOT, "the heap of %,d MiB is full; PAGETWIN_JAVA_OPTS=-Xmx%dm gives more", max, 2 * max);
+                Locale.ROOT, "the heap of %,d MiB is full; PAGETWIN_JAVA_OPTS=-Xmx%dm gives more", maxMib, 2 * maxMib);
     }
 
-    private static int internal(Pagetwin root, PrintWriter err, Throwable e) {
+    private static int reportInternalError(Pagetwin root, PrintWriter err, Throwable e) {
         String problem = e.getClass().getSimpleName() + (e.getMessage() == null ? "" : ": " + e.getMessage());
         String hint = root.stackTrace() ? "the trace follows" : "run it again with --stack-trace to see where";
         err.println("pagetwin: internal error, " + Output.oneLine(problem) + "; " + hint);

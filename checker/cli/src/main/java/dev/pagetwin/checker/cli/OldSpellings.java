@@ -15,30 +15,51 @@ import java.util.stream.IntStream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The command lines of version 3.0 that have moved, most of them to the second program, and what to type for each now.
+ * Recognizes a command line in the syntax of version 3.0, and tells the user what to type now. {@link Main} asks before
+ * it runs a command.
+ *
+ * <p>pagetwin has two programs. The first tests the Java model. The second, {@code pagetwin linux}, tests Linux's own
+ * code. In version 3.0 they were one, so most changes move a command to the second program:
+ *
+ * <pre>
+ * pagetwin check --linux DIR   is now   pagetwin linux check --tree DIR
+ * pagetwin run a.steps         is now   pagetwin replay a.steps
+ * </pre>
+ *
+ * <p>picocli no longer knows the old options, so this class splits the command line itself.
  */
 final class OldSpellings {
+    /** The first word of the second program's commands. */
     static final String SECOND_PROGRAM = "linux";
 
     /**
-     * For the help of a jar that has only the first program. The launcher of a checkout builds the second at its first
-     * use.
+     * The footer of the help if the jar lacks the second program. The advice still works in a checkout, whose launcher
+     * builds that program on first use.
      */
     static final String POINTER = "To test Linux's own code, see pagetwin linux --help.";
 
+    /** The commands that only the second program has. */
     private static final Set<String> MOVED_COMMANDS = Set.of("run", "setup", "conform");
+    /** The arguments of {@code list} that only the second program has. */
     private static final Set<String> MOVED_LISTS = Set.of("calls", "states", "promises", "kernels", "builds");
 
-    /** The commands that both programs have. One of the {@link #MOVED_OPTIONS} means that of the second. */
+    /**
+     * The commands that both programs have. With one of the {@link #MOVED_OPTIONS}, the user means the second program.
+     */
     private static final Set<String> SPLIT_COMMANDS = Set.of("check", "explore", "replay", "shrink", "show", "list");
 
+    /** The options that only the second program has, with or without {@code =value}. */
     private static final Pattern MOVED_OPTIONS = Pattern.compile("LLVM=.*|--(linux|tree|kernel|source|patch|c|modules"
             + "|append|set|cache|mirror|allow-expired|no-sandbox|config|llvm|debug|lockdep|no-lockdep|fail-under|lcov"
             + "|no-functional-change|fail-fast|strategy|run|resume|state|trace|gdb|before|debug-info)(=.*)?");
 
+    /** The old paths of the repository's files that are now below {@code checker/linux}. */
     private static final Pattern MOVED_FILES =
             Pattern.compile("counterexamples/(known|litmus|released|syscalls)(/.*)?|checker/example/\\w+\\.litmus");
 
+    /**
+     * The patch series whose {@code review} could run on a kernel. Each now has a directory of litmus tests instead.
+     */
     private static final Set<String> REVIEWS_WITH_LITMUS_TESTS = Set.of("adi", "mte-2020", "contpte");
 
     /** The options of version 3.0 that take no value. The word after any other option is its value. */
@@ -50,6 +71,7 @@ final class OldSpellings {
     private final List<String> globalOptions;
 
     private final String command;
+    /** The words after the command. */
     private final List<String> arguments;
 
     /** The arguments that are neither options nor their values. */
@@ -104,11 +126,12 @@ final class OldSpellings {
                 + current.stream().map(OldSpellings::quoted).collect(Collectors.joining(" "));
     }
 
-    /** The command, or for {@code help} the one that it asks about. */
+    /** The command, or for {@code help X} the command X. */
     private String topic() {
         return command.equals("help") && !operands.isEmpty() ? operands.get(0) : command;
     }
 
+    /** Returns the command line in today's syntax. It equals the given one if nothing has changed. */
     private List<String> currentSpelling() {
         List<String> words = new ArrayList<>(globalOptions);
         List<String> rest = new ArrayList<>(arguments);
@@ -140,15 +163,27 @@ final class OldSpellings {
     }
 
     private boolean hasMovedToSecondProgram() {
-        return MOVED_COMMANDS.contains(topic())
-                || command.equals("list") && operands.stream().limit(1).anyMatch(MOVED_LISTS::contains)
-                || command.equals("show") && hasFile(".litmus")
-                || Set.of("replay", "shrink", "show").contains(command) && hasOnlyCounterexampleOfKernel()
-                || SPLIT_COMMANDS.contains(command)
-                        && (hasMovedOption() || arguments.stream().anyMatch(OldSpellings::isMovedFile));
+        if (MOVED_COMMANDS.contains(topic())) {
+            return true;
+        }
+        if (command.equals("list") && !operands.isEmpty() && MOVED_LISTS.contains(operands.get(0))) {
+            return true;
+        }
+        if (command.equals("show") && hasFile(".litmus")) {
+            return true;
+        }
+        if (Set.of("replay", "shrink", "show").contains(command) && hasOnlyCounterexampleOfKernel()) {
+            return true;
+        }
+        return SPLIT_COMMANDS.contains(command)
+                && (hasMovedOption() || arguments.stream().anyMatch(OldSpellings::isMovedFile));
     }
 
-    /** Whether the only input has system calls. Among other files, replay skips such a file. A pipe is not read. */
+    /**
+     * Whether there is exactly one input, and it is a kernel's counterexample, which has system calls in place of model
+     * steps. With several inputs, {@code replay} just skips such a file. Only a regular file is inspected, since
+     * reading a pipe would consume it.
+     */
     private boolean hasOnlyCounterexampleOfKernel() {
         if (operands.size() != 1) {
             return false;
@@ -169,11 +204,14 @@ final class OldSpellings {
         return operands.stream().anyMatch(operand -> operand.endsWith(extension));
     }
 
-    /** Whether an argument is the old path of one of our files. A user's own file may have the same path. */
+    /** Whether an argument is the old path of one of our files. If a file exists there, it is the user's own. */
     private static boolean isMovedFile(String argument) {
         return MOVED_FILES.matcher(argument).matches() && !Files.exists(Path.of(argument));
     }
 
+    /**
+     * Translates one argument for the second program: a moved path, or {@code --linux}, which is now {@code --tree}.
+     */
     private static String currentArgument(String argument) {
         String[] optionAndValue = argument.split("=", 2);
         if (argument.startsWith("--") && optionAndValue.length == 2) {
@@ -185,6 +223,7 @@ final class OldSpellings {
         return argument.equals("--linux") ? "--tree" : argument;
     }
 
+    /** Quotes a word for the shell, if it has special characters. */
     private static String quoted(String word) {
         return word.matches("[\\w./=+,:@-]+") ? word : "'" + word.replace("'", "'\\''") + "'";
     }

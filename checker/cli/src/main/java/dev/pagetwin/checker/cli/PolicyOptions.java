@@ -50,7 +50,7 @@ final class PolicyOptions {
             description = "With --policies, the random seed. Default: 0.")
     private long seed;
 
-    /** Whether --policies was given; rejects its options otherwise. */
+    /** Whether {@code --policies} was given. Throws {@link BadInput} if it was, but the review is not tag-storage. */
     boolean wanted(String review) {
         if (policies && !review.equals(BlockReservation.NAME)) {
             throw new BadInput("--policies: is only for review " + BlockReservation.NAME);

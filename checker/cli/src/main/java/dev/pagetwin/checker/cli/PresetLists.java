@@ -9,7 +9,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 
-/** The lists of features and of preset families. Each fits on a screen. */
+/**
+ * The output of {@code list features} and {@code list presets}. A feature is a group of operations, such as swapoff. A
+ * preset is a model size with a set of enabled operations, and a family is a named group of presets.
+ */
 final class PresetLists {
     private PresetLists() {}
 

@@ -63,16 +63,19 @@ final class ReplayCommand extends Command {
         if (inputs.size() == 1) {
             rejectMissing(inputs.get(0));
         }
-        // The steps of a step file, with their results, are its answer.
+        // Step files are always listed, since the user runs them to see the result of each step.
         listsEveryFile = inputs.size() == 1 || inputs.stream().allMatch(StepFileRunner::accepts);
         designs.rehearse(inputs);
-        return reports.run(this, Budget.DEFAULT, 0, null, out, context -> {
+        return reports.run(this, Budget.DEFAULT, /* seed= */ 0, /* threads= */ null, out, context -> {
             Design design = designs.selected();
             return new FileCheck(design, comparison.of(design), context).run(inputs);
         });
     }
 
-    /** A mistyped name must stop git bisect. Within the run, an error would make it skip each commit. */
+    /**
+     * Rejects a missing file before the run starts, which makes git bisect stop at a mistyped name. The same error
+     * during the run would make it skip every commit.
+     */
     private static void rejectMissing(Path file) {
         if (!file.toString().equals("-") && Files.notExists(file)) {
             throw new BadInput(file + ": cannot be read, no such file");

@@ -34,7 +34,17 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code pagetwin review}. */
+/**
+ * {@code pagetwin review}: answers the questions that reviewers asked about a Linux patch series, using a model of that
+ * series. An answer is a counterexample, or a search that found none. Each is printed as soon as it is known.
+ *
+ * <p>The command has three modes:
+ * <ul>
+ *   <li>Most series have a {@link Review}, which lists the questions and the designs to ask them of.
+ *   <li>{@code review tag-storage} checks the reservation of tag blocks, and a race of mprotect with migration.
+ *   <li>{@code review tag-storage --policies} compares allocation policies on the same workloads.
+ * </ul>
+ */
 @CommandLine.Command(
         name = "review",
         header = "Answer reviewers' questions about a modelled patch series.",
@@ -75,7 +85,7 @@ final class ReviewCommand extends Command {
             reject("without --policies", "--pages", "--ratio", "--block", "--ticks", "--seed");
         }
         if (name.equals(BlockReservation.NAME)) {
-            return tagStorage();
+            return reviewTagStorage();
         }
         Review found = Review.named(name);
         if (found == null) {
@@ -94,11 +104,12 @@ final class ReviewCommand extends Command {
         return printVerdict(report::json, report.sentence(), report.verdict());
     }
 
-    private int tagStorage() {
+    /** Runs {@code review tag-storage}, and returns the exit code. */
+    private int reviewTagStorage() {
         reject("with " + name + ", which has no other designs to leave out", "--posted");
         if (policies.wanted(name)) {
             reject("with --policies", "--out");
-            return policies();
+            return comparePolicies();
         }
         if (out != null) {
             Output.checkWritable(out);
@@ -106,19 +117,22 @@ final class ReviewCommand extends Command {
         pollsStop();
         List<BlockReservation.Question> questions = BlockReservation.questions();
         List<BlockReservation.Row> grid = BlockReservation.grid();
+        // The first part of the report needs no search, so it is printed from a report without race results.
         TagStorageReport report = new TagStorageReport(questions, grid, List.of(), /* interrupted= */ false);
         try (ProgressReporter reporter = progressReporter("review")) {
             show(report.reservationLines(paint()), reporter);
-            List<CopyRace> race = CopyRace.answers(new Answers(question -> explored(question, reporter), stop()));
-            race.forEach(row -> write(row.answer()));
+            List<CopyRace> race = CopyRace.answers(new Answers(question -> explore(question, reporter), stop()));
+            race.forEach(row -> writeCounterexample(row.answer()));
             report = new TagStorageReport(questions, grid, race, stop().requested());
             show(report.raceLines(paint()), reporter);
         }
         return printVerdict(report::json, report.sentence(), report.verdict());
     }
 
-    private int policies() {
+    /** Runs {@code review tag-storage --policies}, and returns the exit code. */
+    private int comparePolicies() {
         pollsStop();
+        // The introduction is printed from a report that has no results yet.
         PoliciesReport report = new PoliciesReport(new PolicyComparison(policies.size(), policies.seed(), List.of()));
         try (ProgressReporter reporter = progressReporter("review")) {
             show(report.introduction(), reporter);
@@ -155,12 +169,15 @@ final class ReviewCommand extends Command {
         return verdict.exitCode();
     }
 
-    /** The series goes first, since its answers are what the user waits for. */
+    /**
+     * Answers the questions for the series as posted, which the user most wants to see, and then for each fix that
+     * reviewers proposed. Last, it checks the alternative designs.
+     */
     private ReviewReport answerAndPrint(Review review, ProgressReporter reporter) {
-        Answers answers = new Answers(question -> explored(question, reporter), stop());
+        Answers answers = new Answers(question -> explore(question, reporter), stop());
         show(List.of(paint().strong(review.series().name() + ", as posted:")), reporter);
         List<Answer> series = answers.answerAll(review, review.series(), (concern, answer) -> {
-            write(answer);
+            writeCounterexample(answer);
             show(concern.question(), answer, reporter);
         });
         showUnlessInterrupted(ReviewReport.rest(review, "PASS"), reporter);
@@ -181,7 +198,7 @@ final class ReviewCommand extends Command {
     }
 
     private void show(String subject, Answer answer, ProgressReporter reporter) {
-        // The last line counts the questions that an interrupt has left open.
+        // A search that Ctrl-C cut short has no answer to print. The verdict line counts such questions.
         if (!stop().requested() || answer.counterexample() != null || answer.complete()) {
             show(ReviewReport.lines(subject, answer, paint()), reporter);
         }
@@ -193,14 +210,16 @@ final class ReviewCommand extends Command {
         }
     }
 
-    private ExplorationResult explored(Question question, Progress reporter) {
+    /** Answers a question by exhaustive search. */
+    private ExplorationResult explore(Question question, Progress reporter) {
         String name = question.preset().name();
         Options options =
                 Options.defaults().withStop(stop()).withObserver(progress -> Explorer.show(name, progress, reporter));
         return Exploration.of(question, options);
     }
 
-    private void write(Answer answer) {
+    /** Writes the answer's counterexample, if it has one and {@code --out} is given. */
+    private void writeCounterexample(Answer answer) {
         Counterexample cex = answer.counterexample();
         if (cex != null && out != null) {
             tryWrite(out.resolve(cex.id() + Counterexamples.EXTENSION), cex, json);

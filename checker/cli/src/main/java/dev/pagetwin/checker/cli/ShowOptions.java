@@ -51,7 +51,7 @@ public final class ShowOptions {
         return html != null || itf != null;
     }
 
-    /** What shows model steps in these outputs. Throws {@link BadInput} if one is not writable. */
+    /** Returns the {@link StepShow} for these outputs. Throws {@link BadInput} if an output is not writable. */
     public StepShow of(Command command) {
         return new StepShow(command, html, itf, json);
     }

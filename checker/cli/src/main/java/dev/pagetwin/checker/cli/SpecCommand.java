@@ -19,7 +19,10 @@ import picocli.CommandLine;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code pagetwin spec}. */
+/**
+ * {@code pagetwin spec}: writes the specification as a static web site ({@link SpecSite}). For maintainers,
+ * {@code --update} and {@code --search} instead regenerate files of the checkout.
+ */
 @CommandLine.Command(
         name = "spec",
         header = "Write the specification as HTML, with state diagrams.",
@@ -27,6 +30,7 @@ import picocli.CommandLine.Parameters;
                 + "counterexample. The pages need no server or network.",
         footer = {"", "Example:", "  pagetwin spec site"})
 final class SpecCommand extends Command {
+    /** The committed file that has, for each arrow of the state diagrams, the shortest runs that take it. */
     private static final String ARROWS =
             "checker/model/src/main/resources/dev/pagetwin/checker/model/report/diagram/" + ArrowTraces.FILE;
 
@@ -73,6 +77,7 @@ final class SpecCommand extends Command {
         reportWritten(index);
     }
 
+    /** Regenerates the diagram in the manual, and with {@code --search} first the file of {@link #ARROWS}. */
     private void updateCheckout(Path checkout) {
         Path arrows = checkout.resolve(ARROWS);
         if (!Files.exists(arrows) || !Files.exists(checkout.resolve("pom.xml"))) {

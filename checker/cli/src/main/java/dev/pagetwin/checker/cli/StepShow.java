@@ -41,7 +41,13 @@ import java.util.List;
 import java.util.function.Supplier;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** What {@code show} does with model steps: a counterexample or a step file. The command parses the options. */
+/**
+ * Implements {@code show} for the two kinds of file that hold model steps: a counterexample ({@code .cex}), which
+ * records a failure, and a hand-written step file ({@code .steps}), which may pass or fail.
+ *
+ * <p>It replays the steps on a design, and prints the run as text or JSON, or writes it as HTML or ITF (the Informal
+ * Trace Format of Apalache and Quint). The {@code show} commands of both programs use this class.
+ */
 public final class StepShow {
     private final Command command;
     private final @Nullable Path html;
@@ -71,21 +77,21 @@ public final class StepShow {
 
     /** Whether the output depends on a design. If not, the command should reject the options that select one. */
     public boolean usesDesign(CexFiles.Input input) {
-        return StepFileRunner.accepts(input)
-                || writesFiles()
-                || !(json || command.root().quiet());
+        boolean printsFullText = !json && !command.root().quiet();
+        return StepFileRunner.accepts(input) || writesFiles() || printsFullText;
     }
 
     /**
      * Prints or converts the input, and returns the exit code. A failure of the steps is no failure of the command.
      *
      * @param file the argument that named the input
-     * @param selected null for the design of a counterexample, and for the reference with a step file
-     * @param compare how a step file is judged. A counterexample says that itself
+     * @param selected the design that the user chose. If null, a counterexample runs on the design that it names, and a
+     *     step file on the reference
+     * @param compare how to compare the design with the specification in a step file; a counterexample has its own mode
      * @throws BadInput if the input is malformed, a step is not possible, or an output does not suit the input
      */
     public int show(Path file, CexFiles.Input input, @Nullable Design selected, Compare compare) {
-        // The name of a bug works in any directory, as an absolute path does.
+        // The printed replay command must work in any directory. A seeded bug's name does; a path must be absolute.
         String name = (Files.exists(file) ? file.toAbsolutePath().normalize() : file).toString();
         Opening.requireModelSteps(input);
         if (StepFileRunner.accepts(input)) {
@@ -93,40 +99,44 @@ public final class StepShow {
         } else if (json && !writesFiles()) {
             command.printJson(CexJson.of(input.steps().counterexample()));
         } else {
-            CexFile read = input.steps();
+            CexFile cexFile = input.steps();
             command.reject("in show, since the file says how it was judged", "--strict");
-            Design design = DesignTarget.designOf(read.counterexample(), selected);
-            showFailure(read, design, FailureAdvice.replayCommand(read.counterexample(), design, name));
+            Design design = DesignTarget.designOf(cexFile.counterexample(), selected);
+            showFailure(cexFile, design, FailureAdvice.replayCommand(cexFile.counterexample(), design, name));
         }
         return ExitCode.PASS;
     }
 
-    /** Steps that fail, or whose cleanup does, are shown as a counterexample that is not shrunk. */
+    /**
+     * Runs a step file, followed by the {@link Cleanup}, which reads every page back and frees everything. A failure in
+     * either part is shown as a counterexample, without shrinking.
+     */
     private void showStepFile(CexFiles.Input input, String name, Design design, Compare compare) {
         TakenSteps taken = TakenSteps.of(input.name(), input.bytes(), design, compare);
         LiveRun run = taken.run();
         Bounds bounds = run.machine().bounds();
-        Run ownSteps = run.recorded();
+        Run runBeforeCleanup = run.recorded();
         Cleanup.end(run);
         if (run.hasFailed()) {
-            Counterexample cex = Hunt.byHand(design, compare, null, bounds, run.replayFailure(design))
+            Counterexample cex = Hunt.byHand(design, compare, /* bug= */ null, bounds, run.replayFailure(design))
                     .withSource("hand-written steps");
             showFailure(
                     new CexFile(input.name(), "", cex), design, FailureAdvice.replayCommandOfSteps(cex, design, name));
             return;
         }
+        // Not null if a step returned something other than the result that the file expects.
         String wrongResult = taken.lines().wrongResult();
         if (json) {
             throw new BadInput(
                     "--json: the steps of " + input.name()
                             + " agree with the specification, so there is no counterexample to print; use replay --json for the result");
         }
-        DesignOutput.show(bounds, design, compare, ownSteps.ops());
+        DesignOutput.show(bounds, design, compare, runBeforeCleanup.ops());
         String title = wrongResult == null
-                ? "No failure in " + Phrases.count(ownSteps.ops().size(), "step") + " of " + design.name()
+                ? "No failure in " + Phrases.count(runBeforeCleanup.ops().size(), "step") + " of " + design.name()
                 : "Stopped at " + wrongResult;
         if (writesFiles()) {
-            writePassing(input.name(), title, bounds, design, compare, ownSteps);
+            writePassing(input.name(), title, bounds, design, compare, runBeforeCleanup);
         } else if (!command.root().quiet()) {
             command.print(taken.transcript().lines().toList());
         }
@@ -139,6 +149,7 @@ public final class StepShow {
         }
     }
 
+    /** Writes the HTML and ITF files for a run without a failure. */
     private void writePassing(String source, String title, Bounds bounds, Design design, Compare compare, Run run) {
         if (run.ops().size() > Opening.mostSteps(bounds)) {
             throw new BadInput(source + ": found " + run.ops().size() + " steps, expected at most "
@@ -153,16 +164,20 @@ public final class StepShow {
         write(itf, () -> Json.text(Itf.of(source, title, steps, recording)) + "\n");
     }
 
-    /** @param design null if the counterexample's design is not at hand */
-    private void showFailure(CexFile file, @Nullable Design design, String replay) {
+    /**
+     * Prints or writes a counterexample.
+     *
+     * @param design null if the file names a design that is not available, such as another user's class
+     */
+    private void showFailure(CexFile file, @Nullable Design design, String replayCommand) {
         Counterexample cex = file.counterexample();
         CexFiles.check(file, itf == null ? null : ReplayCost.tooLargeToExport(cex));
-        // Without the design, what it did is what the file says, beside the specification.
+        // Without the design, only the specification is replayed, and the failure is taken from the file.
         RecordedRun recording = design == null ? Failures.recorded(cex) : RecordedRun.of(cex, design);
         if (design != null) {
             DesignOutput.show(cex.bounds(), design, cex.compare(), cex.ops());
         }
-        write(html, () -> CexPage.ofFailure(cex, recording, design, replay).html());
+        write(html, () -> CexPage.ofFailure(cex, recording, design, replayCommand).html());
         write(itf, () -> Json.text(Itf.of(cex, withAllStates(cex, design, recording))) + "\n");
         if (json) {
             command.printJson(CexJson.of(cex));
@@ -177,13 +192,14 @@ public final class StepShow {
         }
     }
 
+    /** Returns a recording that starts at boot, as ITF needs. The given one may have only the end of a long run. */
     private static RecordedRun withAllStates(Counterexample cex, @Nullable Design design, RecordedRun recording) {
         if (recording.firstStep() == 0) {
             return recording;
         }
-        RecordedRun whole =
+        RecordedRun fullRecording =
                 RecordedRun.of(cex.bounds(), design == null ? Designs.reference() : design, cex.compare(), cex.ops());
-        return design == null ? whole.withDivergence(cex.divergence()) : whole;
+        return design == null ? fullRecording.withDivergence(cex.divergence()) : fullRecording;
     }
 
     private boolean writesFiles() {

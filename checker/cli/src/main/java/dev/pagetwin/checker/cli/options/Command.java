@@ -19,7 +19,11 @@ import picocli.CommandLine;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Spec;
 
-/** The base class of commands: output streams and global options. */
+/**
+ * The base class of every subcommand. It gives access to the global options, the output streams, the progress display
+ * and the stop flag. picocli fills in the annotated fields of a subclass, and then runs {@code call()}, which returns
+ * the exit code.
+ */
 public abstract class Command implements Callable<Integer> {
     @Spec
     private @Nullable CommandSpec spec;
@@ -31,6 +35,7 @@ public abstract class Command implements Callable<Integer> {
         return spec;
     }
 
+    /** The top-level command, which holds the global options. */
     public Pagetwin root() {
         return (Pagetwin) spec().root().userObject();
     }
@@ -40,8 +45,9 @@ public abstract class Command implements Callable<Integer> {
     }
 
     /**
-     * Rejects any of these options that was given: it would be ignored in this mode, such as "without --resume".
+     * Rejects options that would be ignored in the current mode.
      *
+     * @param mode completes the message "OPTION: has no effect ...", as in "without --resume"
      * @throws BadInput if one of the options was given
      */
     public void reject(String mode, String... options) {
@@ -62,6 +68,7 @@ public abstract class Command implements Callable<Integer> {
         return spec().commandLine().getErr();
     }
 
+    /** The colours for the output, which are plain unless it goes to a terminal. */
     public Colours paint() {
         return Terminal.colours() ? Colours.COLOURS : Colours.PLAIN;
     }
@@ -80,7 +87,10 @@ public abstract class Command implements Callable<Integer> {
         lines.forEach(line -> out().println(paint().verdict(verdict, line)));
     }
 
-    /** Writes a counterexample. On error, prints it instead and reports the error at exit. */
+    /**
+     * Writes a counterexample, and returns whether that succeeded. If not, the error is reported at exit, and the
+     * counterexample is printed so that it is not lost, unless the output is JSON.
+     */
     public boolean tryWrite(Path file, Counterexample cex, boolean json) {
         boolean written = root().tryWrite(() -> CexFiles.write(file, cex));
         if (!written && !json) {

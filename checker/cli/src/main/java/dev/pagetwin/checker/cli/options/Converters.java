@@ -12,6 +12,9 @@ import picocli.CommandLine.TypeConversionException;
 
 /** Parsers for option values. */
 public final class Converters {
+    private static final long MIB = 1L << 20;
+    private static final long GIB = 1L << 30;
+
     private Converters() {}
 
     /** A time such as {@code 30s}. */
@@ -21,17 +24,17 @@ public final class Converters {
         /** @throws TypeConversionException if the text is not a number followed by ms, s, m or h */
         @Override
         public Duration convert(String text) {
-            Matcher m = FORM.matcher(text);
-            if (!m.matches()) {
+            Matcher matcher = FORM.matcher(text);
+            if (!matcher.matches()) {
                 throw new TypeConversionException(
                         "'" + text + "' is not a time (expected a number and ms, s, m or h, such as 30s or 2m)");
             }
-            long n = Long.parseLong(String.valueOf(m.group(1)));
-            return switch (String.valueOf(m.group(2))) {
-                case "ms" -> Duration.ofMillis(n);
-                case "s" -> Duration.ofSeconds(n);
-                case "m" -> Duration.ofMinutes(n);
-                default -> Duration.ofHours(n);
+            long amount = Long.parseLong(String.valueOf(matcher.group(1)));
+            return switch (String.valueOf(matcher.group(2))) {
+                case "ms" -> Duration.ofMillis(amount);
+                case "s" -> Duration.ofSeconds(amount);
+                case "m" -> Duration.ofMinutes(amount);
+                default -> Duration.ofHours(amount);
             };
         }
     }
@@ -62,7 +65,7 @@ public final class Converters {
                     return count;
                 }
             } catch (NumberFormatException e) {
-                // Said below.
+                // Reported below, like a number that is too small.
             }
             throw new TypeConversionException("'" + text + "' is not a number (expected one from 1 on, such as 2)");
         }
@@ -75,12 +78,13 @@ public final class Converters {
         /** @throws TypeConversionException if the text is not a number followed by m or g */
         @Override
         public Long convert(String text) {
-            Matcher m = FORM.matcher(text);
-            if (!m.matches()) {
+            Matcher matcher = FORM.matcher(text);
+            if (!matcher.matches()) {
                 throw new TypeConversionException(
                         "'" + text + "' is not a size (expected a number and m or g, such as 500m or 4g)");
             }
-            return Long.parseLong(String.valueOf(m.group(1))) << (text.endsWith("g") ? 30 : 20);
+            long unit = text.endsWith("g") ? GIB : MIB;
+            return Long.parseLong(String.valueOf(matcher.group(1))) * unit;
         }
     }
 

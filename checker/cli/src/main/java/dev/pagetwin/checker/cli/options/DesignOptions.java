@@ -23,7 +23,17 @@ import java.util.function.Consumer;
 import org.checkerframework.checker.nullness.qual.Nullable;
 import picocli.CommandLine.Option;
 
-/** The options that select a Java design: a built-in one, or a user's class. */
+/**
+ * The options {@code --design} and {@code --classpath}, and the loading of the design that they name. A design is the
+ * Java implementation under test. It is given in one of three ways:
+ * <ul>
+ *   <li>the name of a built-in design;
+ *   <li>a {@code .java} file, which is compiled here;
+ *   <li>a class on {@code --classpath}.
+ * </ul>
+ *
+ * <p>Constructor arguments may follow a file or a class, as in {@code Pool.java(8,true)}.
+ */
 public final class DesignOptions {
     @Option(
             names = "--design",
@@ -45,8 +55,10 @@ public final class DesignOptions {
     /** The Java files that have been compiled, so that a command compiles each only once. */
     private final Map<Path, DesignSource> compiled = new ConcurrentHashMap<>();
 
+    /** The user's designs that have been loaded, so that {@link #unload} can close their jars. */
     private final List<UserDesign> loaded = new CopyOnWriteArrayList<>();
 
+    /** Whether either option was given. */
     public boolean given() {
         return !names.isEmpty() || !classpath.isEmpty();
     }
@@ -98,29 +110,29 @@ public final class DesignOptions {
      *
      * @throws BadInput if the options conflict, or the design is unknown or cannot be loaded
      */
-    public Design load(String wanted) {
+    public Design load(String designName) {
         if (!classpath.isEmpty()) {
             if (names.isEmpty()) {
                 throw new BadInput("--classpath without --design: expected the name of a class on it");
             }
             if (names.stream().allMatch(name -> Designs.named(name) != null)) {
                 throw new BadInput(
-                        "--classpath: has no effect with the built-in design " + wanted + "; add --design CLASS");
+                        "--classpath: has no effect with the built-in design " + designName + "; add --design CLASS");
             }
         }
 
-        Design known = Designs.named(wanted);
-        if (known != null) {
-            return known;
+        Design builtIn = Designs.named(designName);
+        if (builtIn != null) {
+            return builtIn;
         }
-        if (classpath.isEmpty() && !wanted.contains(".")) {
+        if (classpath.isEmpty() && !designName.contains(".")) {
             throw BadInput.unknown(
-                    "--design", wanted, "a design, a .java file or a class", Names.designs(), "list designs");
+                    "--design", designName, "a design, a .java file or a class", Names.designs(), "list designs");
         }
         try {
-            UserDesign design = DesignSource.isNamedBy(wanted)
-                    ? UserDesign.load(source(wanted), DesignSource.parametersIn(wanted))
-                    : UserDesign.load(wanted, classpathEntries());
+            UserDesign design = DesignSource.isNamedBy(designName)
+                    ? UserDesign.load(source(designName), DesignSource.parametersIn(designName))
+                    : UserDesign.load(designName, classpathEntries());
             loaded.add(design);
             return design;
         } catch (DesignException e) {
@@ -128,23 +140,25 @@ public final class DesignOptions {
         }
     }
 
+    /** Returns the compiled Java file that a value of {@code --design} names, and compiles it on first use. */
     private DesignSource source(String design) {
         return compiled.computeIfAbsent(
                 DesignSource.fileIn(design), file -> DesignSource.compile(file, classpathEntries(), directory -> {}));
     }
 
-    /** The name of the only design, with its class in place of a Java file. */
+    /** The value of {@code --design}, with the name of the compiled class in place of a Java file. */
     private String className() {
         String design = name();
         return DesignSource.isNamedBy(design) ? source(design).className() + DesignSource.parametersIn(design) : design;
     }
 
+    /** The class path from which the design can be loaded, including the output of the compiler. */
     private List<Path> runtimeClasspath() {
         return DesignSource.isNamedBy(name()) ? source(name()).classpath() : classpathEntries();
     }
 
     /**
-     * Compiles the design now, if it is a Java file, and reports the progress up to its loading.
+     * Compiles the design now, if it is a Java file. Shows "compiling" and then "loading" as progress.
      *
      * @param searched gets each directory in which the compiler looks for sources, before any of its files is read
      * @throws BadInput if the file cannot be compiled
@@ -194,14 +208,20 @@ public final class DesignOptions {
         return paths;
     }
 
-    /** Runs counterexamples on a user's class before it is loaded; see {@link Rehearsal}. */
+    /**
+     * Runs the files once on a user's class before it is loaded for the real run. This is for debugging: loading calls
+     * the hooks thousands of times, and a breakpoint should first be hit by a file's steps. See {@link Rehearsal}.
+     */
     public void rehearse(List<Path> files) {
         if (names.size() == 1 && Designs.named(name()) == null) {
             Rehearsal.of(() -> UserDesign.uninspected(className(), runtimeClasspath(), null), files);
         }
     }
 
-    /** Sends the design to a cluster's workers. Returns null without a cluster. */
+    /**
+     * Sends the design to a cluster's workers, and returns the handle for searches there. Returns null without a
+     * cluster.
+     */
     public @Nullable Remote on(@Nullable SearchCluster cluster, Compare compare) {
         if (cluster == null) {
             return null;

@@ -58,7 +58,7 @@ public final class EngineOptions {
     public @Nullable SearchCluster connect(
             @Nullable Integer shards, @Nullable String checkpoint, @Nullable Duration checkpointInterval) {
         if (isLocal()) {
-            checkLocal(shards);
+            rejectSparkOptions(shards);
             return null;
         }
         ClusterProvider found = engine.equals(SPARK) ? ClusterProvider.named(engine) : null;
@@ -76,7 +76,7 @@ public final class EngineOptions {
         }
     }
 
-    private void checkLocal(@Nullable Integer shards) {
+    private void rejectSparkOptions(@Nullable Integer shards) {
         String given;
         if (master != null) {
             given = "--master";
@@ -95,11 +95,11 @@ public final class EngineOptions {
     private Map<String, String> settings() {
         Map<String, String> settings = new LinkedHashMap<>();
         for (String setting : conf) {
-            int at = setting.indexOf('=');
-            if (at < 1) {
+            int equalsSign = setting.indexOf('=');
+            if (equalsSign < 1) {
                 throw new BadInput("--conf " + setting + ": expected KEY=VALUE");
             }
-            settings.put(setting.substring(0, at), setting.substring(at + 1));
+            settings.put(setting.substring(0, equalsSign), setting.substring(equalsSign + 1));
         }
         return settings;
     }

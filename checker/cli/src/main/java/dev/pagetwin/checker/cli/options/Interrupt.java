@@ -41,28 +41,31 @@ public final class Interrupt implements Stop {
         requested = true;
     }
 
-    /** Installs the handlers through sun.misc.Signal. Where that is unavailable, a signal exits at once. */
+    /**
+     * Installs the signal handlers. {@code sun.misc.Signal} is not a standard API, so it is reached by reflection, with
+     * a proxy as its {@code SignalHandler}. Where the class is unavailable, a signal ends the program at once.
+     */
     @SuppressWarnings({"nullness:argument", "nullness:return"}) // reflection gives and takes null where Java does
     public void listen() {
         try {
-            Class<?> signal = Class.forName("sun.misc.Signal");
-            Class<?> handler = Class.forName("sun.misc.SignalHandler");
-            Object own = Proxy.newProxyInstance(
+            Class<?> signalClass = Class.forName("sun.misc.Signal");
+            Class<?> handlerClass = Class.forName("sun.misc.SignalHandler");
+            Object ownHandler = Proxy.newProxyInstance(
                     Interrupt.class.getClassLoader(),
-                    new Class<?>[] {handler},
+                    new Class<?>[] {handlerClass},
                     (proxy, method, arguments) -> switch (method.getName()) {
                         case "handle" -> {
                             onSignal((int) Objects.requireNonNull(
-                                    signal.getMethod("getNumber").invoke(arguments[0])));
+                                    signalClass.getMethod("getNumber").invoke(arguments[0])));
                             yield null;
                         }
                         case "equals" -> proxy == arguments[0];
                         case "hashCode" -> System.identityHashCode(proxy);
-                        default -> "stops";
+                        default -> "stops"; // toString()
                     });
             for (String name : SIGNALS) {
-                signal.getMethod("handle", signal, handler)
-                        .invoke(null, signal.getConstructor(String.class).newInstance(name), own);
+                signalClass.getMethod("handle", signalClass, handlerClass)
+                        .invoke(null, signalClass.getConstructor(String.class).newInstance(name), ownHandler);
             }
         } catch (ReflectiveOperationException e) {
             // Without a handler, a signal loses only the partial results, since files are written atomically.

@@ -31,7 +31,10 @@ public record OptionGroups(List<Group> groups) {
             CLUSTER,
             REPORTS));
 
-    /** Groups the help of a command that gives a verdict. The other commands have few options, as has a hidden one. */
+    /**
+     * Makes a command's help list its options under these headings. This applies only to visible commands that give a
+     * verdict, which are recognized by {@code --baseline}. The others keep picocli's plain list.
+     */
     public void apply(CommandLine command) {
         CommandSpec spec = command.getCommandSpec();
         if (spec.findOption("--baseline") != null && !spec.usageMessage().hidden()) {
@@ -41,19 +44,19 @@ public record OptionGroups(List<Group> groups) {
     }
 
     private String render(Help help) {
-        List<OptionSpec> rest = new ArrayList<>(help.commandSpec().options());
+        List<OptionSpec> ungrouped = new ArrayList<>(help.commandSpec().options());
         StringBuilder text = new StringBuilder();
         for (Group group : groups) {
             List<OptionSpec> options = new ArrayList<>();
             for (String name : group.options().split(" ")) {
-                rest.stream()
+                ungrouped.stream()
                         .filter(option -> option.longestName().equals(name))
                         .forEach(options::add);
             }
-            rest.removeAll(options);
+            ungrouped.removeAll(options);
             text.append(section(help, group.heading(), options));
         }
-        return text + section(help, "General", rest);
+        return text + section(help, "General", ungrouped);
     }
 
     private static String section(Help help, String heading, List<OptionSpec> options) {

@@ -72,7 +72,7 @@ public final class Pagetwin implements Callable<Integer> {
         }
     }
 
-    /** The errors to report at exit. */
+    /** The error messages for files that could not be written. Callers may add to the list; it is printed at exit. */
     public List<String> unwritten() {
         return unwritten;
     }
@@ -89,6 +89,7 @@ public final class Pagetwin implements Callable<Integer> {
         return quiet ? ProgressReporter.Style.NONE : progress;
     }
 
+    /** Runs when no subcommand is given, and prints the usage. */
     @Override
     public Integer call() {
         if (spec != null) {

@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.cli.options;
 
+import java.util.concurrent.TimeUnit;
 import dev.pagetwin.checker.common.result.Progress;
 import java.io.PrintWriter;
 import me.tongfei.progressbar.ConsoleProgressBarConsumer;
@@ -8,7 +9,10 @@ import me.tongfei.progressbar.ProgressBarBuilder;
 import me.tongfei.progressbar.ProgressBarStyle;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** Shows progress on stderr. */
+/**
+ * Shows the progress of a command on stderr: as a bar on a terminal, as occasional lines in a log, or not at all.
+ * {@link #of} chooses among the three subclasses below.
+ */
 public abstract class ProgressReporter implements Progress, AutoCloseable {
     /** The values of --progress. */
     public enum Style {
@@ -49,15 +53,15 @@ public abstract class ProgressReporter implements Progress, AutoCloseable {
 
     /** Prints a line every few seconds, for logs. */
     private static final class Plain extends ProgressReporter {
-        private static final long FIRST_MS = 1_000;
-        private static final long EVERY_MS = 4_000;
+        private static final long FIRST_LINE_DELAY_MS = 1_000;
+        private static final long LINE_INTERVAL_MS = 4_000;
 
         private final String work;
         private final PrintWriter err;
-        private volatile @Nullable At at;
-        private @Nullable Thread clock;
+        private volatile @Nullable Update latest;
+        private @Nullable Thread printerThread;
 
-        private record At(String activity, long done, long total) {}
+        private record Update(String activity, long done, long total) {}
 
         Plain(String work, PrintWriter err) {
             this.work = work;
@@ -66,12 +70,12 @@ public abstract class ProgressReporter implements Progress, AutoCloseable {
 
         @Override
         public void at(String activity, long done, long total) {
-            at = new At(activity, done, total);
-            if (clock == null) {
-                Thread thread = new Thread(this::report, "progress");
+            latest = new Update(activity, done, total);
+            if (printerThread == null) {
+                Thread thread = new Thread(this::printPeriodically, "progress");
                 thread.setDaemon(true);
                 thread.start();
-                clock = thread;
+                printerThread = thread;
             }
         }
 
@@ -81,17 +85,17 @@ public abstract class ProgressReporter implements Progress, AutoCloseable {
             err.flush();
         }
 
-        private void report() {
+        private void printPeriodically() {
             long startNanos = System.nanoTime();
             try {
-                for (long wait = FIRST_MS; ; wait = EVERY_MS) {
-                    Thread.sleep(wait);
-                    At now = at;
+                for (long delayMs = FIRST_LINE_DELAY_MS; ; delayMs = LINE_INTERVAL_MS) {
+                    Thread.sleep(delayMs);
+                    Update now = latest;
                     if (now != null) {
-                        String far = now.total() == 0
-                                ? (System.nanoTime() - startNanos) / 1_000_000_000L + " s, "
+                        String amount = now.total() == 0
+                                ? TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - startNanos) + " s, "
                                 : percent(now.done(), now.total()) + "%, ";
-                        err.println(work + ": " + far + now.activity());
+                        err.println(work + ": " + amount + now.activity());
                         err.flush();
                     }
                 }
@@ -103,12 +107,13 @@ public abstract class ProgressReporter implements Progress, AutoCloseable {
 
         @Override
         public void close() {
-            if (clock != null) {
-                clock.interrupt();
+            if (printerThread != null) {
+                printerThread.interrupt();
             }
         }
     }
 
+    /** Draws a progress bar, for terminals. The bar is created at the first update, and again after each clear. */
     private static final class Bar extends ProgressReporter {
         private static final int INDEFINITE = -1;
 

@@ -27,7 +27,16 @@ import java.util.function.Supplier;
 import org.checkerframework.checker.nullness.qual.Nullable;
 import picocli.CommandLine.Option;
 
-/** The baseline, report and exit code options. Every run on a target goes through {@link #run}. */
+/**
+ * The options for reports and exit codes, which all commands with a verdict share. Such a command passes its work to
+ * {@link #run}, which:
+ * <ol>
+ *   <li>checks that the outputs are writable, and reads the baseline, a file that lists known failures;
+ *   <li>runs the work with a progress display, and marks the known failures in its result;
+ *   <li>writes the report files, and the baseline if it is new;
+ *   <li>prints the result, and returns the exit code.
+ * </ol>
+ */
 public final class Reports {
     @Option(
             names = "--baseline",
@@ -55,31 +64,34 @@ public final class Reports {
     @Option(names = "--html", paramLabel = "DIR", description = "Write an HTML report, starting at DIR/index.html.")
     private @Nullable Path html;
 
-    /** Prints a verdict that is known before the work ends. It goes to stderr, since stdout may be JSON. */
+    /**
+     * Forwards progress to the display, and prints a verdict that is known before the work ends, such as a failure that
+     * is still being shrunk. That verdict goes to stderr, since stdout may be JSON.
+     */
     private static final class EarlyVerdict implements Progress {
-        private final ProgressReporter shown;
+        private final ProgressReporter display;
         private final PrintWriter err;
         private boolean printed;
 
-        EarlyVerdict(ProgressReporter shown, PrintWriter err) {
-            this.shown = shown;
+        EarlyVerdict(ProgressReporter display, PrintWriter err) {
+            this.display = display;
             this.err = err;
         }
 
         @Override
         public void at(String activity, long done, long total) {
-            shown.at(activity, done, total);
+            display.at(activity, done, total);
         }
 
         @Override
         public void line(String text) {
-            shown.line(text);
+            display.line(text);
         }
 
         @Override
         public void decided(String verdict) {
             printed = true;
-            shown.clear();
+            display.clear();
             err.println(Output.oneLine(verdict));
             err.flush();
         }
@@ -110,15 +122,15 @@ public final class Reports {
         command.pollsStop();
         checkWritable(out);
         String name = command.name();
-        Baseline known = baseline == null ? Baseline.NONE : command.readBaseline(baseline);
-        if (bisect && known.recording()) {
+        Baseline knownFailures = baseline == null ? Baseline.NONE : command.readBaseline(baseline);
+        if (bisect && knownFailures.recording()) {
             throw new BadInput("--baseline " + baseline + ": no such file; record it before --bisect");
         }
         RunContext context;
         RunResult result;
         boolean cutShort;
-        try (ProgressReporter shown = command.progressReporter(name)) {
-            EarlyVerdict progress = new EarlyVerdict(shown, command.err());
+        try (ProgressReporter display = command.progressReporter(name)) {
+            EarlyVerdict progress = new EarlyVerdict(display, command.err());
             context = new RunContext(
                     budget,
                     seed,
@@ -127,9 +139,10 @@ public final class Reports {
                     html != null,
                     progress,
                     command.stop(),
-                    known,
+                    knownFailures,
                     command.root().unwritten()::add);
-            result = known.apply(withBugsOfImplementation(work, context));
+            result = knownFailures.apply(withBugsOfImplementation(work, context));
+            // Once a verdict has been printed, Ctrl-C does not take it back.
             cutShort = context.stop().requested() && !progress.printed;
         } catch (BadInput | Unsupported e) {
             if (!bisect) {
@@ -147,12 +160,13 @@ public final class Reports {
         }
         print(command, report);
         int code = report.result().verdict().exitCode();
-        // git bisect would take exit code 2 for a bad commit.
+        // git bisect takes any ordinary nonzero code for a bad commit, so tell it to skip one without a verdict.
         boolean untested =
                 code == ExitCode.INCONCLUSIVE || !command.root().unwritten().isEmpty();
         return bisect && untested ? ExitCode.BISECT_SKIP : code;
     }
 
+    /** Runs the work. If it stops at a bug in the reference implementation, that bug becomes the run's result. */
     private static RunResult withBugsOfImplementation(Function<RunContext, RunResult> work, RunContext context) {
         return ImplementationBugs.reportedBy(() -> work.apply(context), Failures.writer(context), context);
     }
@@ -210,11 +224,11 @@ public final class Reports {
             command.print(report.summary(command.paint()));
         }
         Verdict verdict = report.result().verdict();
-        String last = Output.oneLine(report.result().lastLine());
+        String lastLine = Output.oneLine(report.result().lastLine());
         if (report.result().hasCompleteReport()) {
-            command.out().println(command.paint().verdict(verdict, last));
+            command.out().println(command.paint().verdict(verdict, lastLine));
         } else {
-            command.conclude(verdict, last);
+            command.conclude(verdict, lastLine);
         }
     }
 }

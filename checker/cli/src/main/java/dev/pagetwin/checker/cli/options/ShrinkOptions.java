@@ -57,7 +57,10 @@ public final class ShrinkOptions {
         return CexFiles.named(file);
     }
 
-    /** The target that shrinks on a design, or for null on the design that the file names. */
+    /**
+     * Returns the target that shrinks a counterexample on this design, or if it is null on the design that the file
+     * names.
+     */
     public Target onDesign(@Nullable Design design) {
         Explorer explorer = exhaustive ? new Explorer(Options.defaults().withWorkers(threads)) : null;
         // The file says how it was judged, so this comparison is not used.
@@ -69,9 +72,7 @@ public final class ShrinkOptions {
         Path directory = out == null ? input.resolveSibling("") : out;
         return reports.run(
                 command,
-                Budget.DEFAULT,
-                0,
-                null,
+                Budget.DEFAULT, /* seed= */ 0, /* threads= */ null,
                 directory,
                 context -> target.apply(context).shrink(input, context));
     }

@@ -23,7 +23,14 @@ import dev.pagetwin.spec.op.catalog.Ops;
 import dev.pagetwin.spec.op.compound.Raced;
 import java.util.List;
 
-/** The steps of one request, replayed from boot on the specification and the design. */
+/**
+ * The run that the user has put together in the browser. The server keeps no state, so each request has all steps in
+ * its URL, and they are replayed here from boot, on the specification and the design side by side.
+ *
+ * <p>A step is one operation of the specification. A move ({@link Moves.Move}) is a sequence of steps, such as a whole
+ * system call. {@link #replay}, {@link #choose} and {@link #take} extend this run. The methods that return a
+ * {@code ChosenRun} leave it as it is and build a copy, which lets {@link NearestFailure} branch from it.
+ */
 final class ChosenRun {
     private final Opening opening;
     private final LiveRun run;
@@ -34,23 +41,25 @@ final class ChosenRun {
     }
 
     /**
-     * Takes a step as an address has it. Like a counterexample, an address may hold a step that both sides must reject.
+     * Takes one step from a URL. The step need not be possible: as in a counterexample, it may be one that both the
+     * specification and the design must reject.
      *
      * @throws BadInput if the text is no step with all its arguments
      */
     void replay(String text) {
-        Op op = read(text);
+        Op op = parseStep(text);
         if (!OpText.of(op).equals(text)) {
-            throw refusal("'" + text + "' lacks an argument; write them all, as in '" + OpText.of(op) + "'");
+            throw errorAtNextStep("'" + text + "' lacks an argument; write them all, as in '" + OpText.of(op) + "'");
         }
         take(op);
     }
 
     /**
-     * Takes what the user has chosen: a line of a step file, or one of the opening's {@link Moves}. A line with a
-     * number in front is always one step.
+     * Takes what the user has typed or clicked: {@code finish}, a move, or a step in the syntax of a step file. If a
+     * move and a step have the same name, a step number in front selects the step.
      *
-     * @param page the name of the chosen page, which gives the process and address that the line omits; may be empty
+     * @param page the selected page of memory, such as {@code A v0}, which supplies an omitted process and address; may
+     *     be empty
      * @throws BadInput if the line is malformed or not possible
      */
     void choose(String line, String page) {
@@ -63,13 +72,19 @@ final class ChosenRun {
         Moves.Move move = opening.moves().parse(line, near);
         if (move != null) {
             move.makeIn(run);
-            requireRoomFor(0);
+            requireWithinLimit();
             return;
         }
+        chooseStep(line, near);
+        }
+
+        /** Takes a typed step, or explains why it is not possible. */
+        private void chooseStep(String line, Surroundings near) {
+        // Drop the step number, if there is one.
         String step = line.replaceFirst("^\\d+ ", "");
         List<String> arguments =
-                Ops.kindOf(read(step)).args().stream().map(OpKind.Arg::name).toList();
-        Op op = read(near.complete(step, arguments, "mm", "va"));
+                Ops.kindOf(parseStep(step)).args().stream().map(OpKind.Arg::name).toList();
+        Op op = parseStep(near.complete(step, arguments, "mm", "va"));
         Rejection reason = op.guard(run.machine());
         if (reason != null) {
             String advice = StepRefusals.advice(op, run.machine());
@@ -77,24 +92,25 @@ final class ChosenRun {
                     + (advice == null ? "" : "; " + advice));
         }
         if (op instanceof Raced raced && !raced.race().isPossible(run.machine())) {
-            throw refusal("this race cannot happen; it needs a PTE of a running process");
+            throw errorAtNextStep("this race cannot happen; it needs a PTE of a running process");
         }
         take(op);
     }
 
+    /** Completes all work that the kernel has in progress. */
     private void finish() {
         if (Finishing.unfinished(run.machine()).isEmpty()) {
             throw new BadInput(Finish.WORD + " is not possible: nothing is in progress");
         }
         Finish.in(run, op -> true);
-        requireRoomFor(0);
-    }
+        requireWithinLimit();
+        }
 
-    private Op read(String text) {
+    private Op parseStep(String text) {
         try {
             return StepCandidates.read(text, run.machine());
         } catch (CexException e) {
-            throw refusal(e.problem());
+            throw errorAtNextStep(e.problem());
         }
     }
 
@@ -104,13 +120,18 @@ final class ChosenRun {
         run.take(op);
     }
 
+    /** Checks the length after a move, whose number of steps is not known beforehand. */
+    private void requireWithinLimit() {
+        requireRoomFor(0);
+    }
+
     private void requireRoomFor(int steps) {
         if (run.ops().size() + steps > opening.mostSteps()) {
-            throw refusal("the run is too long; the most steps are " + opening.mostSteps());
+            throw errorAtNextStep("the run is too long; the most steps are " + opening.mostSteps());
         }
     }
 
-    /** A copy of this run with its cleanup. This one stays open for further steps. */
+    /** Returns a copy with the {@link Cleanup} appended, whose steps read every page back and free everything. */
     ChosenRun ended() {
         ChosenRun ended = upTo(run.ops().size());
         Cleanup.end(ended.run);
@@ -124,7 +145,7 @@ final class ChosenRun {
         return copy;
     }
 
-    /** A copy in which every call has ended, except a swapoff. */
+    /** Returns a copy in which every kernel call in progress has been completed, except a swapoff. */
     ChosenRun withCallsFinished() {
         ChosenRun copy = upTo(run.ops().size());
         Cleanup.of(copy.run).finishCalls();
@@ -146,16 +167,18 @@ final class ChosenRun {
         try {
             move.makeIn(copy.run);
         } catch (BadInput stuck) {
-            // The design has chosen otherwise than the specification. The steps so far are still worth judging.
+            // The move cannot be completed, since the design made another choice than the specification would have.
+            // Keep its steps so far, as they may still show a failure.
         }
         return copy;
     }
 
+    /** Whether the run is short enough for the web page, which holds the state after every step. */
     boolean fitsOnPage() {
         return run.ops().size() <= opening.mostSteps();
     }
 
-    /** Call only if the run {@link #hasFailed}. */
+    /** Where the design first departed from the specification. Call only if the run {@link #hasFailed}. */
     Divergence divergence() {
         return run.recorded().failure();
     }
@@ -166,7 +189,7 @@ final class ChosenRun {
         }
     }
 
-    private BadInput refusal(String problem) {
+    private BadInput errorAtNextStep(String problem) {
         return new BadInput("step " + (run.ops().size() + 1) + ": " + problem);
     }
 
@@ -194,7 +217,9 @@ final class ChosenRun {
         return Counterexample.steps(run.recorded());
     }
 
-    /** Runs the steps again, with every state and hook. */
+    /**
+     * Runs the steps again, and records each state and hook call. Throws if the design does not repeat its behaviour.
+     */
     RecordedRun recording() {
         RecordedRun recording = RecordedRun.of(opening.bounds(), opening.design(), compare(), ops());
         if (recording.lastStep() != run.ops().size() || (recording.divergence() != null) != hasFailed()) {
@@ -209,7 +234,7 @@ final class ChosenRun {
         return cex.withDescription(cex.description(), opening.why());
     }
 
-    /** The file of steps. Call only if the run has not failed. */
+    /** The run as the text of a step file, for download. Call only if the run has not failed. */
     String stepFile() {
         if (run.ops().isEmpty()) {
             throw new BadInput("there is nothing to download; take a step first");

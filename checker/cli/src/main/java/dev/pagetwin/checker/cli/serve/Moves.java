@@ -9,10 +9,13 @@ import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * What the live page takes besides steps and {@code finish}, and what its search tries. A caller may supply its own.
+ * The moves of the interactive page ({@code show --serve}). A move is a sequence of specification steps that counts as
+ * one action. The user can type or click one, and {@link NearestFailure} searches over them.
+ *
+ * <p>The default is {@link #STEPS}. {@code pagetwin linux show} supplies whole system calls instead.
  */
 public interface Moves {
-    /** The page takes nothing else, and the search tries steps. */
+    /** Offers the user no moves, only single steps, and lets the search try each possible step. */
     Moves STEPS = new StepMoves();
 
     /** One or more steps that are taken with nothing in between. */
@@ -21,14 +24,15 @@ public interface Moves {
         String line();
 
         /**
-         * The steps that tell this move from others, on the specification alone.
+         * Computes the move's steps on the specification alone. The search takes two moves with equal steps as the
+         * same.
          *
          * @throws BadInput if the move is not possible
          */
         List<Op> steps(Machine start);
 
         /**
-         * Makes the move, up to its end or that of the run.
+         * Takes the move's steps in a run, until the move is complete or the run has failed.
          *
          * @throws BadInput if the move cannot get to its end; the run keeps the steps so far
          */

@@ -16,14 +16,23 @@ import java.util.stream.Collectors;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The result of "Search from here". It tries the opening's {@link Moves} around the chosen page, breadth first, and
- * gives each run its cleanup. In a race, one move stops half-way, and another runs there.
+ * The search behind the button "Search from here", and its result. It looks for the shortest failing continuation of
+ * the user's run, by breadth-first search over the {@link Moves} near the selected page of memory:
+ * <ol>
+ *   <li>Try every single move, and then every sequence of two.
+ *   <li>Try races: suspend a move between two of its steps, and make another move there. These cost about as much as
+ *       the sequences of two.
+ *   <li>Go on with sequences of three and more, until the budget is spent.
+ * </ol>
+ *
+ * <p>Each run is also tried with the cleanup appended ({@link ChosenRun#ended}), which exposes hidden damage. A run is
+ * extended only if it reaches a new state of the specification.
  *
  * @param failed the run up to the failure, or null if there was none
  * @param message what was found, or how far the search has looked
  */
 record NearestFailure(@Nullable ChosenRun failed, String message) {
-    /** The search ends once its runs have so many PTEs, frames and slots together. */
+    /** The budget: the number of runs times the size of the machine, counted in PTEs, page frames and swap slots. */
     static final long MOST_ENTRIES = 100_000;
 
     /**
@@ -35,8 +44,8 @@ record NearestFailure(@Nullable ChosenRun failed, String message) {
             ChosenRun run, Surroundings near, long mostEntries, Consumer<String> progress, Stop stop) {
         run.requireNoFailure();
         Moves moves = run.opening().moves();
-        Search search = new Search(
-                moves, near, mostEntries / ModelSize.entries(run.opening().bounds()), progress, stop);
+        long maxRuns = mostEntries / ModelSize.entries(run.opening().bounds());
+        Search search = new Search(moves, near, maxRuns, progress, stop);
         ChosenRun failed = search.from(run);
         if (failed == null) {
             return new NearestFailure(
@@ -53,47 +62,51 @@ record NearestFailure(@Nullable ChosenRun failed, String message) {
 
     /** The state of one search. */
     private static final class Search {
+        /** The races are tried after the sequences of this many moves. */
+        private static final int RACE_DEPTH = 2;
         private final Moves moves;
         private final Surroundings near;
-        private final long mostRuns;
+        private final long maxRuns;
         private final Consumer<String> progress;
         private final Stop stop;
-        private final Set<Machine> seen = new HashSet<>();
+        private final Set<Machine> seenStates = new HashSet<>();
+        /** The shortest failing run so far. */
         private @Nullable ChosenRun failed;
         private long runs;
 
-        /** What has been tried in full. */
-        private String finished = "in the first runs";
+        /** Describes the stages that are complete, as the end of the sentence "No failure ...". */
+        private String searchedSoFar = "in the first runs";
 
-        Search(Moves moves, Surroundings near, long mostRuns, Consumer<String> progress, Stop stop) {
+        Search(Moves moves, Surroundings near, long maxRuns, Consumer<String> progress, Stop stop) {
             this.moves = moves;
             this.near = near;
-            this.mostRuns = mostRuns;
+            this.maxRuns = maxRuns;
             this.progress = progress;
             this.stop = stop;
         }
 
-        /** Returns the first run that fails, or null. Races come after the pairs of moves, which cost about as much. */
+        /** Returns the shortest failing run of the first stage that has one, or null if none is found. */
         @Nullable
         ChosenRun from(ChosenRun start) {
+            // Start both from the user's run, and from that run with its unfinished calls completed.
             List<ChosenRun> level = new ArrayList<>();
-            add(start, level);
+            visit(start, level);
             ChosenRun settled = start.withCallsFinished();
-            add(settled, level);
-            List<ChosenRun> halfWay = new ArrayList<>(stopsBetween(start, settled));
+            visit(settled, level);
+            List<ChosenRun> suspendedRuns = new ArrayList<>(prefixesBetween(start, settled));
             for (int depth = 1; !level.isEmpty() && !isOver(); depth++) {
                 List<ChosenRun> next = new ArrayList<>();
                 for (ChosenRun before : level) {
-                    for (ChosenRun after : movesAfter(before, next)) {
+                    for (ChosenRun after : expand(before, next)) {
                         if (depth == 1) {
-                            halfWay.addAll(stopsBetween(before, after));
+                            suspendedRuns.addAll(prefixesBetween(before, after));
                         }
                     }
                 }
-                finish("within " + Phrases.count(depth, moves.noun()) + (depth > 2 ? ", nor in a race of two" : ""));
-                if (depth == 2) {
-                    halfWay.forEach(suspended -> movesAfter(suspended, new ArrayList<>()));
-                    finish("within " + Phrases.count(depth, moves.noun()) + ", nor in a race of two");
+                reportSearched("within " + Phrases.count(depth, moves.noun()) + (depth > RACE_DEPTH ? ", nor in a race of two" : ""));
+                if (depth == RACE_DEPTH) {
+                    suspendedRuns.forEach(suspended -> expand(suspended, new ArrayList<>()));
+                    reportSearched("within " + Phrases.count(depth, moves.noun()) + ", nor in a race of two");
                 }
                 level = next;
             }
@@ -101,42 +114,41 @@ record NearestFailure(@Nullable ChosenRun failed, String message) {
         }
 
         /**
-         * Makes each move after a run, and returns the runs that reach a new state. They are also added to
-         * {@code level}.
+         * Extends a run by each move. The runs that reach a new state are added to {@code level}, and also returned.
          */
-        private List<ChosenRun> movesAfter(ChosenRun before, List<ChosenRun> level) {
+        private List<ChosenRun> expand(ChosenRun before, List<ChosenRun> level) {
             if (isOver()) {
                 return List.of();
             }
-            int known = level.size();
-            // Many moves take the same steps.
+            int firstNew = level.size();
+            // Many moves take the same steps. An impossible move has none, so the empty list counts as tried.
             Set<List<Op>> tried = new HashSet<>(Set.of(List.of()));
             // A failure does not end this loop, since a later move may fail in fewer steps.
             for (Moves.Move move : moves.searched(near.in(before.machine()))) {
-                if (!isSpent() && tried.add(before.stepsOf(move))) {
-                    add(before.then(move), level);
+                if (!isOutOfBudget() && tried.add(before.stepsOf(move))) {
+                    visit(before.then(move), level);
                 }
             }
-            return level.subList(known, level.size());
+            return level.subList(firstNew, level.size());
         }
 
-        /** Judges a run and its cleanup. If the specification's state is new, the run is added to a level. */
-        private void add(ChosenRun run, List<ChosenRun> level) {
+        /** Checks a run for a failure, without and with the cleanup. Adds it to {@code level} if its state is new. */
+        private void visit(ChosenRun run, List<ChosenRun> level) {
             runs++;
             if (!run.fitsOnPage()) {
                 return;
             }
             if (run.hasFailed()) {
-                failWith(run);
+                keepIfShortestFailure(run);
                 return;
             }
-            failWith(run.ended());
-            if (seen.add(run.machine())) {
+            keepIfShortestFailure(run.ended());
+            if (seenStates.add(run.machine())) {
                 level.add(run);
             }
         }
 
-        private void failWith(ChosenRun run) {
+        private void keepIfShortestFailure(ChosenRun run) {
             ChosenRun shortest = failed;
             if (run.hasFailed()
                     && (shortest == null || run.ops().size() < shortest.ops().size())) {
@@ -144,33 +156,34 @@ record NearestFailure(@Nullable ChosenRun failed, String message) {
             }
         }
 
-        /** The runs that stop inside the steps which lead from one run to a longer one. */
-        private static List<ChosenRun> stopsBetween(ChosenRun before, ChosenRun after) {
+        /** The prefixes of {@code after} that are longer than {@code before}: the points at which a race can begin. */
+        private static List<ChosenRun> prefixesBetween(ChosenRun before, ChosenRun after) {
             List<Op> ops = after.ops();
-            List<ChosenRun> stops = new ArrayList<>();
+            List<ChosenRun> prefixes = new ArrayList<>();
             for (int steps = before.ops().size() + 1; steps < ops.size(); steps++) {
-                stops.add(after.upTo(steps));
+                prefixes.add(after.upTo(steps));
             }
-            return stops;
+            return prefixes;
         }
 
         private boolean isOver() {
-            return failed != null || isSpent();
+            return failed != null || isOutOfBudget();
         }
 
-        private boolean isSpent() {
-            return runs >= mostRuns || stop.requested();
+        private boolean isOutOfBudget() {
+            return runs >= maxRuns || stop.requested();
         }
 
-        private void finish(String tried) {
+        /** Records and reports that a stage has been searched in full, unless the search ended during it. */
+        private void reportSearched(String tried) {
             if (!isOver()) {
-                finished = tried;
+                searchedSoFar = tried;
                 progress.accept("Searching. " + howFar() + ".");
             }
         }
 
         String howFar() {
-            return "No failure " + finished + ": " + Phrases.count(runs, "run");
+            return "No failure " + searchedSoFar + ": " + Phrases.count(runs, "run");
         }
     }
 }

@@ -22,7 +22,7 @@ import java.util.stream.Stream;
  * The steps and {@link Moves} that a state offers, grouped by who acts, and the reason for each one that it does not.
  */
 final class NextSteps {
-    /** The rest can be typed. */
+    /** The most offers with the same name in one group. The user can still type the others. */
     private static final int MOST_FORMS = 8;
 
     private static final String RECLAIM = "Reclaim";

@@ -29,22 +29,31 @@ import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * What the command line has chosen. A request can change only the steps.
+ * What {@code show --serve} opens in the browser: the design, the size of the modelled machine, and the initial steps.
+ * The command line fixes these, and requests can only choose other steps.
  *
+ * @param design the implementation under test
  * @param bug the id of the design's seeded bug, or null
- * @param steps the steps of the first page
- * @param moves what the page takes besides steps, and what its search tries
+ * @param compare how the design is compared with the specification
+ * @param bounds the size of the machine
+ * @param steps the steps that are shown at first
+ * @param moves the actions that are available besides single steps
  */
 public record Opening(
         Design design, @Nullable String bug, Compare compare, Bounds bounds, List<Op> steps, Moves moves) {
     private static final int MOST_STEPS = 1_000;
 
-    /** A page has the state after each step. This limits their PTEs, frames and slots together. */
+    /**
+     * The web page holds the state after each step. This limits the PTEs, frames and swap slots of all those states.
+     */
     private static final int MOST_ENTRIES = 150_000;
 
     /** Small enough to read, with room for three processes, a shmem file and folios of four pages. */
     private static final Bounds EMPTY_MACHINE =
-            new Bounds(3, 12, 24, 8, 2, 16, 16, Profile.DEFAULT).withOrder(2).withOffsets(2);
+            new Bounds(/* mms= */ 3, /* vas= */ 12, /* pages= */ 24, /* slots= */ 8, /* granules= */ 2, /* tags= */ 16, /* data= */ 16, Profile.DEFAULT).withOrder(2).withOffsets(2);
+
+    /** The size of the empty machine's contpte blocks, in PTEs, if the design supports them. */
+    private static final int CONTPTE_BLOCK = 4;
 
     private Opening(Design design, @Nullable String bug, Compare compare, Bounds bounds, List<Op> steps) {
         this(design, bug, compare, bounds, steps, Moves.STEPS);
@@ -53,14 +62,15 @@ public record Opening(
     /**
      * Reads a counterexample or a step file; without a file, the machine is empty.
      *
-     * @param selected null for the design of a counterexample, and else for the reference
+     * @param selected the design that the user chose. If null, a counterexample uses its own design, and anything else
+     *     the reference
      * @throws BadInput if the file is malformed, or does not suit the design
      * @throws Unsupported if the run is too long for a page
      */
     public static Opening of(@Nullable Path file, @Nullable Design selected, Compare compare) {
         Design design = selected == null ? Designs.reference() : selected;
         if (file == null) {
-            return new Opening(design, null, compare, emptyMachine(design), List.of()).checked();
+            return new Opening(design, null, compare, emptyMachine(design), List.of()).validated();
         }
         CexFiles.Input input = CexFiles.input(file);
         requireModelSteps(input);
@@ -69,19 +79,19 @@ public record Opening(
                     TakenSteps.of(input.name(), input.bytes(), design, compare).run();
             return ofRun(new SizedRun(run.machine().bounds(), List.copyOf(run.ops())), design, compare);
         }
-        return ofCounterexample(input, selected, compare).checked().withRoom();
+        return ofCounterexample(input, selected, compare).validated().enlarged();
     }
 
     /** Opens steps that the caller has chosen. Throws as {@link #of} does. */
     public static Opening ofRun(SizedRun run, Design design, Compare compare) {
         return new Opening(design, null, compare, run.bounds(), run.ops())
-                .checked()
-                .withRoom();
+                .validated()
+                .enlarged();
     }
 
     /** The same first page, with the caller's moves. */
-    public Opening with(Moves further) {
-        return new Opening(design, bug, compare, bounds, steps, further);
+    public Opening with(Moves otherMoves) {
+        return new Opening(design, bug, compare, bounds, steps, otherMoves);
     }
 
     /** @throws BadInput if the input has system calls in place of steps */
@@ -95,12 +105,14 @@ public record Opening(
         }
     }
 
+    /** The machine for a start without a file. It has tag storage or contpte blocks if the design can use them. */
     private static Bounds emptyMachine(Design design) {
         Bounds plain = EMPTY_MACHINE.withProfile(design.profile(Profile.DEFAULT));
         if (design.managesTagStorage()) {
-            return plain.withRegions(List.of(new Region(4, 16, 0, 4, 1, 4)));
+            return plain.withRegions(List.of(new Region(/* memStart= */ 4, /* memPages= */ 16, /* tagStart= */ 0, /* tagPages= */ 4, /* blockPages= */ 1, /* ratio= */ 4)));
         }
-        return design.skipReason(plain.withCont(4)) == null ? plain.withCont(4) : plain;
+        Bounds withContpte = plain.withCont(CONTPTE_BLOCK);
+        return design.skipReason(withContpte) == null ? withContpte : plain;
     }
 
     private static Opening ofCounterexample(CexFiles.Input input, @Nullable Design selected, Compare compare) {
@@ -120,7 +132,7 @@ public record Opening(
         if (design == null) {
             throw new BadInput(input.name() + ": " + DesignTarget.unknown(cex));
         }
-        // A divergence is to show at once, and not only in some later result.
+        // Compare states rather than only results, so that a difference shows at the step that causes it.
         return new Opening(
                 design,
                 cex.bug(),
@@ -129,8 +141,11 @@ public record Opening(
                 cex.ops());
     }
 
-    /** This opening up to its divergence, if the design and the page can take it. */
-    private Opening checked() {
+    /**
+     * Checks that the design can boot on this machine and that the steps are not too many. Returns a copy without the
+     * steps that follow a failure.
+     */
+    private Opening validated() {
         boot(compare);
         if (steps.size() > mostSteps()) {
             throw new Unsupported("--serve: found " + steps.size() + " steps, expected at most " + mostSteps()
@@ -140,17 +155,18 @@ public record Opening(
     }
 
     /**
-     * A shrunk machine has no room for "and if it forks here?". This adds some, unless the steps then end differently.
+     * Returns a copy with a larger machine. A shrunk counterexample has the smallest machine that fails, which leaves
+     * the user no room to try, say, a fork. Returns this opening instead if the steps would run differently there.
      */
-    private Opening withRoom() {
-        int folio = 1 << bounds.order();
-        int block = Math.max(folio, bounds.contPtes());
+    private Opening enlarged() {
+        int folioPages = 1 << bounds.order();
+        int extraAddresses = Math.max(folioPages, bounds.contPtes());
         Bounds wider = new Bounds(
                 Math.max(bounds.mms(), Math.min(bounds.mms() + 1, EMPTY_MACHINE.mms())),
-                Math.min(Va.MAX, bounds.vas() + block),
-                // A caller's moves may allocate only from the lower half of the frames, their NUMA node.
-                ModelSize.isLarge(bounds) ? bounds.pages() : 2 * (bounds.pages() + folio),
-                bounds.devices() == 1 ? Math.min(SlotId.MAX, bounds.slots() + folio) : bounds.slots(),
+                Math.min(Va.MAX, bounds.vas() + extraAddresses),
+                // Doubled, since system call moves allocate only from one NUMA node, which has half of the frames.
+                ModelSize.isLarge(bounds) ? bounds.pages() : 2 * (bounds.pages() + folioPages),
+                bounds.devices() == 1 ? Math.min(SlotId.MAX, bounds.slots() + folioPages) : bounds.slots(),
                 bounds.granules(),
                 EMPTY_MACHINE.tags(),
                 EMPTY_MACHINE.data(),
@@ -160,9 +176,9 @@ public record Opening(
                 bounds.devices(),
                 bounds.cont(),
                 bounds.regions());
-        Opening roomy = new Opening(design, bug, compare, wider, steps);
-        boolean fits = design.skipReason(wider) == null && steps.size() < roomy.mostSteps();
-        return fits && roomy.run().equals(run()) ? roomy : this;
+        Opening larger = new Opening(design, bug, compare, wider, steps);
+        boolean fits = design.skipReason(wider) == null && steps.size() < larger.mostSteps();
+        return fits && larger.run().equals(run()) ? larger : this;
     }
 
     private Run run() {

@@ -12,10 +12,12 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/** Renders the step-by-step page with its controls, and the part of them that depends on the current step. */
+/** Renders the HTML that {@link StepServer} sends: the main page, and the fragment that offers the next steps. */
 final class ServedPages {
+    /** An entry in the menu of memory pages. */
     private record PageChoice(String name, boolean chosen) {}
 
+    /** A link for a run that passes so far, but fails in the steps with which the checker would end it. */
     private record FailingCleanup(int step, String address) {}
 
     private ServedPages() {}

@@ -16,8 +16,9 @@ import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The search tries each possible step, and lets the kernel complete the work in progress. A swap-out and a swapoff are
- * seven steps or more, which a search of bare steps would not reach while the user waits.
+ * The default {@link Moves}, which only the search uses. Each move is one possible step, followed by the steps that
+ * complete the kernel's work in progress. A search over single steps would be too slow to find most failures, since a
+ * swap-out followed by a swapoff already takes seven steps or more.
  */
 final class StepMoves implements Moves {
     private record CompletedStep(Op op) implements Move {
@@ -34,7 +35,7 @@ final class StepMoves implements Moves {
         @Override
         public void makeIn(LiveRun run) {
             run.take(op);
-            // Finish alone would put an isolated folio back.
+            // First complete the reclaim or migration of each isolated folio, which Finish would just abandon.
             KernelGoals goals = new KernelGoals(run.machine().bounds(), run::allows);
             for (Pfn head : run.machine().folios().keys()) {
                 FolioLock lock = run.machine().free(head)

@@ -12,9 +12,17 @@ import java.util.Map;
 import java.util.stream.Collectors;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** The part of an address after the question mark. It is all that a request can say. */
+/**
+ * The query string of a request to {@link StepServer}, as in {@code ?steps=STEP;STEP&page=A+v0}. Its keys are:
+ * <ul>
+ *   <li>{@code steps}: the run so far, with semicolons between the steps;
+ *   <li>{@code page}: the selected page of memory, as a process and a virtual address;
+ *   <li>{@code line}: the step or move to take next;
+ *   <li>{@code progress}, without a value: also check for deadlocks, which is slower.
+ * </ul>
+ */
 final class StepQuery {
-    /** In characters, as sent. */
+    /** The maximum length of the query, in characters before decoding. */
     static final int LONGEST = 100_000;
 
     private static final int LONGEST_LINE = 200;
@@ -49,7 +57,7 @@ final class StepQuery {
         return text;
     }
 
-    /** A run that is still at boot. A search that has found a deadlock asks for the progress check, which is slower. */
+    /** Starts a run that has no steps yet, in the comparison mode that the query asks for. */
     ChosenRun boot(Opening opening) {
         return new ChosenRun(opening, values.containsKey("progress") ? Compare.PROGRESS : opening.compare());
     }

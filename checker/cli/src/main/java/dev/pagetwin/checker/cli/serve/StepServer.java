@@ -36,11 +36,15 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * Serves the step-by-step page on the loopback interface. It keeps no state: each request has all its steps, and
- * replays them.
+ * The HTTP server of {@code show --serve}, with which the user steps through the model in a browser. It keeps no state:
+ * the URL of each request has all steps so far ({@link StepQuery}), and they are replayed from boot. {@link #answer}
+ * lists the endpoints.
  *
- * <p>Other users of the machine lack the token in the address. A web site that has its own name resolve to this machine
- * sends another {@code Host}.
+ * <p>The server listens only on the loopback interface, and has two more protections:
+ * <ul>
+ *   <li>Every path starts with a random token, which other users of this machine do not know.
+ *   <li>The {@code Host} header must name this machine, which defeats DNS rebinding by a web site.
+ * </ul>
  */
 public final class StepServer implements AutoCloseable {
     private static final int THREADS = 4;
@@ -48,21 +52,23 @@ public final class StepServer implements AutoCloseable {
     private static final String PLAIN = "text/plain";
     private static final String HTML = "text/html";
 
-    /** How long a search waits for a cancelled one to notice. */
+    /** How long a new search waits for the previous one, which may just have been cancelled, to end. */
     private static final int SECONDS_TO_CANCEL = 3;
 
     private final Opening opening;
     private final HttpServer server;
-    private final String root;
+    /** The start of every valid path: the token between two slashes. */
+    private final String tokenPath;
     private final ExecutorService threads = Executors.newFixedThreadPool(THREADS);
-    private final Semaphore searching = new Semaphore(1);
+    /** Allows only one search at a time. */
+    private final Semaphore searchPermit = new Semaphore(1);
 
     private StepServer(Opening opening, HttpServer server) {
         byte[] token = new byte[TOKEN_BYTES];
         new SecureRandom().nextBytes(token);
         this.opening = opening;
         this.server = server;
-        this.root = "/" + HexFormat.of().formatHex(token) + "/";
+        this.tokenPath = "/" + HexFormat.of().formatHex(token) + "/";
     }
 
     /**
@@ -71,7 +77,8 @@ public final class StepServer implements AutoCloseable {
      * @throws BadInput if no port can be opened
      */
     public static StepServer start(Opening opening) {
-        // Otherwise each answer waits 40 ms for an ACK, and half a request holds a thread for ever.
+        // Without nodelay, each response waits 40 ms for a TCP ACK.
+        // Without maxReqTime, a client that never completes its request holds a thread for ever.
         System.setProperty("sun.net.httpserver.nodelay", "true");
         System.setProperty("sun.net.httpserver.maxReqTime", "60");
         try {
@@ -89,7 +96,7 @@ public final class StepServer implements AutoCloseable {
     /** The address of the first page, with the token. */
     public String address() {
         return "http://" + server.getAddress().getHostString() + ":"
-                + server.getAddress().getPort() + root;
+                + server.getAddress().getPort() + tokenPath;
     }
 
     /** Waits for the stop, while other threads answer. */
@@ -112,8 +119,7 @@ public final class StepServer implements AutoCloseable {
             String host = String.join(",", exchange.getRequestHeaders().getOrDefault("Host", List.of()));
             if (!host.matches("(127\\.0\\.0\\.1|localhost)(:\\d+)?")) {
                 send(exchange, HTTP_FORBIDDEN, PLAIN, "this server answers only as 127.0.0.1 or localhost");
-            } else if (!MessageDigest.isEqual(
-                    root.getBytes(UTF_8), Arrays.copyOf(path.getBytes(UTF_8), root.length()))) {
+            } else if (!startsWithToken(path)) {
                 send(
                         exchange,
                         HTTP_FORBIDDEN,
@@ -122,29 +128,40 @@ public final class StepServer implements AutoCloseable {
             } else if (!exchange.getRequestMethod().equals("GET")) {
                 send(exchange, HTTP_BAD_METHOD, PLAIN, "this server answers only GET");
             } else {
-                answerOrExplain(exchange, path.substring(root.length()));
+                answerOrExplain(exchange, path.substring(tokenPath.length()));
             }
         }
     }
 
-    private void answerOrExplain(HttpExchange exchange, String name) throws IOException {
+    /** Compares in constant time, so that the timing does not reveal the token. */
+    private boolean startsWithToken(String path) {
+        byte[] start = Arrays.copyOf(path.getBytes(UTF_8), tokenPath.length());
+        return MessageDigest.isEqual(tokenPath.getBytes(UTF_8), start);
+    }
+
+    /** Answers a request, or sends the error that prevents it as plain text. */
+    private void answerOrExplain(HttpExchange exchange, String endpoint) throws IOException {
         try {
-            answer(exchange, name, StepQuery.parse(exchange.getRequestURI().getRawQuery()));
+            answer(exchange, endpoint, StepQuery.parse(exchange.getRequestURI().getRawQuery()));
         } catch (RuntimeException | LinkageError | VirtualMachineError e) {
-            send(exchange, isRefusal(e) ? HTTP_BAD_REQUEST : HTTP_INTERNAL_ERROR, PLAIN, lineOf(e));
+            send(exchange, isUsersError(e) ? HTTP_BAD_REQUEST : HTTP_INTERNAL_ERROR, PLAIN, errorLine(e));
         }
     }
 
-    private static boolean isRefusal(Throwable e) {
+    private static boolean isUsersError(Throwable e) {
         return e instanceof BadInput || e instanceof Unsupported;
     }
 
-    private static String lineOf(Throwable e) {
-        return Output.oneLine(isRefusal(e) ? String.valueOf(e.getMessage()) : "internal error of pagetwin, " + e);
+    private static String errorLine(Throwable e) {
+        return Output.oneLine(isUsersError(e) ? String.valueOf(e.getMessage()) : "internal error of pagetwin, " + e);
     }
 
-    private void answer(HttpExchange exchange, String name, StepQuery query) throws IOException {
-        switch (name) {
+    /**
+     * Serves one endpoint. The empty name is the main page, {@code next} is the HTML fragment with the possible next
+     * steps, and {@code take} adds a step and redirects to the page of the longer run.
+     */
+    private void answer(HttpExchange exchange, String endpoint, StepQuery query) throws IOException {
+        switch (endpoint) {
             case "" -> sendPage(exchange, query);
             case "next" -> {
                 ChosenRun run = replay(query);
@@ -174,34 +191,37 @@ public final class StepServer implements AutoCloseable {
         return query.replayOn(query.boot(opening));
     }
 
-    /** An address with a bad step still shows the steps before it. */
+    /** Sends the main page. If the URL has an invalid step, the page shows the error and the steps before it. */
     private void sendPage(HttpExchange exchange, StepQuery query) throws IOException {
         ChosenRun run = query.boot(opening);
         String error = "";
         try {
-            Surroundings.of(query.replayOn(run), query.page());
+            query.replayOn(run);
+            // Called only to reject an unknown page of memory.
+            Surroundings.of(run, query.page());
         } catch (BadInput e) {
-            error = lineOf(e);
+            error = errorLine(e);
         }
         send(exchange, HTTP_OK, HTML, ServedPages.page(run, error));
     }
 
     private static void download(HttpExchange exchange, ChosenRun run) throws IOException {
         Counterexample cex = run.hasFailed() ? run.counterexample() : null;
-        String name = cex == null ? "by-hand" + StepFile.EXTENSION : cex.id() + Counterexamples.EXTENSION;
+        String fileName = cex == null ? "by-hand" + StepFile.EXTENSION : cex.id() + Counterexamples.EXTENSION;
         String text = cex == null ? run.stepFile() : Counterexamples.print(cex);
-        exchange.getResponseHeaders().set("Content-Disposition", "attachment; filename=" + name);
+        exchange.getResponseHeaders().set("Content-Disposition", "attachment; filename=" + fileName);
         send(exchange, HTTP_OK, PLAIN, text);
     }
 
     /**
-     * Sends a line whenever the search reports. Each begins with {@code progress}, {@code found}, {@code result} or
-     * {@code error}. The page cancels by closing the connection, which makes the next line fail.
+     * Runs a {@link NearestFailure} search, and streams its reports as lines that begin with {@code progress},
+     * {@code found}, {@code result} or {@code error}. The browser cancels by closing the connection: the next write
+     * then fails, and that error serves as the search's stop flag.
      */
     private void search(HttpExchange exchange, StepQuery query) throws IOException {
         ChosenRun run = replay(query);
         Surroundings near = Surroundings.of(run, query.page());
-        if (!maySearch()) {
+        if (!acquireSearchPermit()) {
             send(exchange, HTTP_UNAVAILABLE, PLAIN, "another search is running; cancel it first");
             return;
         }
@@ -220,15 +240,15 @@ public final class StepServer implements AutoCloseable {
             }
             lines.println("result " + nearest.message());
         } catch (RuntimeException | LinkageError | VirtualMachineError e) {
-            lines.println("error " + lineOf(e));
+            lines.println("error " + errorLine(e));
         } finally {
-            searching.release();
+            searchPermit.release();
         }
     }
 
-    private boolean maySearch() {
+    private boolean acquireSearchPermit() {
         try {
-            return searching.tryAcquire(SECONDS_TO_CANCEL, TimeUnit.SECONDS);
+            return searchPermit.tryAcquire(SECONDS_TO_CANCEL, TimeUnit.SECONDS);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             return false;

@@ -30,16 +30,24 @@ import java.util.function.Predicate;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The chosen page, and the values of arguments that concern it. All values would be too many to offer or to search: one
- * free frame is as good as the next.
+ * The page of memory that the user has selected in the browser, and the steps that are "near" it.
+ *
+ * <p>A machine has far too many possible steps to offer or to search them all, and most are alike: one free frame is as
+ * good as the next. So this class picks a few values for each kind of argument: the selected address and its
+ * neighbours, the frames and swap slots behind them, and some free ones. {@link #steps} combines these values into
+ * steps.
+ *
+ * @param machine the current state of the specification
+ * @param mm the process of the selected page
+ * @param va the virtual address of the selected page
  */
 public record Surroundings(Machine machine, MmId mm, Va va) {
-    /** With no more addresses or folios than this, all of them are near. */
+    /** If the machine has at most this many addresses or folios, all count as near. Also limits lists of extras. */
     private static final int FEW = 4;
 
     /**
-     * The page of this name, such as {@code A v0}. Without a name, the one at which the run has failed, or else the
-     * last that a step has named.
+     * Selects the page with this name, such as {@code A v0} for address v0 of process A. For an empty name, selects the
+     * page at which the run has failed, or else the last page that a step has named.
      *
      * @throws BadInput if the machine has no such page
      */
@@ -53,10 +61,7 @@ public record Surroundings(Machine machine, MmId mm, Va va) {
                 .orElseThrow(() -> new BadInput("page: found '" + name + "', expected one such as 'A v0'"));
     }
 
-    /**
-     * A page with a torn contpte block, or else one that has a part in the first difference, or else one that the last
-     * step changed.
-     */
+    /** Guesses which page a failure concerns. The clues are tried from the strongest to the weakest. */
     private static Surroundings ofFailure(ChosenRun run) {
         RecordedRun recording = run.recording();
         RecordedRun.Frame end = recording.after(recording.lastStep());
@@ -65,28 +70,44 @@ public record Surroundings(Machine machine, MmId mm, Va va) {
                 .spec()
                 .machine();
         Divergence failure = run.divergence();
+        // The place of a difference names the objects concerned, such as a process and an address, or a frame.
         Predicate<String> isNamed = symbol -> !failure.differences().isEmpty()
                 && failure.differences().get(0).place().mentions(symbol);
+        Predicate<Surroundings> hasTornContpteBlock = page -> Projection.isTorn(end, page.mm, page.va);
+        Predicate<Surroundings> addressDiffers =
+                page -> isNamed.test(page.mm.symbol()) && isNamed.test(page.va.symbol());
+        Predicate<Surroundings> frameOrSlotDiffers =
+                page -> page.frameAndSlot(page.machine).stream().anyMatch(isNamed);
+        Predicate<Surroundings> formerFrameOrSlotDiffers =
+                page -> page.frameAndSlot(before).stream().anyMatch(isNamed);
+        Predicate<Surroundings> movedInLastStep =
+                page -> !page.frameAndSlot(page.machine).equals(page.frameAndSlot(before));
+        List<Predicate<Surroundings>> clues = List.of(
+                hasTornContpteBlock, addressDiffers, frameOrSlotDiffers, formerFrameOrSlotDiffers, movedInLastStep);
+
+        // If several pages fit a clue, the one that was named last wins.
         Surroundings last = lastNamed(run);
         List<Surroundings> pages = new ArrayList<>(List.of(last));
         pages.addAll(all(run.machine()));
-        List<Predicate<Surroundings>> signs = List.of(
-                page -> Projection.isTorn(end, page.mm, page.va),
-                page -> isNamed.test(page.mm.symbol()) && isNamed.test(page.va.symbol()),
-                page -> page.frameAndSlot(page.machine).stream().anyMatch(isNamed),
-                page -> page.frameAndSlot(before).stream().anyMatch(isNamed),
-                page -> !page.frameAndSlot(page.machine).equals(page.frameAndSlot(before)));
-        return signs.stream()
-                .flatMap(sign -> pages.stream().filter(sign).limit(1))
-                .findFirst()
-                .orElse(last);
+        for (Predicate<Surroundings> clue : clues) {
+            for (Surroundings page : pages) {
+                if (clue.test(page)) {
+                    return page;
+                }
+            }
+        }
+        return last;
     }
 
+    /** The names of this page's frame and swap slot in a state, with "null" for one that it lacks. */
     private List<String> frameAndSlot(Machine state) {
         PagePlace place = PagePlace.of(state, mm, va);
         return List.of(String.valueOf(place.frame()), String.valueOf(place.slot()));
     }
 
+    /**
+     * The page of the last step whose first arguments are a process and an address, or else the machine's first page.
+     */
     private static Surroundings lastNamed(ChosenRun run) {
         Surroundings last = new Surroundings(run.machine(), MmId.of(0), Va.of(0));
         for (Op op : run.ops()) {
@@ -100,6 +121,7 @@ public record Surroundings(Machine machine, MmId mm, Va va) {
         return last;
     }
 
+    /** Every page that can be selected: each address of each process. */
     static List<Surroundings> all(Machine machine) {
         List<Surroundings> pages = new ArrayList<>();
         for (MmId owner : machine.bounds().mmIds()) {
@@ -120,22 +142,29 @@ public record Surroundings(Machine machine, MmId mm, Va va) {
                 .orElse(mm);
     }
 
-    /** Adds each of the {@code wanted} arguments that a line takes but omits. */
-    public String complete(String line, List<String> taken, String... wanted) {
+    /**
+     * Appends default values, such as {@code mm=A va=v0}, for the arguments that a typed line omits.
+     *
+     * @param accepted the names of the arguments that the line's step or move has
+     * @param defaultable the arguments to fill in, from among {@code mm}, {@code va}, {@code child} and {@code to}
+     */
+    public String complete(String line, List<String> accepted, String... defaultable) {
         Map<String, Id> values = Map.of("mm", mm, "va", va, "child", child(), "to", hole());
         StringBuilder complete = new StringBuilder(line);
-        for (String name : wanted) {
-            if (taken.contains(name) && !line.contains(" " + name + "=")) {
+        for (String name : defaultable) {
+            if (accepted.contains(name) && !line.contains(" " + name + "=")) {
                 complete.append(" " + name + "=" + values.get(name));
             }
         }
         return complete.toString();
     }
 
+    /** The number of pages in the largest folio that the machine can map. */
     public int folioPages() {
         return Math.min(1 << machine.bounds().order(), machine.bounds().vas());
     }
 
+    /** The selected address, aligned down to the size of the largest folio. */
     public Va folioStart() {
         return Va.of(va.index() / folioPages() * folioPages());
     }
@@ -152,7 +181,7 @@ public record Surroundings(Machine machine, MmId mm, Va va) {
         return va;
     }
 
-    /** The chosen address comes first. */
+    /** The near addresses: first the selected one, then its folio's start, a {@link #hole}, and some neighbours. */
     public List<Va> addresses() {
         Set<Va> addresses = new LinkedHashSet<>(List.of(va, folioStart(), hole()));
         if (machine.bounds().vas() <= FEW) {
@@ -161,7 +190,7 @@ public record Surroundings(Machine machine, MmId mm, Va va) {
             // Reclaim and migration go through a folio PTE by PTE.
             addresses.add(va.plus(1));
         }
-        // A design may confuse two mappings.
+        // Add the start of one more VMA, since a design may confuse two mappings.
         machine.bounds().vaIds().stream()
                 .filter(other -> !addresses.contains(other) && beginsVma(other))
                 .findFirst()
@@ -170,18 +199,22 @@ public record Surroundings(Machine machine, MmId mm, Va va) {
     }
 
     private boolean beginsVma(Va address) {
-        return machine.mms()
-                .any(space -> space.vmas().has(address)
-                        && (address.index() == 0
-                                || !Objects.equals(
-                                        space.vmas().get(address), space.vmas().get(address.plus(-1)))));
+        return machine.mms().any(space -> {
+            if (!space.vmas().has(address)) {
+                return false;
+            }
+            return address.index() == 0
+                    || !Objects.equals(space.vmas().get(address), space.vmas().get(address.plus(-1)));
+        });
     }
 
     /**
-     * For each operation, its possible steps on or near the page; or else the one that comes nearest to being possible.
+     * The possible steps near the page. An operation without any contributes the step that is closest to being
+     * possible, so that the browser can say why it is not.
      */
     List<Op> steps() {
         List<Op> steps = new ArrayList<>();
+        // Many operations have the same arguments, so the values of each are computed only once.
         Map<String, List<@Nullable Object>> values = new HashMap<>();
         for (OpKind kind : Ops.KINDS) {
             StepCandidates candidates = StepCandidates.of(
@@ -216,7 +249,7 @@ public record Surroundings(Machine machine, MmId mm, Va va) {
         return values;
     }
 
-    /** Empty if every value counts. */
+    /** The few values that are worth trying for an argument. An empty list means that all its values are tried. */
     private List<? extends Object> preferred(OpKind.Arg arg) {
         if (arg.type() == Va.class) {
             return addresses();
@@ -238,11 +271,13 @@ public record Surroundings(Machine machine, MmId mm, Va va) {
         };
     }
 
+    /** The offset in the shmem file that the page maps, or else offset 0. */
     private Offset offset() {
         Offset mapped = machine.alive(mm) ? machine.offset(mm, va) : null;
         return mapped == null ? Offset.of(0) : mapped;
     }
 
+    /** The frame and swap slot behind each near address in each process, with the selected page first. */
     private List<PagePlace> places() {
         List<PagePlace> places = new ArrayList<>(List.of(PagePlace.of(machine, mm, va)));
         for (MmId owner : machine.mms().keys()) {
@@ -251,7 +286,7 @@ public record Surroundings(Machine machine, MmId mm, Va va) {
         return places;
     }
 
-    /** The folios at the addresses, some that no PTE maps, and a free frame of each kind. */
+    /** The near page frames: the folios at the near addresses, a few unmapped folios, and a free frame of each kind. */
     private List<Pfn> frames() {
         List<Pfn> frames = new ArrayList<>();
         for (PagePlace place : places()) {
@@ -272,7 +307,7 @@ public record Surroundings(Machine machine, MmId mm, Va va) {
                 .filter(frame -> machine.blockAround(frame) != null)
                 .limit(1)
                 .forEach(frames::add);
-        // A design must refuse this one.
+        // Add a frame that must not hold data, to test that the design refuses it.
         machine.bounds().pfns().stream()
                 .filter(machine::unavailableForData)
                 .limit(1)
@@ -280,7 +315,9 @@ public record Surroundings(Machine machine, MmId mm, Va va) {
         return frames;
     }
 
-    /** The slots at the addresses, some that no swap entry names, and free ones on each device. */
+    /**
+     * The near swap slots: those of the near addresses, a few allocated ones without users, and free ones per device.
+     */
     private List<SlotId> slots() {
         List<SlotId> slots = new ArrayList<>();
         for (PagePlace place : places()) {
@@ -301,12 +338,17 @@ public record Surroundings(Machine machine, MmId mm, Va va) {
         return slots;
     }
 
-    /** The first free frame or slot, and the first with room for a large folio. {@code free} is in rising order. */
+    /**
+     * Picks from free frames or slots, given in rising order: the first one, and the start of the first aligned range
+     * that can hold a large folio.
+     */
     private <T extends Id> List<T> firstFree(List<T> free) {
         int last = folioPages() - 1;
         for (int i = 0; i + last < free.size(); i++) {
             int start = free.get(i).index();
-            if (start % folioPages() == 0 && free.get(i + last).index() == start + last) {
+            boolean isAligned = start % folioPages() == 0;
+            boolean isContiguous = free.get(i + last).index() == start + last;
+            if (isAligned && isContiguous) {
                 return List.of(free.get(0), free.get(i));
             }
         }

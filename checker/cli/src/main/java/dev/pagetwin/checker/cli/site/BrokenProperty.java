@@ -64,7 +64,7 @@ record BrokenProperty(String name, String sentence, Counterexample cex) {
 
     /** The counterexample of each seeded bug, by its path below {@code counterexamples}. */
     static Map<String, Counterexample> ofSeededBugs() {
-        // Without a root, a directory of that name in the working directory is the user's own.
+        // Outside a checkout, use the files in the jar: a directory "counterexamples" here would be the user's own.
         Path directory =
                 System.getProperty("pagetwin.root") == null ? Counterexamples.bundled() : Counterexamples.directory();
         Map<String, Counterexample> files = new TreeMap<>();

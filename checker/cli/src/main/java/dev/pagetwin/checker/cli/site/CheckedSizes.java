@@ -11,7 +11,11 @@ import java.util.Locale;
 import java.util.function.Predicate;
 import java.util.function.ToIntFunction;
 
-/** The sizes that are exhausted, according to {@code model-checked.tsv}. */
+/**
+ * Builds the site's tables of model sizes that have been searched exhaustively. The data comes from
+ * {@code model-checked.tsv}, which {@code explore --table} writes. A row starts with the preset, its bounds and the
+ * number of states, and ends with "exhausted" if the search reached every state.
+ */
 final class CheckedSizes {
     private record Exhausted(Preset preset, String bounds, long states) {}
 

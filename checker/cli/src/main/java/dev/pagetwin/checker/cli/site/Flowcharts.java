@@ -16,7 +16,15 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** The diagrams in Mermaid's language, which both forges and the site draw. */
+/**
+ * Writes the specification's state diagrams in the Mermaid language, for the web site and the manual.
+ *
+ * <p>A diagram shows the states of one object, such as a PTE or a swap slot. An arrow is a change from one state to
+ * another, and is labelled with the operations that cause it.
+ *
+ * @param traces for each arrow and each operation that causes it, a shortest run that takes the arrow
+ * @param kernels for each of some real kernels, the arrows that it was seen to take; may be empty
+ */
 public record Flowcharts(ArrowTraces traces, List<SeenOnLinux> kernels) {
     /** More names than this on an arrow make a diagram hard to read. */
     private static final int NAMES_ON_ARROW = 2;
@@ -34,7 +42,10 @@ public record Flowcharts(ArrowTraces traces, List<SeenOnLinux> kernels) {
         return seenOn(arrow, operation).stream().map(SeenOnLinux::release).collect(Collectors.joining(", "));
     }
 
-    /** The traces of an arrow: first the core paths, then what Linux was seen to use, and last what only ADI uses. */
+    /**
+     * The traces of an arrow, the most important first. The criteria, in order: not specific to SPARC ADI, by one of
+     * the core operations, seen on Linux, and short.
+     */
     List<ArrowTrace> ranked(Arrow arrow) {
         return traces.of(arrow).stream()
                 .sorted(Comparator.comparing(ArrowTrace::adi)
@@ -46,7 +57,9 @@ public record Flowcharts(ArrowTraces traces, List<SeenOnLinux> kernels) {
                 .toList();
     }
 
-    /** An arrow is dotted if the diagram is compared with Linux, and Linux was not seen to take it. */
+    /**
+     * Returns a diagram's source. If it is compared with Linux, the arrows that no kernel was seen to take are dotted.
+     */
     public String mermaid(Diagram diagram) {
         StringBuilder text = new StringBuilder("flowchart LR\n");
         for (DiagramState state : diagram.states()) {
@@ -73,6 +86,7 @@ public record Flowcharts(ArrowTraces traces, List<SeenOnLinux> kernels) {
                 .toList();
     }
 
+    /** The text on an arrow: its most important operations, and "+N" for the number of others. */
     private String label(Arrow arrow) {
         List<ArrowTrace> ranked = ranked(arrow);
         if (arrow.diagram() == Diagram.OVERVIEW) {

@@ -4,7 +4,10 @@ import dev.pagetwin.checker.model.report.diagram.SeenOnLinux;
 import java.util.List;
 import java.util.ServiceLoader;
 
-/** What the browsable specification shows of real kernels. The second program supplies it as a service. */
+/**
+ * What the specification's web site shows about real kernels. The second program, {@code pagetwin linux}, implements
+ * this interface as a service, so a build without that program has none.
+ */
 public interface LinuxFindings {
     /**
      * A rule that kernels are checked for.

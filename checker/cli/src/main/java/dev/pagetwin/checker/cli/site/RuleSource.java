@@ -13,17 +13,32 @@ import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * An operation as its source file has it. The formatter fixes the layout on which this relies.
+ * The source code of one operation of the specification, as the web site and {@code list ops} quote it. The build
+ * copies the specification's sources into the jar, and this class cuts them up with regular expressions. These rely on
+ * the layout that the code formatter enforces.
  *
  * @param file the name of the top-level class
  * @param comment the record's javadoc as plain text, without its block tags
  * @param code the record, with its guard and step
  */
 record RuleSource(String file, String comment, String code) {
+    private static final String COMMENT = "(?<comment>/\\*(?s:.*?)\\*/|//.*)";
+    private static final String STRING_LITERAL = "\"[^\"\\n]*\"";
+
+    /** Matches {@code Type.method} before an opening parenthesis. */
+    private static final String STATIC_CALL = "\\b(?<type>[A-Z]\\w+)\\.[a-z]\\w*(?=\\()";
+
+    private static final String KEYWORD =
+            "\\b(?<keyword>if|else|for|return|switch|case|instanceof|record|new|throw)\\b";
+
+    /** Matches the name in any other call or declaration of a method. */
+    private static final String METHOD_NAME = "\\b[a-z]\\w*(?=\\()";
+
+    /** The pieces of code that may get a style or a link. */
     private static final Pattern TOKEN =
-            Pattern.compile("(?<comment>/\\*(?s:.*?)\\*/|//.*)|\"[^\"\\n]*\"|\\b(?<type>[A-Z]\\w+)\\.[a-z]\\w*(?=\\()"
-                    + "|\\b(?<keyword>if|else|for|return|switch|case|instanceof|record|new|throw)\\b"
-                    + "|\\b[a-z]\\w*(?=\\()");
+            Pattern.compile(String.join("|", COMMENT, STRING_LITERAL, STATIC_CALL, KEYWORD, METHOD_NAME));
+
+    /** The declaration of a static method, with its name in group 1. */
     private static final Pattern DECLARATION = Pattern.compile("\\bstatic [^=(;{]* (\\w+)\\(");
 
     /**
@@ -46,6 +61,7 @@ record RuleSource(String file, String comment, String code) {
     static RuleSource of(OpKind operation) {
         String file = operation.type().getNestHost().getSimpleName();
         String source = text(file);
+        // The record ends at the first closing brace that has the same indentation as its first line.
         Matcher record = Pattern.compile(
                         "(?ms)^( *)public record " + operation.type().getSimpleName() + "\\(.*?^\\1}")
                 .matcher(source);
@@ -57,7 +73,7 @@ record RuleSource(String file, String comment, String code) {
         return new RuleSource(file, plainText(comment), record.group().stripIndent());
     }
 
-    /** The comment and code of a top-level class of the core or a chapter. */
+    /** The source of one of the specification's top-level classes, without its package and imports. */
     static String text(String file) {
         String resource = resource(file);
         if (resource == null) {
@@ -69,7 +85,8 @@ record RuleSource(String file, String comment, String code) {
     }
 
     /**
-     * The resource with the source of a class, or null unless it belongs to the core, a chapter or the shared rules.
+     * Finds a class's source among the resources. Returns null unless the class is in {@code core} or below {@code op},
+     * whose packages are the specification's chapters.
      */
     private static @Nullable String resource(String file) {
         return Stream.concat(Ops.CHAPTERS.stream().map(chapter -> "op/" + chapter), Stream.of("op/shared", "core"))
@@ -80,12 +97,11 @@ record RuleSource(String file, String comment, String code) {
     }
 
     private static String plainText(String javadoc) {
-        return javadoc.replaceAll("(?m)^ *\\*", "")
-                .replaceFirst("(?s)\\n *@.*", "")
-                .replaceAll("\\{@\\w+\\s+#?([^}]*)}", "$1")
-                .replaceAll("</?\\w+>", "")
-                .replaceAll("\\s+", " ")
-                .strip();
+        String withoutStars = javadoc.replaceAll("(?m)^ *\\*", "");
+        String withoutBlockTags = withoutStars.replaceFirst("(?s)\\n *@.*", "");
+        String withoutInlineTags = withoutBlockTags.replaceAll("\\{@\\w+\\s+#?([^}]*)}", "$1");
+        String withoutHtml = withoutInlineTags.replaceAll("</?\\w+>", "");
+        return withoutHtml.replaceAll("\\s+", " ").strip();
     }
 
     /** Highlights code from a file, and links its calls of the chapters' static methods. */
@@ -93,16 +109,19 @@ record RuleSource(String file, String comment, String code) {
         Map<String, Integer> declaredInCode = declarations(code);
         Map<String, Integer> declaredInFile = declarations(text(file));
         List<Span> spans = new ArrayList<>();
-        int done = 0;
-        for (Matcher token = TOKEN.matcher(code); token.find(); done = token.end()) {
-            spans.add(Span.plain(code.substring(done, token.start()), ""));
+        int previousEnd = 0;
+        for (Matcher token = TOKEN.matcher(code); token.find(); previousEnd = token.end()) {
+            spans.add(Span.plain(code.substring(previousEnd, token.start()), ""));
             String text = token.group();
             String type = token.group("type");
             if (type != null && resource(type) != null) {
+                // A call into another file of the specification.
                 spans.add(new Span(text, "", type, text.substring(type.length() + 1)));
             } else if (declaredInCode.containsValue(token.start())) {
+                // A declaration, which links can point to.
                 spans.add(new Span(text, "", "", text));
             } else if (declaredInFile.containsKey(text) && code.charAt(token.start() - 1) != '.') {
+                // A call of a static method in the same file.
                 spans.add(new Span(text, "", file, text));
             } else if (token.group("comment") != null) {
                 spans.add(Span.plain(text, "comment"));
@@ -110,7 +129,7 @@ record RuleSource(String file, String comment, String code) {
                 spans.add(Span.plain(text, token.group("keyword") == null ? "" : "keyword"));
             }
         }
-        spans.add(Span.plain(code.substring(done), ""));
+        spans.add(Span.plain(code.substring(previousEnd), ""));
         return spans;
     }
 

@@ -34,7 +34,18 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The browsable specification: an index with the diagrams, and a page for each arrow, rule, trace and counterexample.
+ * Generates the static web site of {@code pagetwin spec}. The index shows state diagrams, such as that of a PTE, and
+ * links to these directories:
+ * <ul>
+ *   <li>{@code arrows}: a page for each arrow, which is a change of state in a diagram;
+ *   <li>{@code rules}: a page for each operation of the specification, with its code;
+ *   <li>{@code traces}: for each arrow and each operation that causes it, a shortest run that takes the arrow;
+ *   <li>{@code counterexamples}: for each checked property, a run of a seeded bug that violates it;
+ *   <li>{@code source}: the specification's source files.
+ * </ul>
+ *
+ * <p>Generation starts at {@link #addIndex}. Each {@code add} method puts its pages into {@link #files}, and some also
+ * return a view: a record with the data that the HTML templates read.
  */
 public final class SpecSite {
     /** The first page. All others lie one directory below it. */
@@ -43,8 +54,11 @@ public final class SpecSite {
     private static final String TITLE = "The pagetwin specification";
 
     private final Flowcharts charts = new Flowcharts(ArrowTraces.recorded(), LinuxFindings.allRecordings());
+    /** The pages so far, by their relative paths. */
     private final Map<String, String> files = new TreeMap<>();
+    /** The operations whose pages have been added. */
     private final Map<OpKind, RuleView> rules = new HashMap<>();
+    /** The classes whose source pages have been added. */
     private final Set<String> sourceFiles = new HashSet<>();
     private final Progress progress;
 
@@ -54,6 +68,7 @@ public final class SpecSite {
     /** @param seen the releases that took the arrow; empty if none did */
     private record ArrowView(Arrow arrow, String seen, List<LinuxCalls> evidence, List<OperationView> operations) {}
 
+    /** The system calls with which a real kernel was seen to take an arrow. */
     private record LinuxCalls(String kernel, String calls) {}
 
     /** An operation that takes an arrow. */
@@ -61,6 +76,7 @@ public final class SpecSite {
 
     private record RuleView(String name, String function, String comment, String file, List<RuleSource.Span> spans) {}
 
+    /** A chapter, which is a package of operations on one subject. */
     private record ChapterView(String name, List<RuleView> rules) {}
 
     private SpecSite(Progress progress) {
@@ -87,7 +103,7 @@ public final class SpecSite {
     private void addIndex() {
         Map<String, Object> model = new HashMap<>();
         model.put("diagrams", Stream.of(Diagram.values()).map(this::addDiagram).toList());
-        model.put("chapters", Ops.CHAPTERS.stream().map(this::chapter).toList());
+        model.put("chapters", Ops.CHAPTERS.stream().map(this::addChapter).toList());
         for (Class<?> core : List.of(TaggedSwap.class, ContpteBlocks.class, DynamicTagStorage.class)) {
             addSource(core.getSimpleName());
         }
@@ -103,13 +119,13 @@ public final class SpecSite {
         addPage(INDEX, "index", TITLE, model);
     }
 
-    private ChapterView chapter(String name) {
+    private ChapterView addChapter(String name) {
         return new ChapterView(
                 name,
                 Ops.KINDS.stream()
                         .filter(kind -> kind.chapter().equals(name))
                         .sorted(Comparator.comparing(OpKind::name))
-                        .map(this::rule)
+                        .map(this::addRuleOnce)
                         .toList());
     }
 
@@ -132,21 +148,25 @@ public final class SpecSite {
         return new SpecTable(headings, rows);
     }
 
+    /**
+     * Puts the lists of checked properties into the index's template data, and adds the counterexamples that they link
+     * to. A rule for real kernels is listed only if the model has no property of the same name.
+     */
     private void addProperties(Map<String, Object> index) {
-        Map<String, List<BrokenProperty>> kinds = BrokenProperty.byKind();
+        Map<String, List<BrokenProperty>> propertiesByKind = BrokenProperty.byKind();
         List<LinuxFindings.Rule> kernelRules = new ArrayList<>();
         LinuxFindings.supplied().forEach(findings -> kernelRules.addAll(findings.rules()));
-        Set<String> linked = new HashSet<>();
-        for (List<BrokenProperty> properties : kinds.values()) {
+        Set<String> linkedBugs = new HashSet<>();
+        for (List<BrokenProperty> properties : propertiesByKind.values()) {
             for (BrokenProperty property : properties) {
-                linked.add(property.cex().id());
+                linkedBugs.add(property.cex().id());
                 kernelRules.removeIf(rule -> rule.name().equals(property.name()));
             }
         }
-        kernelRules.forEach(rule -> linked.add(rule.modelBug()));
+        kernelRules.forEach(rule -> linkedBugs.add(rule.modelBug()));
         for (Counterexample cex : BrokenProperty.ofSeededBugs().values()) {
             SeededBug bug = SeededBugs.named(cex.id());
-            if (bug != null && linked.contains(cex.id())) {
+            if (bug != null && linkedBugs.contains(cex.id())) {
                 add(
                         "counterexamples/" + cex.id() + ".html",
                         CexPage.ofFailure(
@@ -157,27 +177,29 @@ public final class SpecSite {
                                 .html());
             }
         }
-        index.put("properties", kinds.entrySet());
+        index.put("properties", propertiesByKind.entrySet());
         index.put("kernelRules", kernelRules);
     }
 
+    /** Adds a page for each arrow of a diagram. */
     private DiagramView addDiagram(Diagram diagram) {
         DiagramView view = new DiagramView(
                 diagram,
                 diagram.introduction().lines().toList(),
                 charts.mermaid(diagram).lines().toList(),
-                charts.traces().arrows(diagram).stream().map(this::arrow).toList());
-        for (ArrowView shown : view.arrows()) {
+                charts.traces().arrows(diagram).stream().map(this::addArrowTraces).toList());
+        for (ArrowView arrowView : view.arrows()) {
             addPage(
-                    "arrows/" + shown.arrow().id() + ".html",
+                    "arrows/" + arrowView.arrow().id() + ".html",
                     "arrow",
-                    diagram.title() + ": " + shown.arrow().label(),
-                    Map.of("view", view, "shown", shown));
+                    diagram.title() + ": " + arrowView.arrow().label(),
+                    Map.of("view", view, "shown", arrowView));
         }
         return view;
     }
 
-    private ArrowView arrow(Arrow arrow) {
+    /** Adds the trace and the rule of each operation that causes an arrow. */
+    private ArrowView addArrowTraces(Arrow arrow) {
         List<LinuxCalls> evidence = new ArrayList<>();
         for (SeenOnLinux linux : charts.kernels()) {
             String calls = linux.programs().get(new Sighting(arrow, Sighting.ANY));
@@ -203,15 +225,16 @@ public final class SpecSite {
                 arrow.diagram());
         List<String> steps =
                 trace.steps().stream().map(op -> Ops.kindOf(op).name()).toList();
-        return new OperationView(rule(trace.operation()), trace, page, steps, charts.releases(arrow, name));
+        return new OperationView(addRuleOnce(trace.operation()), trace, page, steps, charts.releases(arrow, name));
     }
 
-    /** The remarks on the steps are the run's way through one diagram. */
+    /** Adds the page of a run. Each step is annotated with the arrows that it takes in the diagram. */
     private void addTrace(String page, String title, PassingRun run, Diagram diagram) {
         Map<Integer, String> remarks = new TreeMap<>();
         for (int step = 1; step <= run.steps().size(); step++) {
-            String arrows =
-                    Projection.of(run.recording(), step - 1).arrowsTo(Projection.of(run.recording(), step)).stream()
+            Projection before = Projection.of(run.recording(), step - 1);
+            Projection after = Projection.of(run.recording(), step);
+            String arrows = before.arrowsTo(after).stream()
                             .filter(arrow -> arrow.diagram() == diagram)
                             .map(Arrow::label)
                             .collect(Collectors.joining("; "));
@@ -222,7 +245,7 @@ public final class SpecSite {
         add(page, run.html(title, remarks));
     }
 
-    private RuleView rule(OpKind operation) {
+    private RuleView addRuleOnce(OpKind operation) {
         return rules.computeIfAbsent(operation, this::addRule);
     }
 
@@ -253,6 +276,7 @@ public final class SpecSite {
         spans.forEach(span -> addSource(span.file()));
     }
 
+    /** Fills a template with the content and with the data that every page needs, such as the menu. */
     private void addPage(String page, String template, String title, Map<String, Object> content) {
         Map<String, Object> model = new HashMap<String, Object>(content);
         model.put("title", title);

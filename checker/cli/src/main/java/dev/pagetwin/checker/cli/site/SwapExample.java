@@ -28,7 +28,10 @@ import dev.pagetwin.spec.state.Va;
 import java.util.ArrayList;
 import java.util.List;
 
-/** One page, followed through swap-out, fork, swap-in and the release of its slot. */
+/**
+ * The worked example on the site's index: a run that follows one tagged page through swap-out, fork, swap-in and the
+ * release of its swap slot.
+ */
 final class SwapExample {
     private static final MmId A = MmId.of(0);
     private static final MmId B = MmId.of(1);
@@ -83,6 +86,7 @@ final class SwapExample {
         return table;
     }
 
+    /** The states for one row: the PTE of each process, and then the page, the swap slot and the saved tags. */
     private static List<DiagramState> columns(Projection projection) {
         List<DiagramState> states = new ArrayList<>(projection.in(Diagram.PTE));
         for (Diagram diagram : List.of(Diagram.PAGE, Diagram.SLOT, Diagram.SAVED_TAGS)) {
