@@ -10,10 +10,14 @@ import java.util.function.IntFunction;
 import java.util.function.ToLongFunction;
 
 /**
- * Compares the time and heap of the reference implementation and of {@link PlainKernel} for processes of several sizes.
+ * The main class behind {@code full-size.sh}. It compares the time and heap of two implementations, for processes of
+ * several sizes: the reference ("packed", as it uses arrays of primitives) and {@link PlainKernel} ("plain").
  *
- * <p>Wall time needs a quiet machine. This class alternates between the two implementations, and
- * reads the thread's CPU time. That leaves out other processes, but also the garbage collector.
+ * <p>It first checks both against the specification on a small process. Then it prints a row for each size and path,
+ * where a path is an mm operation such as fork or swap-out. {@link BenchmarkProcess} describes the workload.
+ *
+ * <p>Wall time would need a quiet machine. So this class alternates between the two implementations, and reads the
+ * thread's CPU time. That leaves out other processes, but also the garbage collector.
  */
 public final class Growth {
     private static final int PAGES_PER_MIB = 256;
@@ -31,23 +35,24 @@ public final class Growth {
     private Growth() {}
 
     /**
-     * Takes the layout, the sizes in MiB with commas between them, and the paths. Without paths, it runs all.
+     * Takes the layout ({@code fresh} or {@code aged}), the sizes in MiB with commas between them, and the paths.
+     * Without paths, it runs all.
      *
      * @throws IllegalStateException if an implementation differs from the specification, or a run takes no measurable
      *     time
      */
     public static void main(String[] args) {
-        List<String> paths = args.length > 2 ? List.of(args).subList(2, args.length) : Region1G.PATHS;
+        List<String> paths = args.length > 2 ? List.of(args).subList(2, args.length) : BenchmarkProcess.PATHS;
         if (args.length < 2
                 || !args[0].matches("fresh|aged")
                 || !args[1].matches("[1-9]\\d{0,4}(,[1-9]\\d{0,4})*")
-                || !Region1G.PATHS.containsAll(paths)) {
+                || !BenchmarkProcess.PATHS.containsAll(paths)) {
             System.err.println("full-size.sh: found '" + String.join(" ", args)
-                    + "', expected fresh or aged, sizes in MiB such as 256,1024, and any of " + Region1G.PATHS);
+                    + "', expected fresh or aged, sizes in MiB such as 256,1024, and any of " + BenchmarkProcess.PATHS);
             System.exit(2);
         }
         boolean aged = args[0].equals("aged");
-        System.out.printf(Locale.ROOT, "the implementations agree on %,d addresses%n", compare());
+        System.out.printf(Locale.ROOT, "the implementations agree on %,d addresses%n", verify());
         System.out.println("                       CPU ns per page         plain/packed       heap MiB");
         System.out.println("path            MiB    packed    plain   median    min    max  packed   plain");
         for (String path : paths) {
@@ -62,28 +67,28 @@ public final class Growth {
     /**
      * Compares both implementations with the specification after each path. Returns the number of addresses compared.
      */
-    private static int compare() {
+    private static int verify() {
         int addresses = 0;
-        for (String path : Region1G.PATHS) {
-            addresses += compare(path, /* aged= */ false) + compare(path, /* aged= */ true);
+        for (String path : BenchmarkProcess.PATHS) {
+            addresses += verify(path, /* aged= */ false) + verify(path, /* aged= */ true);
         }
         return addresses;
     }
 
-    private static int compare(String path, boolean aged) {
-        Region1G expected = prepared(SpecSide::new, path, COMPARED_PAGES, aged);
+    private static int verify(String path, boolean aged) {
+        BenchmarkProcess expected = prepared(SpecSide::new, path, COMPARED_PAGES, aged);
         expected.run(path);
         for (IntFunction<Side> side : List.of(PACKED, PLAIN)) {
-            Region1G found = prepared(side, path, COMPARED_PAGES, aged);
+            BenchmarkProcess found = prepared(side, path, COMPARED_PAGES, aged);
             found.run(path);
-            for (int i = 0; i < expected.places(); i++) {
-                if (!found.left(i).equals(expected.left(i))) {
+            for (int i = 0; i < expected.addressCount(); i++) {
+                if (!found.describeAddress(i).equals(expected.describeAddress(i))) {
                     throw new IllegalStateException(
-                            path + " at " + i + ": found " + found.left(i) + ", expected " + expected.left(i));
+                            path + " at " + i + ": found " + found.describeAddress(i) + ", expected " + expected.describeAddress(i));
                 }
             }
         }
-        return expected.places();
+        return expected.addressCount();
     }
 
     /** Repeats a path on a small process, so that the JIT compiler has optimised it before the first measurement. */
@@ -124,7 +129,7 @@ public final class Growth {
 
     private static Sample measure(IntFunction<Side> side, String path, int pages, boolean aged) {
         long heapBefore = liveHeap();
-        Region1G region = prepared(side, path, pages, aged);
+        BenchmarkProcess region = prepared(side, path, pages, aged);
         long start = THREADS.getCurrentThreadCpuTime();
         region.run(path);
         long nanos = THREADS.getCurrentThreadCpuTime() - start;
@@ -136,8 +141,8 @@ public final class Growth {
         return new Sample(nanos, heapAfter - heapBefore);
     }
 
-    private static Region1G prepared(IntFunction<Side> side, String path, int pages, boolean aged) {
-        Region1G region = new Region1G(side.apply(pages), pages, aged);
+    private static BenchmarkProcess prepared(IntFunction<Side> side, String path, int pages, boolean aged) {
+        BenchmarkProcess region = new BenchmarkProcess(side.apply(pages), pages, aged);
         region.prepare(path);
         return region;
     }

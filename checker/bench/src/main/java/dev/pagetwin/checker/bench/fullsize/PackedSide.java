@@ -11,7 +11,10 @@ import dev.pagetwin.impl.mm.PteCodec;
 import dev.pagetwin.spec.id.Prot;
 import dev.pagetwin.spec.id.TagState;
 
-/** The reference implementation, driven through its bulk API. */
+/**
+ * Runs the benchmark's calls on the reference implementation, through its bulk API. The benchmark calls that
+ * implementation "packed", since it keeps its state in arrays of primitives.
+ */
 final class PackedSide implements Side {
     private final Kernel kernel;
 
@@ -21,11 +24,11 @@ final class PackedSide implements Side {
      * @param slots swap slots
      */
     PackedSide(int frames, int vas, int slots) {
-        Geometry geometry = new Geometry(2, vas, frames, slots, Region1G.GRANULES);
+        Geometry geometry = new Geometry(/* mms= */ 2, vas, frames, slots, BenchmarkProcess.GRANULES);
         kernel = new Kernel(geometry, new Tuning(/* slotCache= */ false, /* syncDevice= */ true), new MteSlab());
     }
 
-    private static void check(long outcome) {
+    private static void requireOk(long outcome) {
         if (outcome != ResultCode.OK) {
             throw new IllegalStateException("refused or failed: " + outcome);
         }
@@ -34,71 +37,71 @@ final class PackedSide implements Side {
     /** @throws IllegalStateException if the range is out of bounds or already mapped */
     @Override
     public void mmap(int mm, int va, int len, boolean mte) {
-        check(kernel.mmap.mmap(mm, Ids.vpn(va), len, Prot.RW, mte));
+        requireOk(kernel.mmap.mmap(mm, Ids.vpn(va), len, Prot.RW, mte));
     }
 
     /** @throws IllegalStateException if the range is not writable and empty, or a frame is in use */
     @Override
     public void populate(int mm, int va, int len, int page, int value) {
-        check(kernel.bulk().populate(mm, Ids.vpn(va), len, Ids.pfn(page), value));
+        requireOk(kernel.bulk().populate(mm, Ids.vpn(va), len, Ids.pfn(page), value));
     }
 
     /** @throws IllegalStateException if a page of the range is not mapped writable and tagged */
     @Override
     public void tag(int mm, int va, int len) {
-        check(kernel.bulk().setTags(mm, Ids.vpn(va), len, Region1G::tag));
+        requireOk(kernel.bulk().setTags(mm, Ids.vpn(va), len, BenchmarkProcess::tag));
     }
 
     /** @throws IllegalStateException if the child already exists */
     @Override
     public void fork(int mm, int child) {
-        check(kernel.bulk().fork(mm, child));
+        requireOk(kernel.bulk().fork(mm, child));
     }
 
     /** @throws IllegalStateException if the process does not exist, or is the last one */
     @Override
     public void exit(int mm) {
-        check(kernel.bulk().exit(mm));
+        requireOk(kernel.bulk().exit(mm));
     }
 
     /** @throws IllegalStateException if a page of the range has no VMA */
     @Override
     public void munmap(int mm, int va, int len) {
-        check(kernel.bulk().munmap(mm, Ids.vpn(va), len));
+        requireOk(kernel.bulk().munmap(mm, Ids.vpn(va), len));
     }
 
     /** @throws IllegalStateException if a page of the range has no VMA */
     @Override
     public void mprotect(int mm, int va, int len, boolean mte) {
-        check(kernel.bulk().mprotect(mm, Ids.vpn(va), len, Prot.RO, mte));
+        requireOk(kernel.bulk().mprotect(mm, Ids.vpn(va), len, Prot.RO, mte));
     }
 
     /** @throws IllegalStateException if the range is not within one VMA */
     @Override
     public void mremap(int mm, int va, int len, int to) {
-        check(kernel.bulk().mremap(mm, Ids.vpn(va), len, len, Ids.vpn(to)));
+        requireOk(kernel.bulk().mremap(mm, Ids.vpn(va), len, len, Ids.vpn(to)));
     }
 
     /** @throws IllegalStateException if the bulk call fails; a page that cannot be reclaimed is only skipped */
     @Override
     public void swapOut(int mm, int va, int len, int slot) {
-        check(kernel.bulk().swapOut(mm, Ids.vpn(va), len, Ids.slot(slot)));
+        requireOk(kernel.bulk().swapOut(mm, Ids.vpn(va), len, Ids.slot(slot)));
     }
 
     /** @throws IllegalStateException if the bulk call fails; a page that is not swapped out is only skipped */
     @Override
     public void swapIn(int mm, int va, int len, int page) {
-        check(kernel.bulk().swapIn(mm, Ids.vpn(va), len, Ids.pfn(page)));
+        requireOk(kernel.bulk().swapIn(mm, Ids.vpn(va), len, Ids.pfn(page)));
     }
 
     /** @throws IllegalStateException if swap is off, or a page cannot be swapped in */
     @Override
     public void swapoff(int page) {
-        check(kernel.bulk().swapoff(0, Ids.pfn(page)));
+        requireOk(kernel.bulk().swapoff(0, Ids.pfn(page)));
     }
 
     @Override
-    public String at(int mm, int place) {
+    public String describe(int mm, int place) {
         KernelView view = kernel.view();
         int va = Ids.vpn(place);
         if (!view.alive(mm)) {
@@ -106,15 +109,15 @@ final class PackedSide implements Side {
         }
         if (view.pteSwap(mm, va)) {
             int slot = view.pteSlot(mm, va);
-            byte[] tags = new byte[Region1G.GRANULES];
-            boolean expected = view.expectedTags(mm, va, slot, tags);
+            byte[] tags = new byte[BenchmarkProcess.GRANULES];
+            boolean hasSavedTags = view.expectedTags(mm, va, slot, tags);
             return "swap" + (PteCodec.swapExclusive(view.pte(mm, va)) ? " exclusive" : "") + " users="
                     + view.users(slot) + " data=" + view.slotData(slot) + " tags="
-                    + (expected ? Shown.tags(tags) : "none");
+                    + (hasSavedTags ? TagDigits.tags(tags) : "none");
         }
         if (PteCodec.isPresent(view.pte(mm, va))) {
             int pfn = PteCodec.pfn(view.pte(mm, va));
-            byte[] tags = new byte[Region1G.GRANULES];
+            byte[] tags = new byte[BenchmarkProcess.GRANULES];
             for (int granule = 0; granule < tags.length; granule++) {
                 tags[granule] = (byte) view.tagMemory(pfn, granule);
             }
@@ -122,7 +125,7 @@ final class PackedSide implements Side {
                     + (PteCodec.isTagged(view.pte(mm, va)) ? " tagged" : "")
                     + (view.pteDirty(mm, va) ? " dirty" : "") + " refs=" + view.refcount(pfn) + " maps="
                     + view.mapcount(pfn) + " data=" + view.data(pfn) + (view.anonExclusive(pfn) ? " exclusive" : "")
-                    + " tags=" + (view.tagState(pfn) == TagState.TAGGED ? Shown.tags(tags) : "none");
+                    + " tags=" + (view.tagState(pfn) == TagState.TAGGED ? TagDigits.tags(tags) : "none");
         }
         return "none";
     }

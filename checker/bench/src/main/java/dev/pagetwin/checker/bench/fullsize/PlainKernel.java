@@ -8,8 +8,12 @@ import java.util.Objects;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Naive baseline: hash maps and one object per page, with the same checks and state as the reference implementation. It
- * rejects calls on pinned or locked pages.
+ * The benchmark's baseline: a memory manager written in the obvious way, with hash maps and one object per page.
+ * {@link Growth} times it against the reference implementation.
+ *
+ * <p>For a fair comparison it keeps the same state and makes the same checks as the reference, even where the benchmark
+ * never needs them: nothing here pins a page or maps a file, for example. A call that would have to wait or retry
+ * throws {@link IllegalStateException} instead.
  */
 final class PlainKernel implements Side {
     private enum Lock {
@@ -17,6 +21,12 @@ final class PlainKernel implements Side {
         RECLAIM
     }
 
+    /**
+     * The attributes of a VMA, which are stored for each of its pages.
+     *
+     * @param locked whether the VMA is mlocked
+     * @param offset the offset in a shared file, or null for private memory
+     */
     private record Vma(
             boolean readable,
             boolean writable,
@@ -28,12 +38,14 @@ final class PlainKernel implements Side {
         }
     }
 
+    /** A page table entry: a present PTE or a swap entry. */
     private sealed interface Entry permits Present, Swapped {}
 
     private record Present(int page, boolean writable, boolean tagged, boolean dirty, boolean young) implements Entry {}
 
     private record Swapped(int slot, boolean exclusive) implements Entry {}
 
+    /** The counterpart of {@code struct page}, with the page's data and tags. */
     private static final class Page {
         int references = 1;
         int mappings;
@@ -48,38 +60,55 @@ final class PlainKernel implements Side {
         boolean tagsLocked;
         byte[] tags = new byte[0];
 
+        /** The swap slot, while the page is in the swap cache. */
         @Nullable
         Integer slot;
     }
 
     private static final class Slot {
+        /** The number of swap entries that refer to this slot. */
         int users;
         int data;
+        /** Whether a swap-in that bypasses the swap cache is reading this slot. */
         boolean claimed;
 
+        /** The PFN of the slot's page in the swap cache, if it has one. */
         @Nullable
         Integer cached;
     }
 
+    /** By process, and then by address. The next two maps have the same keys. */
     private final Map<Integer, Map<Integer, Vma>> vmas = new HashMap<>();
-    private final Map<Integer, Map<Integer, Entry>> tables = new HashMap<>();
+    private final Map<Integer, Map<Integer, Entry>> pageTables = new HashMap<>();
     private final Map<Integer, Map<Integer, Integer>> pins = new HashMap<>();
+    /** The allocated pages, by PFN. */
     private final Map<Integer, Page> pages = new HashMap<>();
+    /** The allocated swap slots, by number. */
     private final Map<Integer, Slot> slots = new HashMap<>();
+    /** The tags of swapped-out pages, by slot. Each byte holds two tags, with the even granule in the low four bits. */
     private final Map<Integer, byte[]> savedTags = new HashMap<>();
     private boolean inSwapoff;
 
     PlainKernel() {
-        create(0);
+        createProcess(0);
     }
 
-    private void create(int mm) {
+    private Vma vmaAt(int mm, int va) {
+        return lookUp(lookUp(vmas, mm), va);
+    }
+
+    private Entry entryAt(int mm, int va) {
+        return lookUp(lookUp(pageTables, mm), va);
+    }
+
+    private void createProcess(int mm) {
         vmas.put(mm, new HashMap<>());
-        tables.put(mm, new HashMap<>());
+        pageTables.put(mm, new HashMap<>());
         pins.put(mm, new HashMap<>());
     }
 
-    private static <V> V of(Map<Integer, V> map, int key) {
+    /** Returns the value for a key that must be present. */
+    private static <V> V lookUp(Map<Integer, V> map, int key) {
         V value = map.get(key);
         require(value != null);
         return Objects.requireNonNull(value);
@@ -95,23 +124,24 @@ final class PlainKernel implements Side {
     @Override
     public void mmap(int mm, int va, int len, boolean mte) {
         for (int i = va; i < va + len; i++) {
-            require(of(vmas, mm)
-                            .put(i, new Vma(/* readable= */ true, /* writable= */ true, mte, /* locked= */ false, null))
-                    == null);
+            Vma vma = new Vma(/* readable= */ true, /* writable= */ true, mte, /* locked= */ false, /* offset= */ null);
+            Vma previous = lookUp(vmas, mm).put(i, vma);
+            require(previous == null);
         }
     }
 
     private Page allocate(int pfn, boolean tags) {
         Page page = new Page();
         if (tags) {
-            page.tags = new byte[Region1G.GRANULES];
+            page.tags = new byte[BenchmarkProcess.GRANULES];
             page.tagged = true;
         }
         require(pages.put(pfn, page) == null);
         return page;
     }
 
-    private void put(int pfn, Page page) {
+    /** Drops a reference to a page, and frees the page if that was the last one. */
+    private void putPage(int pfn, Page page) {
         page.references--;
         if (page.references == 0) {
             pages.remove(pfn);
@@ -122,13 +152,13 @@ final class PlainKernel implements Side {
     @Override
     public void populate(int mm, int va, int len, int page, int value) {
         for (int i = 0; i < len; i++) {
-            Vma vma = of(of(vmas, mm), va + i);
-            require(vma.writable() && !vma.shared() && !of(tables, mm).containsKey(va + i));
+            Vma vma = vmaAt(mm, va + i);
+            require(vma.writable() && !vma.shared() && !lookUp(pageTables, mm).containsKey(va + i));
             Page allocated = allocate(page + i, vma.mte());
             allocated.mappings = 1;
             allocated.exclusive = true;
             allocated.data = value;
-            of(tables, mm)
+            lookUp(pageTables, mm)
                     .put(
                             va + i,
                             new Present(
@@ -140,10 +170,10 @@ final class PlainKernel implements Side {
     @Override
     public void tag(int mm, int va, int len) {
         for (int i = va; i < va + len; i++) {
-            require(of(of(vmas, mm), i).mte());
-            Page page = of(pages, ((Present) of(of(tables, mm), i)).page());
+            require(vmaAt(mm, i).mte());
+            Page page = lookUp(pages, ((Present) entryAt(mm, i)).page());
             for (int granule = 0; granule < page.tags.length; granule++) {
-                page.tags[granule] = (byte) Region1G.tag(i, granule);
+                page.tags[granule] = (byte) BenchmarkProcess.tag(i, granule);
             }
         }
     }
@@ -154,24 +184,25 @@ final class PlainKernel implements Side {
     @Override
     public void fork(int mm, int child) {
         require(!vmas.containsKey(child));
-        create(child);
-        of(vmas, mm)
-                .forEach((va, vma) -> of(vmas, child)
+        createProcess(child);
+        lookUp(vmas, mm)
+                .forEach((va, vma) -> lookUp(vmas, child)
                         .put(
                                 va,
                                 new Vma(vma.readable(), vma.writable(), vma.mte(), /* locked= */ false, vma.offset())));
-        for (Map.Entry<Integer, Entry> mapping : of(tables, mm).entrySet()) {
-            if (!of(of(vmas, mm), mapping.getKey()).shared()) {
-                Entry shared = forked(mapping.getValue());
+        for (Map.Entry<Integer, Entry> mapping : lookUp(pageTables, mm).entrySet()) {
+            if (!vmaAt(mm, mapping.getKey()).shared()) {
+                Entry shared = shareWithChild(mapping.getValue());
                 mapping.setValue(shared);
-                of(tables, child).put(mapping.getKey(), shared);
+                lookUp(pageTables, child).put(mapping.getKey(), shared);
             }
         }
     }
 
-    private Entry forked(Entry entry) {
+    /** Counts the child's use of a page or slot, and returns the copy-on-write entry that both processes get. */
+    private Entry shareWithChild(Entry entry) {
         if (entry instanceof Present present) {
-            Page page = of(pages, present.page());
+            Page page = lookUp(pages, present.page());
             require(!(page.exclusive && page.pins > 0));
             page.references++;
             page.mappings++;
@@ -180,7 +211,7 @@ final class PlainKernel implements Side {
                     present.page(), /* writable= */ false, present.tagged(), present.dirty(), present.young());
         }
         Swapped swapped = (Swapped) entry;
-        of(slots, swapped.slot()).users++;
+        lookUp(slots, swapped.slot()).users++;
         return new Swapped(swapped.slot(), /* exclusive= */ false);
     }
 
@@ -189,12 +220,12 @@ final class PlainKernel implements Side {
     /** @throws IllegalStateException if the process still pins a page */
     @Override
     public void exit(int mm) {
-        for (int va : new ArrayList<>(of(tables, mm).keySet())) {
-            of(vmas, mm).remove(va);
+        for (int va : new ArrayList<>(lookUp(pageTables, mm).keySet())) {
+            lookUp(vmas, mm).remove(va);
             zap(mm, va);
         }
-        require(of(pins, mm).isEmpty());
-        tables.remove(mm);
+        require(lookUp(pins, mm).isEmpty());
+        pageTables.remove(mm);
         vmas.remove(mm);
         pins.remove(mm);
     }
@@ -202,27 +233,28 @@ final class PlainKernel implements Side {
     @Override
     public void munmap(int mm, int va, int len) {
         for (int i = va; i < va + len; i++) {
-            of(vmas, mm).remove(i);
+            lookUp(vmas, mm).remove(i);
             zap(mm, i);
         }
     }
 
+    /** Clears one page table entry, and releases its page or swap slot. */
     private void zap(int mm, int va) {
-        Entry entry = of(tables, mm).remove(va);
-        of(pins, mm).remove(va);
+        Entry entry = lookUp(pageTables, mm).remove(va);
+        lookUp(pins, mm).remove(va);
         if (entry instanceof Present present) {
-            Page page = of(pages, present.page());
+            Page page = lookUp(pages, present.page());
             page.dirty |= present.dirty();
             removeMapping(page);
             freeSwapCache(present.page(), page);
-            put(present.page(), page);
+            putPage(present.page(), page);
         } else if (entry instanceof Swapped swapped) {
             int slot = swapped.slot();
             swapFree(slot);
-            Slot left = slots.get(slot);
-            Integer cached = left == null ? null : left.cached;
+            Slot remainingSlot = slots.get(slot);
+            Integer cached = remainingSlot == null ? null : remainingSlot.cached;
             if (cached != null) {
-                freeSwapCache(cached, of(pages, cached));
+                freeSwapCache(cached, lookUp(pages, cached));
             }
         }
     }
@@ -234,32 +266,33 @@ final class PlainKernel implements Side {
         }
     }
 
+    /** Removes a page from the swap cache if it is unmapped and idle, and no swap entry refers to its slot. */
     private void freeSwapCache(int pfn, Page page) {
         Integer slot = page.slot;
-        boolean quiet = page.lock == Lock.NONE && !page.writeback;
-        if (page.mappings == 0 && slot != null && quiet && of(slots, slot).users == 0) {
+        boolean isIdle = page.lock == Lock.NONE && !page.writeback;
+        if (page.mappings == 0 && slot != null && isIdle && lookUp(slots, slot).users == 0) {
             page.dirty = true;
-            leaveCache(pfn, page, slot);
+            deleteFromSwapCache(pfn, page, slot);
         }
     }
 
-    private void leaveCache(int pfn, Page page, int slot) {
+    private void deleteFromSwapCache(int pfn, Page page, int slot) {
         page.slot = null;
-        of(slots, slot).cached = null;
+        lookUp(slots, slot).cached = null;
         freeIfUnused(slot);
-        put(pfn, page);
+        putPage(pfn, page);
     }
 
     private void swapFree(int slot) {
-        of(slots, slot).users--;
+        lookUp(slots, slot).users--;
         freeIfUnused(slot);
     }
 
-    private void freeIfUnused(int number) {
-        Slot slot = of(slots, number);
+    private void freeIfUnused(int slotNumber) {
+        Slot slot = lookUp(slots, slotNumber);
         if (slot.users == 0 && slot.cached == null && !slot.claimed) {
-            slots.remove(number);
-            savedTags.remove(number);
+            slots.remove(slotNumber);
+            savedTags.remove(slotNumber);
         }
     }
 
@@ -268,18 +301,18 @@ final class PlainKernel implements Side {
     /** @throws IllegalStateException if a page's tags are being initialised */
     @Override
     public void mprotect(int mm, int va, int len, boolean mte) {
-        Map<Integer, Entry> table = of(tables, mm);
+        Map<Integer, Entry> table = lookUp(pageTables, mm);
         for (int i = va; i < va + len; i++) {
-            Vma was = of(of(vmas, mm), i);
+            Vma oldVma = vmaAt(mm, i);
             Vma vma =
-                    new Vma(/* readable= */ true, /* writable= */ false, was.mte() || mte, was.locked(), was.offset());
-            of(vmas, mm).put(i, vma);
+                    new Vma(/* readable= */ true, /* writable= */ false, oldVma.mte() || mte, oldVma.locked(), oldVma.offset());
+            lookUp(vmas, mm).put(i, vma);
             Entry entry = table.get(i);
             if (entry instanceof Present present) {
-                Page page = of(pages, present.page());
+                Page page = lookUp(pages, present.page());
                 require(!page.tagsLocked);
                 if (vma.mte() && !page.tagged) {
-                    page.tags = new byte[Region1G.GRANULES];
+                    page.tags = new byte[BenchmarkProcess.GRANULES];
                     page.tagged = true;
                 }
                 table.put(
@@ -293,17 +326,17 @@ final class PlainKernel implements Side {
     /** @throws IllegalStateException if the range is not within one VMA */
     @Override
     public void mremap(int mm, int va, int len, int to) {
-        Vma first = of(of(vmas, mm), va);
+        Vma first = vmaAt(mm, va);
         for (int i = 0; i < len; i++) {
-            Vma vma = of(vmas, mm).remove(va + i);
+            Vma vma = lookUp(vmas, mm).remove(va + i);
             require(first.equals(vma));
-            if (of(vmas, mm).put(to + i, first) != null) {
+            if (lookUp(vmas, mm).put(to + i, first) != null) {
                 zap(mm, to + i);
             }
-            Entry entry = of(tables, mm).remove(va + i);
+            Entry entry = lookUp(pageTables, mm).remove(va + i);
             if (entry != null) {
-                of(pins, mm).remove(va + i);
-                of(tables, mm).put(to + i, entry);
+                lookUp(pins, mm).remove(va + i);
+                lookUp(pageTables, mm).put(to + i, entry);
             }
         }
     }
@@ -312,52 +345,54 @@ final class PlainKernel implements Side {
 
     /** @throws IllegalStateException if a page has another reference, and so cannot be freed */
     @Override
-    public void swapOut(int mm, int va, int len, int first) {
+    public void swapOut(int mm, int va, int len, int firstSlot) {
         for (int i = 0; i < len; i++) {
-            Present entry = (Present) of(of(tables, mm), va + i);
-            Page page = of(pages, entry.page());
-            addToSwap(entry.page(), page, first + i);
-            unmap(mm, va + i, entry, page, first + i);
-            write(page, first + i);
+            Present entry = (Present) entryAt(mm, va + i);
+            Page page = lookUp(pages, entry.page());
+            addToSwap(entry.page(), page, firstSlot + i);
+            unmap(mm, va + i, entry, page, firstSlot + i);
+            writeToSwap(page, firstSlot + i);
+            // Only the swap cache and reclaim may still hold the page.
             require(page.references == 2 && !page.dirty && !page.writeback);
             page.lock = Lock.NONE;
-            leaveCache(entry.page(), page, first + i);
-            put(entry.page(), page);
+            deleteFromSwapCache(entry.page(), page, firstSlot + i);
+            putPage(entry.page(), page);
         }
     }
 
-    private void addToSwap(int pfn, Page page, int number) {
+    private void addToSwap(int pfn, Page page, int slotNumber) {
         require(page.lock == Lock.NONE && !page.writeback && !page.lazyFree && page.slot == null);
         require(page.mappings > 0 && page.pins == 0 && !inSwapoff);
         page.lock = Lock.RECLAIM;
+        // One reference for reclaim, and one for the swap cache.
         page.references += 2;
         Slot slot = new Slot();
         slot.cached = pfn;
-        require(slots.put(number, slot) == null);
-        page.slot = number;
+        require(slots.put(slotNumber, slot) == null);
+        page.slot = slotNumber;
         page.dirty = true;
     }
 
     private void unmap(int mm, int va, Present entry, Page page, int slot) {
-        require(!of(of(vmas, mm), va).locked() && page.pins == 0);
-        of(slots, slot).users++;
+        require(!vmaAt(mm, va).locked() && page.pins == 0);
+        lookUp(slots, slot).users++;
         boolean exclusive = page.exclusive;
         page.exclusive = false;
         page.dirty |= entry.dirty();
-        of(tables, mm).put(va, new Swapped(slot, exclusive));
+        lookUp(pageTables, mm).put(va, new Swapped(slot, exclusive));
         removeMapping(page);
         page.references--;
     }
 
-    private void write(Page page, int number) {
-        Slot slot = of(slots, number);
+    private void writeToSwap(Page page, int slotNumber) {
+        Slot slot = lookUp(slots, slotNumber);
         require(page.mappings == 0 && page.dirty && slot.users > 0);
         if (page.tagged) {
-            byte[] packed = new byte[Region1G.GRANULES / 2];
-            for (int granule = 0; granule < Region1G.GRANULES; granule++) {
+            byte[] packed = new byte[BenchmarkProcess.GRANULES / 2];
+            for (int granule = 0; granule < BenchmarkProcess.GRANULES; granule++) {
                 packed[granule / 2] |= (byte) (page.tags[granule] << (granule % 2 == 0 ? 0 : 4));
             }
-            savedTags.put(number, packed);
+            savedTags.put(slotNumber, packed);
         }
         page.dirty = false;
         slot.data = page.data;
@@ -365,29 +400,30 @@ final class PlainKernel implements Side {
 
     /** @throws IllegalStateException if a page is unreadable, or its slot is shared, cached or claimed */
     @Override
-    public void swapIn(int mm, int va, int len, int first) {
+    public void swapIn(int mm, int va, int len, int firstPfn) {
         for (int i = 0; i < len; i++) {
-            Swapped entry = (Swapped) of(of(tables, mm), va + i);
-            Slot slot = of(slots, entry.slot());
-            require(of(of(vmas, mm), va + i).readable() && !slot.claimed);
+            Swapped entry = (Swapped) entryAt(mm, va + i);
+            Slot slot = lookUp(slots, entry.slot());
+            require(vmaAt(mm, va + i).readable() && !slot.claimed);
             require(slot.cached == null && slot.users == 1);
-            Page page = allocate(first + i, /* tags= */ false);
+            Page page = allocate(firstPfn + i, /* tags= */ false);
             slot.claimed = true;
             page.data = slot.data;
             page.exclusive = true;
-            restore(page, entry.slot());
-            map(mm, va + i, first + i, page);
+            restoreTags(page, entry.slot());
+            map(mm, va + i, firstPfn + i, page);
             slot.users--;
             slot.claimed = false;
             freeIfUnused(entry.slot());
         }
     }
 
-    private void restore(Page page, int slot) {
+    /** Copies a slot's saved tags into a page, unless the page already has tags. */
+    private void restoreTags(Page page, int slot) {
         byte[] packed = savedTags.get(slot);
         if (packed != null && !page.tagged) {
-            page.tags = new byte[Region1G.GRANULES];
-            for (int granule = 0; granule < Region1G.GRANULES; granule++) {
+            page.tags = new byte[BenchmarkProcess.GRANULES];
+            for (int granule = 0; granule < BenchmarkProcess.GRANULES; granule++) {
                 page.tags[granule] = (byte) (packed[granule / 2] >> (granule % 2 == 0 ? 0 : 4) & 15);
             }
             page.tagged = true;
@@ -395,13 +431,13 @@ final class PlainKernel implements Side {
     }
 
     private void map(int mm, int va, int pfn, Page page) {
-        Vma vma = of(of(vmas, mm), va);
+        Vma vma = vmaAt(mm, va);
         if (vma.mte() && !page.tagged) {
-            page.tags = new byte[Region1G.GRANULES];
+            page.tags = new byte[BenchmarkProcess.GRANULES];
             page.tagged = true;
         }
         page.mappings++;
-        of(tables, mm)
+        lookUp(pageTables, mm)
                 .put(va, new Present(pfn, /* writable= */ false, vma.mte(), /* dirty= */ false, /* young= */ true));
     }
 
@@ -411,10 +447,10 @@ final class PlainKernel implements Side {
      * @throws IllegalStateException if a slot is still in use afterwards
      */
     @Override
-    public void swapoff(int first) {
+    public void swapoff(int firstPfn) {
         inSwapoff = true;
-        int next = first;
-        for (Map.Entry<Integer, Map<Integer, Entry>> table : tables.entrySet()) {
+        int nextFreePfn = firstPfn;
+        for (Map.Entry<Integer, Map<Integer, Entry>> table : pageTables.entrySet()) {
             List<Integer> swapped = new ArrayList<>();
             table.getValue().forEach((va, entry) -> {
                 if (entry instanceof Swapped) {
@@ -422,57 +458,61 @@ final class PlainKernel implements Side {
                 }
             });
             for (int va : swapped) {
-                next = unuse(table.getKey(), va, (Swapped) of(table.getValue(), va), next);
+                nextFreePfn = unuse(table.getKey(), va, (Swapped) lookUp(table.getValue(), va), nextFreePfn);
             }
         }
         require(slots.isEmpty());
         savedTags.clear();
     }
 
-    private int unuse(int mm, int va, Swapped entry, int free) {
-        Slot slot = of(slots, entry.slot());
-        int next = free;
+    /**
+     * Replaces one swap entry with a present PTE, and reads the page into {@code freePfn} unless it is in the swap
+     * cache. Returns the next free PFN.
+     */
+    private int unuse(int mm, int va, Swapped entry, int freePfn) {
+        Slot slot = lookUp(slots, entry.slot());
+        int nextFreePfn = freePfn;
         Integer cached = slot.cached;
         if (cached == null) {
-            Page read = allocate(free, /* tags= */ false);
-            read.data = slot.data;
-            read.slot = entry.slot();
-            slot.cached = free;
-            cached = free;
-            next++;
+            Page newPage = allocate(freePfn, /* tags= */ false);
+            newPage.data = slot.data;
+            newPage.slot = entry.slot();
+            slot.cached = freePfn;
+            cached = freePfn;
+            nextFreePfn++;
         }
-        Page page = of(pages, cached);
+        Page page = lookUp(pages, cached);
         require(page.lock == Lock.NONE && !page.writeback);
         page.references++;
-        restore(page, entry.slot());
+        restoreTags(page, entry.slot());
         page.exclusive |= entry.exclusive();
         map(mm, va, cached, page);
         swapFree(entry.slot());
         if (slot.users == 0) {
             page.dirty = true;
-            leaveCache(cached, page, entry.slot());
+            deleteFromSwapCache(cached, page, entry.slot());
         }
-        return next;
+        return nextFreePfn;
     }
 
     // ---- final state
 
     @Override
-    public String at(int mm, int va) {
-        Map<Integer, Entry> table = tables.get(mm);
+    public String describe(int mm, int va) {
+        Map<Integer, Entry> table = pageTables.get(mm);
         Entry entry = table == null ? null : table.get(va);
         if (entry instanceof Swapped swapped) {
-            Slot slot = of(slots, swapped.slot());
+            Slot slot = lookUp(slots, swapped.slot());
             byte[] packed = savedTags.get(swapped.slot());
             return "swap" + (swapped.exclusive() ? " exclusive" : "") + " users=" + slot.users + " data=" + slot.data
-                    + " tags=" + (packed == null ? "none" : Shown.packed(packed));
+                    + " tags=" + (packed == null ? "none" : TagDigits.packed(packed));
         }
         if (entry instanceof Present present) {
-            Page page = of(pages, present.page());
+            Page page = lookUp(pages, present.page());
             return (present.writable() ? "rw" : "ro") + (present.tagged() ? " tagged" : "")
                     + (present.dirty() ? " dirty" : "") + " refs=" + page.references + " maps=" + page.mappings
                     + " data=" + page.data + (page.exclusive ? " exclusive" : "")
-                    + " tags=" + (page.tagged ? Shown.tags(page.tags) : "none");
+                    + " tags=" + (page.tagged ? TagDigits.tags(page.tags) : "none");
         }
         return "none";
     }

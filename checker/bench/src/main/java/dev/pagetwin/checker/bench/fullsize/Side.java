@@ -1,8 +1,9 @@
 package dev.pagetwin.checker.bench.fullsize;
 
 /**
- * An mm implementation under benchmark. Address space 0 exists; fork creates others. Addresses and lengths are in
- * pages. {@code page} and {@code slot} start a run of free page frames or swap slots.
+ * One of the memory managers that the benchmark compares. Process {@code mm} 0 exists at the start, and fork creates
+ * others. Addresses ({@code va}) and lengths count pages. The parameters {@code page} and {@code slot} give the first
+ * of the consecutive free page frames or swap slots that a call is to use.
  */
 interface Side {
     /** Maps a private read-write VMA. */
@@ -11,7 +12,7 @@ interface Side {
     /** A write fault for each page, which stores the value. */
     void populate(int mm, int va, int len, int page, int value);
 
-    /** Tags every granule of a PROT_MTE range according to {@link Region1G#tag}. */
+    /** Tags every granule of a PROT_MTE range according to {@link BenchmarkProcess#tag}. */
     void tag(int mm, int va, int len);
 
     void fork(int mm, int child);
@@ -35,5 +36,5 @@ interface Side {
     void swapoff(int page);
 
     /** Describes the mapping at an address and its page or slot, for comparing implementations. */
-    String at(int mm, int va);
+    String describe(int mm, int va);
 }

@@ -33,16 +33,21 @@ import dev.pagetwin.spec.state.SwapDeviceId;
 import dev.pagetwin.spec.state.Tags;
 import dev.pagetwin.spec.state.Va;
 
-/** The specification, step by step. */
+/**
+ * Runs the benchmark's calls on the specification, where each call is a series of small steps. This is too slow to
+ * time. {@link Growth} runs it on a small process, to check that the timed implementations give the right result.
+ */
 final class SpecSide implements Side {
     private static final int TAGS = 16;
+    private static final int DATA_VALUES = 16;
+    private static final int PROCESSES = 2;
     private static final Profile PROFILE =
             new Profile(Profile.SaveAt.WRITEBACK, /* slotCache= */ false, Profile.Device.SYNC);
 
     private Machine machine;
 
     SpecSide(int pages) {
-        machine = Machine.boot(new Bounds(2, 2 * pages, pages, pages, Region1G.GRANULES, TAGS, TAGS, PROFILE));
+        machine = Machine.boot(new Bounds(PROCESSES, /* vas= */ 2 * pages, pages, /* slots= */ pages, BenchmarkProcess.GRANULES, TAGS, DATA_VALUES, PROFILE));
     }
 
     private void step(Op op) {
@@ -53,7 +58,8 @@ final class SpecSide implements Side {
         machine = outcome.machine();
     }
 
-    private boolean calls(int mm) {
+    /** Whether the process is inside a call that has more steps to take, such as a fork with PTEs left to copy. */
+    private boolean isInSystemCall(int mm) {
         return machine.alive(MmId.of(mm)) && machine.mm(MmId.of(mm)).call() != null;
     }
 
@@ -73,8 +79,8 @@ final class SpecSide implements Side {
     @Override
     public void tag(int mm, int va, int len) {
         for (int i = va; i < va + len; i++) {
-            for (int granule = 0; granule < Region1G.GRANULES; granule++) {
-                step(new Stg(MmId.of(mm), Va.of(i), granule, Region1G.tag(i, granule)));
+            for (int granule = 0; granule < BenchmarkProcess.GRANULES; granule++) {
+                step(new Stg(MmId.of(mm), Va.of(i), granule, BenchmarkProcess.tag(i, granule)));
             }
         }
     }
@@ -82,7 +88,7 @@ final class SpecSide implements Side {
     @Override
     public void fork(int mm, int child) {
         step(new Fork(MmId.of(mm), MmId.of(child)));
-        while (calls(mm)) {
+        while (isInSystemCall(mm)) {
             step(new Fork.CopyPte(MmId.of(mm), Op.Alloc.OK));
         }
     }
@@ -90,11 +96,11 @@ final class SpecSide implements Side {
     @Override
     public void exit(int mm) {
         step(new Exit(MmId.of(mm)));
-        zap(mm);
+        zapUntilDone(mm);
     }
 
-    private void zap(int mm) {
-        while (calls(mm)) {
+    private void zapUntilDone(int mm) {
+        while (isInSystemCall(mm)) {
             step(new Zap(MmId.of(mm)));
         }
     }
@@ -102,13 +108,13 @@ final class SpecSide implements Side {
     @Override
     public void munmap(int mm, int va, int len) {
         step(new Munmap(MmId.of(mm), Va.of(va), len));
-        zap(mm);
+        zapUntilDone(mm);
     }
 
     @Override
     public void mprotect(int mm, int va, int len, boolean mte) {
         step(new Mprotect(MmId.of(mm), Va.of(va), len, Prot.RO, mte));
-        while (calls(mm)) {
+        while (isInSystemCall(mm)) {
             step(new Mprotect.ChangePte(MmId.of(mm)));
         }
     }
@@ -116,7 +122,7 @@ final class SpecSide implements Side {
     @Override
     public void mremap(int mm, int va, int len, int to) {
         step(new Mremap(MmId.of(mm), Va.of(va), len, len, Va.of(to)));
-        while (calls(mm)) {
+        while (isInSystemCall(mm)) {
             step(new Mremap.MovePte(MmId.of(mm), Op.Alloc.OK));
         }
     }
@@ -165,7 +171,7 @@ final class SpecSide implements Side {
     }
 
     @Override
-    public String at(int mm, int va) {
+    public String describe(int mm, int va) {
         if (!machine.alive(MmId.of(mm))) {
             return "none";
         }
@@ -191,6 +197,6 @@ final class SpecSide implements Side {
         for (int i = 0; i < values.length; i++) {
             values[i] = (byte) tags.get(i);
         }
-        return Shown.tags(values);
+        return TagDigits.tags(values);
     }
 }

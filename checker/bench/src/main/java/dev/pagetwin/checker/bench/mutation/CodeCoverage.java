@@ -19,7 +19,13 @@ import org.objectweb.asm.tree.MethodInsnNode;
 import org.objectweb.asm.tree.MethodNode;
 import org.pitest.bytecode.analysis.ClassTree;
 
-/** JaCoCo's line and branch coverage, for classes that are already loaded. */
+/**
+ * Measures line and branch coverage with JaCoCo, in classes that the JVM has already loaded.
+ *
+ * <p>JaCoCo gives each class an array of flags, which the instrumented code sets as it runs. Normally it adds a method
+ * that fetches this array, but a loaded class cannot gain a method. So {@link #instrument} removes that method, and
+ * makes the code call {@link #flags} instead.
+ */
 public final class CodeCoverage {
     private static boolean[][] flagsByClass = {};
 
@@ -40,10 +46,10 @@ public final class CodeCoverage {
         Instrumenter instrumenter = new Instrumenter((id, name, flagCount, method) -> {
             flagsByClass[classNumber] = executions.get(id, name, flagCount).getProbes();
             loadFlags(classNumber).accept(method);
-            return 1;
+            return 1; // the stack slots that the inserted code needs
         });
         ClassTree tree = ClassTree.fromBytes(instrumenter.instrument(bytes, className));
-        // A loaded class cannot gain a method, so a call replaces the constant that JaCoCo's method would compute.
+        // Remove JaCoCo's method, and replace each load of the constant that it computes with a call of flags().
         tree.rawNode().methods.removeIf(method -> method.name.equals("$jacocoInit"));
         for (MethodNode method : tree.rawNode().methods) {
             for (AbstractInsnNode site : method.instructions.toArray()) {

@@ -24,12 +24,14 @@ import net.jqwik.api.state.ActionChain;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The implementation, judged by the chains of {@code ImplementationTest} or the runs of {@code ReferenceSearchTest}.
+ * Mutates the reference implementation. Its mutants are judged by one of two test suites, both of which compare it with
+ * the specification: the random runs of pagetwin's own engine, as in {@code ReferenceSearchTest}, or jqwik's action
+ * chains (random sequences of operations), as in {@code ImplementationTest}.
  *
- * @param byChains whether jqwik's chains judge, and not pagetwin's engine
+ * @param byChains true for jqwik's chains
  */
 record ImplTarget(boolean byChains) implements MutationTarget {
-    /** jqwik's default. */
+    /** The number of chains, which is jqwik's default number of tries for a property. */
     private static final int TRIES = 1_000;
 
     @Override
@@ -61,6 +63,7 @@ record ImplTarget(boolean byChains) implements MutationTarget {
         return groups;
     }
 
+    /** A test for each of {@code tries} chains, with the test's number as its random seed. */
     private static Group chains(String name, Arbitrary<ActionChain<Twin>> property, int tries) {
         RandomGenerator<ActionChain<Twin>> chains = property.generator(tries);
         List<Test> tests = IntStream.range(0, tries)
@@ -70,6 +73,7 @@ record ImplTarget(boolean byChains) implements MutationTarget {
         return new Group(name, tests);
     }
 
+    /** Runs a chain, and returns where it failed, or null if it passed. */
     private static @Nullable String failure(ActionChain<Twin> chain) {
         try {
             chain.run();
@@ -79,6 +83,7 @@ record ImplTarget(boolean byChains) implements MutationTarget {
         }
     }
 
+    /** A test that passes if a seeded bug's committed counterexample still reproduces. */
     private static Test replayOf(SeededBug bug) {
         Counterexample cex = CexFiles.read(bug.file()).counterexample();
         return () -> new Replay(Run::of).reproducesWithHarm(cex, bug.design(), Designs.reference()) ? null : bug.id();
@@ -89,6 +94,7 @@ record ImplTarget(boolean byChains) implements MutationTarget {
                 name, plans.stream().<Test>map(plan -> () -> failure(plan)).toList());
     }
 
+    /** Makes a run of pagetwin's engine, and returns where it failed, or null if it passed. */
     private static @Nullable String failure(PlannedRun plan) {
         LiveRun run = new LiveRun(plan.boot(Observer.NONE)).limitedTo(plan.maxSteps());
         plan.script().accept(run.withShortcuts());

@@ -3,8 +3,13 @@ package dev.pagetwin.checker.bench.mutation;
 import java.util.BitSet;
 
 /**
- * The methods that instrumented code calls. They record where a mutant would differ, and stop a runaway without a
- * clock.
+ * The methods that {@link ProbeWriter} makes the code under test call. They have two jobs:
+ * <ul>
+ *   <li>While a test runs on the original code, they record for each mutant whether its instruction is reached, and
+ *       whether the mutant would behave differently there. A mutant then needs only the tests in which it differs.
+ *   <li>They count the work and the allocations, and stop a mutant that exceeds its limit (a runaway), such as one with
+ *       an endless loop. Unlike a timeout, this gives the same result on every machine.
+ * </ul>
  */
 public final class MutantProbes {
     private static boolean[] reached = {};
@@ -23,7 +28,7 @@ public final class MutantProbes {
     record Cost(long work, long elements) {
         static final Cost UNLIMITED = new Cost(Long.MAX_VALUE, Long.MAX_VALUE);
 
-        /** The cost beyond which a mutant has run away, if this is the cost without it. */
+        /** Given this cost of a test on the original code, the generous limit for the same test on a mutant. */
         Cost limit() {
             return new Cost(2_000_000 + 20 * work, 20_000_000 + 4 * elements);
         }
@@ -34,6 +39,7 @@ public final class MutantProbes {
         elementsLeft = limit.elements();
     }
 
+    /** The cost so far, given the limit that was last passed to {@link #limitTo}. */
     static Cost spentOf(Cost limit) {
         return new Cost(limit.work() - workLeft, limit.elements() - elementsLeft);
     }
@@ -67,12 +73,14 @@ public final class MutantProbes {
         return bits;
     }
 
+    /** Counts one method call or loop iteration. */
     public static void work() {
         if (--workLeft < 0) {
             stop();
         }
     }
 
+    /** Counts a new array. */
     public static void allocate(int length) {
         elementsLeft -= Math.max(0, length);
         if (elementsLeft < 0) {
@@ -84,23 +92,24 @@ public final class MutantProbes {
         throw new AssertionError("the mutant has run away");
     }
 
+    /** Records a mutant that may differ whenever it is reached. The next three methods also look at the operands. */
     public static void differs(int mutant) {
-        hit(mutant, true);
+        recordHit(mutant, true);
     }
 
     public static void differsIfEqual(int left, int right, int mutant) {
-        hit(mutant, left == right);
+        recordHit(mutant, left == right);
     }
 
     public static void differsIfUnequal(int left, int right, int mutant) {
-        hit(mutant, left != right);
+        recordHit(mutant, left != right);
     }
 
     public static void differsIfNotNull(Object value, int mutant) {
-        hit(mutant, value != null);
+        recordHit(mutant, value != null);
     }
 
-    private static void hit(int mutant, boolean differs) {
+    private static void recordHit(int mutant, boolean differs) {
         reached[mutant] = true;
         differing[mutant] |= differs;
     }

@@ -17,7 +17,15 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.jacoco.core.analysis.IBundleCoverage;
 
-/** Records the tests once, and then judges mutants by them. */
+/**
+ * Runs a mutation analysis inside one JVM. A mutant is the code under test with one instruction changed, and a test
+ * that fails on it kills it. There are two phases:
+ * <ol>
+ *   <li>{@link #recordTests} runs every test once on the original code, with {@link MutantProbes} that record in which
+ *       tests each mutant would behave differently.
+ *   <li>{@link #judge(List, int, Consumer)} swaps in each mutant's class in turn, and runs those tests until one fails.
+ * </ol>
+ */
 final class MutationAnalysis {
     private final Mutants mutants;
     private final Consumer<Map<String, byte[]>> redefine;
@@ -30,8 +38,8 @@ final class MutationAnalysis {
     }
 
     /**
-     * Runs each test on the original code, and returns the coverage. All mutants get probes, so that no verdict depends
-     * on the sample.
+     * Runs each test on the original code, and returns the line and branch coverage. Every mutant gets a probe, even if
+     * only some are judged later, so that a mutant's verdict does not depend on which others were chosen.
      */
     IBundleCoverage recordTests(Supplier<List<MutationTarget.Group>> plan, Consumer<String> progress)
             throws IOException, ClassNotFoundException {
@@ -57,7 +65,7 @@ final class MutationAnalysis {
             groups.add(new RecordedGroup(recorded, group.isSampled()));
         }
         restore(mutants.classNames());
-        // A class that was first initialised under a mutant would keep its wrong constants.
+        // Initialise all classes now. A static initialiser that ran under a mutant could leave wrong constants.
         for (String name : mutants.classNames()) {
             Class.forName(name);
         }
@@ -74,13 +82,14 @@ final class MutationAnalysis {
                 results.accept(judge(mutant, testsFor(mutant, maxRuns), failedTests));
             }
             restore(List.of(className));
-            // Had a mutant spoilt static state, these tests would have failed for later mutants without cause.
+            // These tests must pass again now. If not, a mutant has corrupted static state, and later kills are void.
             for (RecordedTest test : failedTests) {
                 RecordedTest.requirePass("after the mutants of " + className + ", " + test.name(), test.test());
             }
         });
     }
 
+    /** Runs tests on one mutant until one fails, and adds that test to {@code failedTests}. */
     private MutantResult judge(Mutant mutant, List<RecordedTest> tests, Set<RecordedTest> failedTests) {
         if (tests.isEmpty()) {
             boolean isReached = groups.stream().anyMatch(group -> group.reaches(mutant));
@@ -98,7 +107,10 @@ final class MutationAnalysis {
         return new MutantResult(mutant, Status.SURVIVED, runs, "");
     }
 
-    /** The groups take turns, since a mutant that a group kills at all mostly dies in its first tests. */
+    /**
+     * Interleaves the groups' tests round-robin, since a group that can kill a mutant mostly does so in its first
+     * tests.
+     */
     private List<RecordedTest> testsFor(Mutant mutant, int maxRuns) {
         Deque<Iterator<RecordedTest>> turns = new ArrayDeque<>();
         groups.forEach(group -> turns.add(group.testsFor(mutant, maxRuns).iterator()));
@@ -113,7 +125,9 @@ final class MutationAnalysis {
         return tests;
     }
 
-    /** The original classes still count their cost, since a mutant can make another class run away. */
+    /**
+     * Puts back the original code, with cost probes, since a mutant in another class can make this code loop for ever.
+     */
     private void restore(List<String> classNames) {
         redefine.accept(classNames.stream()
                 .collect(Collectors.toMap(

@@ -15,20 +15,22 @@ import org.jacoco.core.analysis.IPackageCoverage;
 import org.jacoco.core.analysis.ISourceFileCoverage;
 
 /**
- * The uncovered lines, the survivors, and the summary by package.
+ * The text report of a mutation analysis: the lines that no test covers, the mutants that no test detected (the
+ * survivors), and a table with the coverage and the mutation score of each package.
  *
- * @param crashesKill see {@link MutationTarget#crashesKill}
+ * @param crashesKill whether a mutant that throws or runs away counts as detected (killed); if not, the score ignores
+ *     it
  */
 record MutationReport(List<MutantResult> results, IBundleCoverage coverage, boolean crashesKill) {
     private static final String ROW = "%-22s %6s %7s %10s %8s %7s %8s %8s %14s %9s %8s%n";
 
-    /** The per cent of mutants killed; NaN if none counts. */
+    /** The percentage of the mutants that were killed; NaN if no mutant counts. */
     double score() {
         return score(results);
     }
 
     private double score(List<MutantResult> rows) {
-        long killed = count(rows, status -> status == Status.KILLED || crashesKill && status.isCrash());
+        long killed = count(rows, status -> status == Status.KILLED || (crashesKill && status.isCrash()));
         return 100.0 * killed / (killed + count(rows, Status::isSurvivor));
     }
 

@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.bench.mutation;
 
+import dev.pagetwin.checker.common.result.ExitCode;
 import dev.pagetwin.checker.common.result.BadInput;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -14,7 +15,12 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** The command line of {@code mutation.sh}, which describes the options. */
+/**
+ * The main class behind {@code mutation.sh}, which describes the options. It measures how well the tests detect small
+ * artificial bugs (mutants) in the implementation or the specification; {@link MutationAnalysis} does the work.
+ *
+ * <p>Standard output gets a tab-separated row for each mutant, and standard error gets the progress and the report.
+ */
 @Command(name = "mutation.sh")
 public final class MutationRun implements Callable<Integer> {
     private static final int MUTANTS_PER_PROGRESS_LINE = 100;
@@ -34,6 +40,7 @@ public final class MutationRun implements Callable<Integer> {
     @Option(names = "--runs")
     private int maxRuns = 15;
 
+    /** The lowest mutation score that passes, in per cent. */
     @Option(names = "--floor")
     private double floor;
 
@@ -41,7 +48,7 @@ public final class MutationRun implements Callable<Integer> {
 
     public static void main(String[] args) {
         System.exit(new CommandLine(new MutationRun())
-                .setParameterExceptionHandler((e, arguments) -> exit(2, e.getMessage()))
+                .setParameterExceptionHandler((e, arguments) -> reportAndReturn(ExitCode.BAD_INPUT, e.getMessage()))
                 .execute(args));
     }
 
@@ -58,16 +65,16 @@ public final class MutationRun implements Callable<Integer> {
             require(maxRuns > 0, "--runs", maxRuns, "1 or more");
             require(floor >= 0 && floor <= 100, "--floor", floor, "0 to 100");
             double score = analyse(target()).score();
-            return floor == 0 || score >= floor
-                    ? 0
-                    : exit(
-                            1,
-                            "the score of " + MutationReport.percent(score) + " % is below the floor of " + floor
-                                    + " %");
+            if (floor == 0 || score >= floor) {
+                return ExitCode.PASS;
+            }
+            return reportAndReturn(
+                    ExitCode.FAIL,
+                    "the score of " + MutationReport.percent(score) + " % is below the floor of " + floor + " %");
         } catch (BadInput e) {
-            return exit(2, e.getMessage());
+            return reportAndReturn(ExitCode.BAD_INPUT, e.getMessage());
         } catch (RecordedTest.FailsUnmutated e) {
-            return exit(1, e.getMessage());
+            return reportAndReturn(ExitCode.FAIL, e.getMessage());
         }
     }
 
@@ -106,6 +113,7 @@ public final class MutationRun implements Callable<Integer> {
         return report;
     }
 
+    /** The mutants to judge: a random sample of those that {@code --only} allows, in their original order. */
     private List<Mutant> choose(List<Mutant> mutants) {
         for (String name : only) {
             require(
@@ -131,7 +139,7 @@ public final class MutationRun implements Callable<Integer> {
         }
     }
 
-    private static int exit(int code, String message) {
+    private static int reportAndReturn(int code, String message) {
         say(message);
         return code;
     }

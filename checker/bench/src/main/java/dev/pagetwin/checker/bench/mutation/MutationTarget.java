@@ -3,7 +3,7 @@ package dev.pagetwin.checker.bench.mutation;
 import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** The code to mutate, and the tests that judge its mutants. */
+/** The code to mutate, and the tests that judge its mutants. A mutant is that code with one instruction changed. */
 interface MutationTarget {
     /** The package to mutate, with those below it. */
     String packageName();

@@ -14,7 +14,14 @@ import org.objectweb.asm.tree.MethodInsnNode;
 import org.objectweb.asm.tree.MethodNode;
 import org.pitest.bytecode.analysis.ClassTree;
 
-/** Adds the calls of {@link MutantProbes} to a class. */
+/**
+ * Inserts probes, which are calls of {@link MutantProbes}, into the bytecode of a class. There are two kinds:
+ * <ul>
+ *   <li>A cost probe counts a method call, a loop iteration or a new array, so that an endless loop can be stopped.
+ *   <li>A mutant probe comes before the instruction that a mutant changes. It records whether the mutant would behave
+ *       differently with the operands that are on the stack.
+ * </ul>
+ */
 final class ProbeWriter {
     private ProbeWriter() {}
 
@@ -34,11 +41,12 @@ final class ProbeWriter {
         for (MethodNode method : tree.rawNode().methods) {
             InsnList code = method.instructions;
             for (AbstractInsnNode site : code) {
-                // Calls count, since the endless loop may be a caller's. JaCoCo ignores an empty constructor only if it
-                // stays empty.
+                // Method entries count too, since an endless loop may be in a caller that has no probes.
+                // Constructors get no probe, so that JaCoCo still recognizes and ignores the empty ones.
                 boolean entersMethod = site == code.getFirst() && !method.name.equals("<init>");
-                if (entersMethod
-                        || site instanceof JumpInsnNode jump && code.indexOf(jump.label) < code.indexOf(jump)) {
+                boolean jumpsBackward =
+                        site instanceof JumpInsnNode jump && code.indexOf(jump.label) < code.indexOf(jump);
+                if (entersMethod || jumpsBackward) {
                     edits.add(() -> code.insertBefore(site, call("work", "")));
                 } else if (allocatesArray(site)) {
                     edits.add(() -> code.insertBefore(site, call("allocate", "I", Opcodes.DUP)));
@@ -63,16 +71,27 @@ final class ProbeWriter {
         return site.getOpcode() == Opcodes.NEWARRAY || site.getOpcode() == Opcodes.ANEWARRAY;
     }
 
+    /**
+     * The whole probe of a mutant: the {@link #comparison}, with the mutant's number as the last argument of its call.
+     */
     private static InsnList probe(Mutant mutant, int opcode) {
         InsnList code = comparison(mutant.details().getMutator(), opcode);
         code.insertBefore(code.getLast(), new LdcInsnNode(mutant.number()));
         return code;
     }
 
-    /** A changed boundary matters only for equal operands, and a replaced result only if it was another one. */
+    /**
+     * Copies the instruction's operands, and calls the probe method that suits the kind of mutation.
+     *
+     * <p>A boundary mutant, such as {@code <=} for {@code <}, differs only if the operands are equal. A mutant that
+     * returns a constant differs only if the original returns something else. Any other mutant is assumed to differ
+     * whenever it is reached.
+     */
     private static InsnList comparison(String mutator, int opcode) {
         if (mutator.contains("Boundary")) {
-            return opcode >= Opcodes.IF_ICMPEQ
+            // The other conditional jumps compare one operand with zero.
+            boolean hasTwoOperands = opcode >= Opcodes.IF_ICMPEQ;
+            return hasTwoOperands
                     ? call("differsIfEqual", "III", Opcodes.DUP2)
                     : call("differsIfEqual", "III", Opcodes.DUP, Opcodes.ICONST_0);
         }
@@ -92,6 +111,12 @@ final class ProbeWriter {
         };
     }
 
+    /**
+     * The code that calls a static void method of {@link MutantProbes}.
+     *
+     * @param parameterTypes the method's parameters as in a JVM descriptor, such as "III" for three ints
+     * @param pushArguments the opcodes that push the arguments
+     */
     private static InsnList call(String name, String parameterTypes, int... pushArguments) {
         InsnList code = new InsnList();
         for (int opcode : pushArguments) {

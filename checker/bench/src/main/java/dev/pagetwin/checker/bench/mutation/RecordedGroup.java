@@ -7,16 +7,19 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Random;
 
-/** The tests of one group, in the order in which mutants get them. */
+/** The recorded tests of one {@link MutationTarget.Group}. It orders them, and picks those to run on each mutant. */
 final class RecordedGroup {
-    /** A mutant gets so many tests whatever they cost. */
+    /** This many tests are picked for a mutant regardless of their cost. */
     private static final int MIN_RUNS = 3;
 
     private final List<RecordedTest> tests = new ArrayList<>();
     private final double meanWork;
     private final boolean isSampled;
 
-    /** Tests that add to the coverage of cheaper ones come first. Neighbours are alike, so both parts are shuffled. */
+    /**
+     * Orders the tests. A test goes into the first part if some mutant differs in it, but in no cheaper test. The
+     * redundant tests follow. Both parts are shuffled, since neighbouring tests tend to be alike.
+     */
     RecordedGroup(List<RecordedTest> recorded, boolean isSampled) {
         this.isSampled = isSampled;
         List<RecordedTest> cheapestFirst = new ArrayList<>(recorded);
@@ -26,7 +29,11 @@ final class RecordedGroup {
         for (RecordedTest test : cheapestFirst) {
             int before = covered.cardinality();
             covered.or(test.differing());
-            (covered.cardinality() > before ? tests : redundant).add(test);
+            if (covered.cardinality() > before) {
+                tests.add(test);
+            } else {
+                redundant.add(test);
+            }
         }
         Collections.shuffle(tests, new Random(0));
         Collections.shuffle(redundant, new Random(0));
@@ -40,15 +47,15 @@ final class RecordedGroup {
     }
 
     /**
-     * The tests in which the mutant differs. A sample has up to {@code maxRuns} of them, within the cost of as many
-     * average tests.
+     * Picks the tests in which the mutant differs. If the group is sampled, it picks at most {@code maxRuns}, which
+     * together cost no more than that many average tests.
      */
     List<RecordedTest> testsFor(Mutant mutant, int maxRuns) {
         List<RecordedTest> chosen = new ArrayList<>();
         double workLeft = maxRuns * meanWork;
         for (RecordedTest test : tests) {
             boolean isAffordable = chosen.size() < MIN_RUNS || test.cost().work() <= workLeft;
-            boolean fits = !isSampled || chosen.size() < maxRuns && isAffordable;
+            boolean fits = !isSampled || (chosen.size() < maxRuns && isAffordable);
             if (fits && test.differing().get(mutant.number())) {
                 chosen.add(test);
                 workLeft -= test.cost().work();

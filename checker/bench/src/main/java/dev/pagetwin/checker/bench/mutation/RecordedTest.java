@@ -4,7 +4,13 @@ import dev.pagetwin.checker.bench.mutation.MutantProbes.Cost;
 import dev.pagetwin.checker.bench.mutation.MutantResult.Status;
 import java.util.BitSet;
 
-/** A test that passes without a mutant, with what the {@link MutantProbes} saw of it. */
+/**
+ * A test that has passed on the original code, with what the {@link MutantProbes} recorded during that run.
+ *
+ * @param reached the numbers of the mutants whose instruction the test executes
+ * @param differing the numbers of the mutants that may behave differently in this test
+ * @param cost the cost of the run, from which the limit for a mutant is derived
+ */
 record RecordedTest(String name, MutationTarget.Test test, BitSet reached, BitSet differing, Cost cost) {
     /** A test has failed on the original code, so it can judge no mutant. */
     static final class FailsUnmutated extends RuntimeException {
@@ -15,6 +21,7 @@ record RecordedTest(String name, MutationTarget.Test test, BitSet reached, BitSe
         }
     }
 
+    /** Runs a test with the probes recording. {@code mutants} is the number of all mutants. */
     static RecordedTest of(String name, MutationTarget.Test test, int mutants) {
         MutantProbes.startRecording(mutants);
         requirePass(name, test);

@@ -22,8 +22,11 @@ import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The specification's operations and states, judged by the invariants alone: no implementation runs, and no recorded
- * result is compared. Each step is drawn from those that the mutant enables, so a weakened guard shows too.
+ * Mutates the specification's operations and states, to measure how well its invariants catch mistakes. Only the
+ * invariants judge a mutant: no implementation runs, and no recorded result is compared.
+ *
+ * <p>A test is a random run. Each step is drawn from those that the mutated code allows, so that a weakened guard (the
+ * precondition of an operation) is noticed too.
  */
 final class SpecTarget implements MutationTarget {
     private static final int RUNS_PER_PRESET = 12;
@@ -39,8 +42,8 @@ final class SpecTarget implements MutationTarget {
     }
 
     /**
-     * The rest of the module judges, or lists what to run. A bulk call only strings operations together, and no preset
-     * has one.
+     * Selects the operations and the state. The rest of the module consists of the invariants and of lists of what to
+     * run. {@code Bulk} is left out, since it only combines other operations, and the random runs never use it.
      */
     @Override
     public boolean includes(String className) {
@@ -51,7 +54,7 @@ final class SpecTarget implements MutationTarget {
         return isOperation || isState;
     }
 
-    /** An exception shows the mistake, but says nothing about the invariants. */
+    /** False: an exception does expose a mutant, but says nothing about the strength of the invariants. */
     @Override
     public boolean crashesKill() {
         return false;
@@ -59,15 +62,18 @@ final class SpecTarget implements MutationTarget {
 
     @Override
     public List<Group> groups() {
-        List<SeededBugRun> boots = Presets.forRandomTests().stream()
+        List<SeededBugRun> emptyStarts = Presets.forRandomTests().stream()
                 .map(preset -> new SeededBugRun(preset, List.of()))
                 .toList();
         return List.of(
                 group("seeded bugs", SeededBugRun.committed(), RUNS_PER_BUG_RUN),
-                group("presets", boots, RUNS_PER_PRESET));
+                group("presets", emptyStarts, RUNS_PER_PRESET));
     }
 
-    /** Random runs that continue each start on a small machine. On a large one, the invariants take quadratic time. */
+    /**
+     * Makes tests that each take the steps of a start, and then continue at random. Starts on large machines are
+     * skipped, since the invariants take quadratic time.
+     */
     private static Group group(String name, List<SeededBugRun> starts, int runsPerStart) {
         List<Test> tests = new ArrayList<>();
         for (SeededBugRun start : starts) {
@@ -81,8 +87,9 @@ final class SpecTarget implements MutationTarget {
         return new Group(name, tests);
     }
 
+    /** Runs one test, and returns the first violation of an invariant, or null. */
     private static @Nullable String failure(SeededBugRun start, long seed) {
-        // A generator keeps operations that the mutated package has made, so no two runs share one.
+        // Each run needs a new generator, since one caches operations that an earlier mutant may have built.
         Generator.RandomRun random = new Generator(start.preset()).randomRun(seed);
         Oracle oracle = new Oracle();
         Machine machine = Machine.boot(start.preset().bounds());

@@ -30,11 +30,16 @@ import org.junit.platform.launcher.core.LauncherFactory;
 import org.junit.platform.launcher.listeners.SummaryGeneratingListener;
 import org.opentest4j.TestAbortedException;
 
-/** Runs a property with jqwik's defaults on seeded bugs. Neither pagetwin's engine nor its minimiser takes part. */
+/**
+ * The main class behind {@code chains.sh}. It measures how many seeded bugs plain jqwik finds, and how far it shrinks
+ * them, without pagetwin's own search and shrinker. A chain is jqwik's random sequence of actions, which here are steps
+ * on the specification and the faulty implementation side by side.
+ *
+ * <p>This class is also the jqwik test: for each bug and seed, {@link #main} launches JUnit on
+ * {@link #followsTheSpecification}, and {@link Recorder} collects the result.
+ */
 public final class ChainScore {
-    /**
-     * jqwik would say for each property that it has no database. A logger keeps its level only while it is referenced.
-     */
+    /** Kept to silence jqwik's notice that it has no database. A logger loses its level once nothing refers to it. */
     private static final Logger JQWIK_LOG = Logger.getLogger("net.jqwik");
 
     // jqwik creates the test's instance, so its input and result must be static.
@@ -42,7 +47,7 @@ public final class ChainScore {
     private static String seed;
     private static int tries;
     private static boolean hasFailed;
-    private static List<String> shrunk;
+    private static List<String> shrunkActions;
 
     ChainScore() {}
 
@@ -57,28 +62,31 @@ public final class ChainScore {
         List<SeededBug> bugs = arguments[1].matches("\\d+")
                 ? draw(Integer.parseInt(arguments[1]), Long.parseLong(seeds.get(0)))
                 : Stream.of(arguments).skip(1).map(ChainScore::named).toList();
-        List<Integer> lengths = new ArrayList<>();
+        List<Integer> shrunkLengths = new ArrayList<>();
         System.out.println("bug\tseed\tfailed in try\tactions\tshrunk chain");
-        for (SeededBug tested : bugs) {
-            for (String tried : seeds) {
-                runProperty(tested, tried);
+        for (SeededBug testedBug : bugs) {
+            for (String testedSeed : seeds) {
+                runProperty(testedBug, testedSeed);
                 if (hasFailed) {
-                    lengths.add(shrunk.size());
+                    shrunkLengths.add(shrunkActions.size());
                 }
-                String result = hasFailed ? tries + "\t" + shrunk.size() + "\t" + String.join("; ", shrunk) : "-\t-\t-";
-                System.out.println(tested.id() + "\t" + tried + "\t" + result);
+                String result = hasFailed ? tries + "\t" + shrunkActions.size() + "\t" + String.join("; ", shrunkActions) : "-\t-\t-";
+                System.out.println(testedBug.id() + "\t" + testedSeed + "\t" + result);
             }
         }
-        Collections.sort(lengths);
-        System.err.println("found " + lengths.size() + " of " + bugs.size() * seeds.size()
-                + (lengths.isEmpty()
+        Collections.sort(shrunkLengths);
+        System.err.println("found " + shrunkLengths.size() + " of " + bugs.size() * seeds.size()
+                + (shrunkLengths.isEmpty()
                         ? ""
-                        : ", shrunk to a median of " + lengths.get(lengths.size() / 2) + " actions, and at most "
-                                + Collections.max(lengths)));
-        System.exit(lengths.isEmpty() ? 1 : 0);
+                        : ", shrunk to a median of " + shrunkLengths.get(shrunkLengths.size() / 2) + " actions, and at most "
+                                + Collections.max(shrunkLengths)));
+        System.exit(shrunkLengths.isEmpty() ? 1 : 0);
     }
 
-    /** The posted design of ADI has several bugs, so a failure there need not be the one that was drawn. */
+    /**
+     * Draws bugs at random. Those of SPARC ADI are left out: their design has several bugs at once, so a failure need
+     * not come from the one that was drawn.
+     */
     private static List<SeededBug> draw(int count, long drawSeed) {
         List<SeededBug> bugs = new ArrayList<>(SeededBugs.ALL);
         bugs.removeIf(candidate -> candidate.category().equals("adi"));
@@ -95,14 +103,15 @@ public final class ChainScore {
         return named;
     }
 
-    private static void runProperty(SeededBug tested, String tried) {
-        bug = tested;
-        seed = tried;
+    /** Runs the property for one bug and seed, and leaves the result in the static fields. */
+    private static void runProperty(SeededBug testedBug, String testedSeed) {
+        bug = testedBug;
+        seed = testedSeed;
         tries = 0;
         hasFailed = false;
         SummaryGeneratingListener listener = new SummaryGeneratingListener();
         // The line that each property prints would spoil the table.
-        PrintStream table = System.out;
+        PrintStream realOut = System.out;
         System.setOut(new PrintStream(OutputStream.nullOutputStream()));
         LauncherFactory.create()
                 .execute(
@@ -112,9 +121,9 @@ public final class ChainScore {
                                 .configurationParameter("jqwik.reporting.usejunitplatform", "true")
                                 .build(),
                         listener);
-        System.setOut(table);
+        System.setOut(realOut);
         listener.getSummary().getFailures().forEach(failure -> {
-            throw new IllegalStateException(tested.id() + " has failed without a divergence", failure.getException());
+            throw new IllegalStateException(testedBug.id() + " has failed without a divergence", failure.getException());
         });
     }
 
@@ -136,7 +145,10 @@ public final class ChainScore {
         return LockstepChains.of(bug);
     }
 
-    /** Takes the result before pagetwin's hooks would print it, or minimise it. */
+    /**
+     * Sets the seed, and saves the shrunk chain of a failure. It then reports the property as aborted, so that
+     * pagetwin's own jqwik hooks neither print the failure nor shrink it further.
+     */
     static final class Recorder implements AroundPropertyHook {
         @Override
         public PropertyExecutionResult aroundProperty(PropertyLifecycleContext context, PropertyExecutor property) {
@@ -148,16 +160,19 @@ public final class ChainScore {
                         .or(result::originalSample)
                         .orElseThrow();
                 ActionChain<?> chain = (ActionChain<?>) sample.parameters().get(0);
-                if (chain.finalState()
-                        .filter(twin -> ((Twin) twin).divergence() != null)
-                        .isEmpty()) {
+                boolean hasDiverged = chain.finalState().filter(twin -> ((Twin) twin).divergence() != null).isPresent();
+                if (!hasDiverged) {
+                    // Some other error, which runProperty will report.
                     return result;
                 }
-                shrunk = chain.transformations();
+                shrunkActions = chain.transformations();
             }
             return result.mapToAborted(new TestAbortedException("recorded"));
         }
 
+        /**
+         * A higher value is closer to the property. This hook must see the result before {@code CounterexampleHook}.
+         */
         @Override
         public int aroundPropertyProximity() {
             return 200;

@@ -12,7 +12,11 @@ import dev.pagetwin.spec.preset.Presets;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Runs the search of a default {@code check} on each seeded bug, without the steps of its own counterexample. */
+/**
+ * Measures how many seeded bugs a default {@code check} finds without help. That search normally also starts runs from
+ * the committed counterexamples of all seeded bugs, which makes these bugs easy to find. So here the counterexample of
+ * the bug under test is withheld.
+ */
 public final class WithheldFiles {
     private WithheldFiles() {}
 

@@ -5,7 +5,10 @@ import java.io.Serializable;
 import java.util.List;
 import java.util.function.UnaryOperator;
 
-/** A connection to a compute cluster. */
+/**
+ * A connection to a compute cluster, such as Spark. This process is the driver, and sends serializable jobs to the
+ * cluster's workers.
+ */
 public interface Cluster extends AutoCloseable {
     /** A description for reports. */
     String words();
@@ -23,7 +26,9 @@ public interface Cluster extends AutoCloseable {
     /** The number of jobs that the workers can run at a time. */
     int cores();
 
-    /** Sends data to each worker only once. Jobs can carry the result, and run it to get the data. */
+    /**
+     * Sends data to each worker only once. Returns a small handle that jobs can hold, whose {@code run} gives the data.
+     */
     Job<byte[]> share(byte[] data);
 
     /** Lets running jobs call a function in this process, until the callback is closed here. */
@@ -32,7 +37,7 @@ public interface Cluster extends AutoCloseable {
     @Override
     void close();
 
-    /** A function of the driver that a job can carry. */
+    /** A handle with which a job on a worker calls a function in the driver. */
     interface Callback extends Serializable, AutoCloseable {
         String call(String message);
 

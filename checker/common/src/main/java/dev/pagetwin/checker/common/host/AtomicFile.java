@@ -15,17 +15,22 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Atomic file replacement. */
+/**
+ * Replaces a file atomically. The new content goes to a temporary file in the same directory, named
+ * {@code .NAME.PID-COUNTER.tmp}, which is then renamed. The PID lets a later writer remove what a killed process has
+ * left behind.
+ */
 public final class AtomicFile {
-    private static final AtomicLong TEMPORARY = new AtomicLong();
+    private static final AtomicLong COUNTER = new AtomicLong();
     private static final String EXTENSION = ".tmp";
-    private static final Pattern UNIQUE = Pattern.compile("([0-9]{1,18})-[0-9]+\\" + EXTENSION);
+    /** Matches {@code PID-COUNTER.tmp}, with the PID in group 1. */
+    private static final Pattern TEMPORARY_SUFFIX = Pattern.compile("([0-9]{1,18})-[0-9]+\\" + EXTENSION);
 
     /** Temporary files in use, deleted on JVM shutdown. */
     private static final Set<Path> UNFINISHED = ConcurrentHashMap.newKeySet();
 
     static {
-        Runtime.getRuntime().addShutdownHook(new Thread(() -> UNFINISHED.forEach(AtomicFile::drop), "files end"));
+        Runtime.getRuntime().addShutdownHook(new Thread(() -> UNFINISHED.forEach(AtomicFile::deleteQuietly), "files end"));
     }
 
     private AtomicFile() {}
@@ -47,15 +52,15 @@ public final class AtomicFile {
         }
         Files.createDirectories(directory);
         String prefix = "." + absolute.getFileName() + ".";
-        removeLeft(directory, prefix);
-        String unique = ProcessHandle.current().pid() + "-" + TEMPORARY.incrementAndGet();
+        removeAbandoned(directory, prefix);
+        String unique = ProcessHandle.current().pid() + "-" + COUNTER.incrementAndGet();
         Path temporary = directory.resolve(prefix + unique + EXTENSION);
         UNFINISHED.add(temporary);
         try {
             Files.write(temporary, bytes, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE);
             replace(temporary, absolute);
         } finally {
-            drop(temporary);
+            deleteQuietly(temporary);
             UNFINISHED.remove(temporary);
         }
     }
@@ -66,26 +71,26 @@ public final class AtomicFile {
     }
 
     /** Removes this file's temporary copies left by dead processes. */
-    private static void removeLeft(Path directory, String prefix) {
+    private static void removeAbandoned(Path directory, String prefix) {
         try (DirectoryStream<Path> paths = Files.newDirectoryStream(directory, entry -> {
             String name = String.valueOf(entry.getFileName());
-            return name.startsWith(prefix) && isLeft(name.substring(prefix.length()));
+            return name.startsWith(prefix) && isAbandoned(name.substring(prefix.length()));
         })) {
-            paths.forEach(AtomicFile::drop);
+            paths.forEach(AtomicFile::deleteQuietly);
         } catch (IOException | DirectoryIteratorException e) {
             // Leftover files are harmless.
         }
     }
 
     /** Whether the PID in a temporary file's suffix belongs to a dead process. */
-    private static boolean isLeft(String rest) {
-        Matcher matcher = UNIQUE.matcher(rest);
+    private static boolean isAbandoned(String suffix) {
+        Matcher matcher = TEMPORARY_SUFFIX.matcher(suffix);
         return matcher.matches()
                 && ProcessHandle.of(Long.parseLong(String.valueOf(matcher.group(1))))
                         .isEmpty();
     }
 
-    private static void drop(Path temporary) {
+    private static void deleteQuietly(Path temporary) {
         try {
             Files.deleteIfExists(temporary);
         } catch (IOException e) {

@@ -6,7 +6,7 @@ import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.HexFormat;
 
-/** Names for contents. */
+/** Short content hashes, for use as names: the first 12 bytes of the SHA-256 sum, in hexadecimal. */
 public final class Digest {
     private static final int BYTES = 12;
 
@@ -21,7 +21,7 @@ public final class Digest {
         }
     }
 
-    /** The name of the contents that have this SHA-256 sum, in hexadecimal. */
+    /** Shortens a full SHA-256 sum in hexadecimal to the hash that {@link #of(byte[])} gives for the same content. */
     public static String ofSha256(String sum) {
         return sum.substring(0, 2 * BYTES);
     }

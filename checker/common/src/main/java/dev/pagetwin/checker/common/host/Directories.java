@@ -18,7 +18,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** Directory helpers that never leave a partly written directory in place. */
+/** Helpers for files and directories: atomic replacement of a directory, temporary directories, reading and listing. */
 public final class Directories {
     /** The prefix of a directory that is being filled or deleted. */
     private static final String UNFINISHED = ".new-";
@@ -104,6 +104,7 @@ public final class Directories {
         }
     }
 
+    /** The exception for a path that cannot be written. */
     public static SetupException failed(Path path, IOException e) {
         String reason = e.getMessage() == null ? e.getClass().getSimpleName() : e.getMessage();
         return new SetupException(path + ": cannot be written, " + reason, e);

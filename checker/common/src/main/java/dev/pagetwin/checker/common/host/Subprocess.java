@@ -69,11 +69,14 @@ public final class Subprocess {
             return lines.stream()
                     .filter(line -> line.startsWith("E: ") || line.contains("error: "))
                     .findFirst()
-                    .map(line -> line.replaceFirst("^E: ", "")
-                            .replaceFirst("\\.( Updates for .*)?$", "")
-                            .replaceAll("\\s+", " "))
+                    .map(Result::tidy)
                     .orElse(lines.isEmpty() ? "exit code " + code : lines.get(lines.size() - 1));
-        }
+                    }
+
+                    /** Removes the prefix and the closing remark of an apt error, a final full stop, and repeated spaces. */
+                    private static String tidy(String errorLine) {
+                        return errorLine.replaceFirst("^E: ", "").replaceFirst("\\.( Updates for .*)?$", "").replaceAll("\\s+", " ");
+                    }
     }
 
     /**
@@ -120,11 +123,11 @@ public final class Subprocess {
             throw new SetupException(command.get(0) + ": interrupted", e);
         } finally {
             process.destroyForcibly();
-            forget(killer);
+            removeShutdownHook(killer);
         }
     }
 
-    private static void forget(Thread hook) {
+    private static void removeShutdownHook(Thread hook) {
         try {
             Runtime.getRuntime().removeShutdownHook(hook);
         } catch (IllegalStateException e) {

@@ -74,6 +74,7 @@ public final class JunitXml {
                 cases.stream().filter(test -> element(test).equals(element)).count());
     }
 
+    /** The child element that marks a test case's result; empty for a pass, which has none. */
     private static String element(TestResult test) {
         return switch (test.verdict()) {
             case PASS, REPRODUCED -> "";

@@ -57,6 +57,9 @@ public record RunPage(
             return sections;
         }
 
+        /**
+         * A litmus test's table: a row for each outcome, with the number of runs that had it on each design or kernel.
+         */
         private static Section of(String title, OutcomeRows table) {
             List<String> head = new ArrayList<>(List.of("outcome"));
             table.columns().forEach(column -> head.add(">" + column));
@@ -70,11 +73,11 @@ public record RunPage(
         }
     }
 
-    /** The variables of the partial {@code sections}. */
+    /** Converts sections to the variables that the shared Mustache template {@code sections} reads. */
     public static List<Map<String, Object>> parts(List<Section> sections) {
         List<Map<String, Object>> parts = new ArrayList<>();
         for (Section section : sections) {
-            parts.add(part(section, parts.size()));
+            parts.add(sectionVariables(section, parts.size()));
         }
         return parts;
     }
@@ -82,11 +85,11 @@ public record RunPage(
     /** Renders the HTML. */
     public String html() {
         Map<String, Object> model = new HashMap<>();
-        model.put("title", "pagetwin " + command + ": " + word());
+        model.put("title", "pagetwin " + command + ": " + verdictWord());
         model.put("command", command);
         model.put("verdict", verdict);
-        boolean good = word().equals("PASS");
-        boolean inconclusive = word().equals("INCONCLUSIVE");
+        boolean good = verdictWord().equals("PASS");
+        boolean inconclusive = verdictWord().equals("INCONCLUSIVE");
         if (good) {
             model.put("sign", "✓");
             model.put("style-of-verdict", "good");
@@ -101,48 +104,39 @@ public record RunPage(
         return Templates.page(RunPage.class, "run", model, "");
     }
 
-    private String word() {
+    /** The first word of the verdict line, such as PASS. */
+    private String verdictWord() {
         return verdict.replaceFirst(":.*", "");
     }
 
-    private static Map<String, Object> part(Section section, int number) {
-        List<Boolean> numbers =
+    /** The template variables of one section: its texts, its table headings, and a list of cells for each row. */
+    private static Map<String, Object> sectionVariables(Section section, int number) {
+        List<Boolean> isNumericColumn =
                 section.head().stream().map(name -> name.startsWith(">")).toList();
         List<Map<String, Object>> rows = new ArrayList<>();
         for (List<String> row : section.rows()) {
             List<Map<String, Object>> cells = new ArrayList<>();
             for (int i = 0; i < row.size(); i++) {
-                boolean isListing = i > 0 && row.get(i).contains("\n");
-                cells.add(Map.of(
-                        "text",
-                        isListing ? "" : row.get(i),
-                        "lines",
-                        isListing ? row.get(i).lines().toList() : List.of(),
-                        "num",
-                        numbers.get(i),
-                        "first",
-                        i == 0));
+                boolean isMultiLine = i > 0 && row.get(i).contains("\n");
+                cells.add(Map.ofEntries(
+                        Map.entry("text", isMultiLine ? "" : row.get(i)),
+                        Map.entry("lines", isMultiLine ? row.get(i).lines().toList() : List.of()),
+                        Map.entry("num", isNumericColumn.get(i)),
+                        Map.entry("first", i == 0)));
             }
             rows.add(Map.of("cells", cells));
         }
         List<Map<String, Object>> head = section.head().stream()
                 .map(name -> Map.<String, Object>of("text", name.replaceFirst("^>", ""), "num", name.startsWith(">")))
                 .toList();
-        return Map.of(
-                "id",
-                "part-" + number,
-                "title",
-                section.title(),
-                "note",
-                section.note(),
-                "plot",
-                section.plot(),
-                "head",
-                head,
-                "rows",
-                rows,
-                "table",
-                !rows.isEmpty());
+        return Map.ofEntries(
+                Map.entry("id", "part-" + number),
+                Map.entry("title", section.title()),
+                Map.entry("note", section.note()),
+                Map.entry("plot", section.plot()),
+                Map.entry("head", head),
+                Map.entry("rows", rows),
+                Map.entry("table", !rows.isEmpty()));
     }
 
     /** The page with another last line, such as the one after a baseline is applied. */

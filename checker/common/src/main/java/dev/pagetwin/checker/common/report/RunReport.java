@@ -18,12 +18,17 @@ import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** The text, JSON and HTML reports of a run on any target. */
+/**
+ * Formats the result of a run as text, JSON or HTML. A failure is "new" unless it is expected, for instance because the
+ * baseline file lists it.
+ *
+ * @param command the command that ran, such as "check"
+ */
 public record RunReport(String command, RunResult result) {
-    /** One bug usually fails many replayed files. */
+    /** Limits the failures in the summary, since one bug usually fails many replayed files in the same way. */
     private static final int FAILURES_SHOWN = 3;
 
-    /** Every test; if quiet, only new failures. */
+    /** The long text report: every test, and then what was tested. If {@code quiet}, only the new failures. */
     public List<String> listing(Colours colours, boolean quiet) {
         List<String> lines = new ArrayList<>();
         result.tests().stream()
@@ -36,19 +41,30 @@ public record RunReport(String command, RunResult result) {
     }
 
     /**
-     * What was tested, and the new failures: all that have a counterexample, and the first few others. Without any, the
-     * first few inconclusive tests that have more to say than the last line.
+     * The short text report, in paragraphs:
+     * <ol>
+     *   <li>the new failures: all that have a counterexample, and the first few others;
+     *   <li>if the run is inconclusive, the first few inconclusive tests that have details;
+     *   <li>what was tested.
+     * </ol>
      */
     public List<String> summary(Colours colours) {
         List<List<String>> paragraphs = new ArrayList<>();
-        int others = 0;
+        int withoutCounterexample = 0;
         for (TestResult test : result.tests()) {
-            if (test.isNewFailure() && (test.counterexample() != null || ++others <= FAILURES_SHOWN)) {
+            if (!test.isNewFailure()) {
+                continue;
+            }
+            boolean hasCounterexample = test.counterexample() != null;
+            if (!hasCounterexample) {
+                withoutCounterexample++;
+            }
+            if (hasCounterexample || withoutCounterexample <= FAILURES_SHOWN) {
                 paragraphs.add(lines(test, colours));
             }
         }
-        if (others > FAILURES_SHOWN) {
-            paragraphs.add(List.of("and " + (others - FAILURES_SHOWN)
+        if (withoutCounterexample > FAILURES_SHOWN) {
+            paragraphs.add(List.of("and " + (withoutCounterexample - FAILURES_SHOWN)
                     + (result.hasCompleteReport()
                             ? " more in the complete report"
                             : " more; --json lists every failure")));
@@ -88,6 +104,12 @@ public record RunReport(String command, RunResult result) {
                 result.json());
     }
 
+    /**
+     * The top-level JSON object.
+     *
+     * @param because the last line of the text report
+     * @param target further members, which depend on the kind of code under test; they replace {@code summary}
+     */
     private record Document(
             String command,
             String verdict,
@@ -104,6 +126,7 @@ public record RunReport(String command, RunResult result) {
             @Json.OmitNull @Nullable String detail,
             @Json.Inline @Nullable FailureJson failure) {
         static TestJson of(TestResult test) {
+            // The detail of a failure is a part of its FailureJson.
             boolean explained = test.verdict() != Verdict.FAIL && !test.detail().isEmpty();
             return new TestJson(
                     test.name(),
@@ -158,10 +181,11 @@ public record RunReport(String command, RunResult result) {
         return test.name().replaceAll("[^\\w.@-]", "-") + ".html";
     }
 
+    /** The HTML of {@code index.html}: the run's own page if it has one, or else a table of the tests. */
     private String index() {
-        UnaryOperator<String> own = result.html();
-        if (own != null) {
-            return own.apply(result.lastLine());
+        UnaryOperator<String> customRenderer = result.html();
+        if (customRenderer != null) {
+            return customRenderer.apply(result.lastLine());
         }
         List<List<String>> rows = result.tests().stream()
                 .map(test ->

@@ -18,7 +18,12 @@ import java.util.Map;
 import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** Writes failures as SARIF 2.1.0. A counterexample's steps become the code flow. */
+/**
+ * Writes failures as SARIF 2.1.0, the format from which code hosts annotate source lines. Each failure is a SARIF
+ * result, each checked property is a rule, and a counterexample's steps are the code flow.
+ *
+ * <p>The private records mirror the objects of the SARIF schema, and their components are its JSON keys.
+ */
 public final class Sarif {
     /** The rule violated by a counterexample that no longer reproduces. */
     public static final String STALE = "StaleCounterexample";
@@ -74,9 +79,10 @@ public final class Sarif {
     /** Renders the report. Code hosts replace an earlier report of the same {@code command}. */
     public static Record of(String command, List<TestResult> tests) {
         List<TestResult> findings = tests.stream()
-                .filter(test -> test.isNewFailure() || test.location() != null && !test.known())
+                .filter(Sarif::isFinding)
                 .toList();
         Map<String, String> rules = rules();
+        // A rule that is not a standard one gets its id as its description.
         findings.forEach(finding -> rules.putIfAbsent(ruleId(finding), ruleId(finding)));
         List<String> ids = List.copyOf(rules.keySet());
         List<Rule> described =
@@ -92,6 +98,12 @@ public final class Sarif {
         return new Log(SCHEMA, "2.1.0", List.of(run));
     }
 
+    /** Whether a test is reported: a new failure, or any other result that has a location and is not a known failure. */
+    private static boolean isFinding(TestResult test) {
+        return test.isNewFailure() || (test.location() != null && !test.known());
+    }
+
+    /** The description of each standard rule, by its id. */
     private static Map<String, String> rules() {
         Map<String, String> rules = new LinkedHashMap<>();
         rules.put("Divergence", "The implementation does what the specification does.");
@@ -140,13 +152,13 @@ public final class Sarif {
                 return Path.of(file).toUri().toString();
             }
         } catch (InvalidPathException e) {
-            // A name from another machine: it is a reference all the same.
+            // The name is not a valid path on this machine, but can still be percent-encoded below.
         }
         StringBuilder uri = new StringBuilder();
         for (byte b : file.replace('\\', '/').getBytes(StandardCharsets.UTF_8)) {
             char c = (char) (b & 0xff);
-            boolean plain = c < 128 && (Character.isLetterOrDigit(c) || "/-._~".indexOf(c) >= 0);
-            uri.append(plain ? String.valueOf(c) : String.format("%%%02X", b & 0xff));
+            boolean isUnreserved = c < 128 && (Character.isLetterOrDigit(c) || "/-._~".indexOf(c) >= 0);
+            uri.append(isUnreserved ? String.valueOf(c) : String.format("%%%02X", b & 0xff));
         }
         return uri.toString();
     }

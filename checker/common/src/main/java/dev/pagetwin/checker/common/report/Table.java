@@ -55,41 +55,59 @@ public final class Table {
     /** Like {@link #lines(Colours)}, within so many characters. */
     public List<String> lines(Colours colours, int lineWidth) {
         List<String> lines = new ArrayList<>();
-        int next = 1;
+        int nextColumn = 1;
         do {
+            int endColumn = endOfColumnsThatFit(nextColumn, lineWidth);
+            // A width of 0 hides a column in this part of the table.
             int[] widths = new int[headings.size()];
-            widths[0] = width(0, /* word= */ false);
-            int room = lineWidth - width(0, /* word= */ true);
-            int from = next;
-            while (next < widths.length && (next == from || room >= GAP.length() + width(next, /* word= */ true))) {
-                widths[next] = width(next, /* word= */ false);
-                room -= GAP.length() + width(next++, /* word= */ true);
+            widths[0] = widestCell(0);
+            for (int column = nextColumn; column < endColumn; column++) {
+                widths[column] = widestCell(column);
             }
             narrow(widths, lineWidth);
-            if (from > 1) {
+            if (nextColumn > 1) {
                 lines.add("");
             }
-            wrapCells(headings.stream().map(Table::bare).toList(), widths)
+            formatRow(headings.stream().map(Table::withoutMarker).toList(), widths)
                     .forEach(line -> lines.add(colours.strong(line)));
-            rows.forEach(row -> lines.addAll(wrapCells(row, widths)));
-        } while (next < headings.size());
+            rows.forEach(row -> lines.addAll(formatRow(row, widths)));
+            nextColumn = endColumn;
+        } while (nextColumn < headings.size());
         return lines;
     }
 
-    /** Narrows the widest wrappable column until the table fits. */
+    /**
+     * Finds how many columns from {@code start} on fit beside the first column, if all cells are wrapped as tightly as
+     * possible. Returns the index after the last of them. One column is taken even if it does not fit.
+     */
+    private int endOfColumnsThatFit(int start, int lineWidth) {
+        int room = lineWidth - widestWord(0);
+        int end = start;
+        while (end < headings.size()) {
+            int needed = GAP.length() + widestWord(end);
+            if (end > start && needed > room) {
+                break;
+            }
+            room -= needed;
+            end++;
+        }
+        return end;
+    }
+
+    /** Takes one character at a time from the widest column that can still wrap, until the table fits the line. */
     private void narrow(int[] widths, int lineWidth) {
-        for (int over = Arrays.stream(widths)
-                                .filter(w -> w > 0)
-                                .map(w -> w + GAP.length())
-                                .sum()
-                        - GAP.length()
-                        - lineWidth;
-                over > 0;
-                over--) {
+        int tableWidth = widths[0];
+        for (int column = 1; column < widths.length; column++) {
+            if (widths[column] > 0) {
+                tableWidth += GAP.length() + widths[column];
+            }
+        }
+        for (; tableWidth > lineWidth; tableWidth--) {
             int widest = -1;
-            for (int i = 0; i < widths.length; i++) {
-                if (widths[i] > width(i, /* word= */ true) && (widest < 0 || widths[i] > widths[widest])) {
-                    widest = i;
+            for (int column = 0; column < widths.length; column++) {
+                boolean canWrap = widths[column] > widestWord(column);
+                if (canWrap && (widest < 0 || widths[column] > widths[widest])) {
+                    widest = column;
                 }
             }
             if (widest < 0) {
@@ -99,31 +117,33 @@ public final class Table {
         }
     }
 
-    private static String bare(String heading) {
+    /** A heading without the {@code >} that marks a right-aligned column. */
+    private static String withoutMarker(String heading) {
         return heading.startsWith(">") ? heading.substring(1) : heading;
     }
 
     /** Formats one row, omitting columns of width 0. */
-    private List<String> wrapCells(List<String> cells, int[] widths) {
-        List<List<String>> parts = new ArrayList<>();
+    private List<String> formatRow(List<String> cells, int[] widths) {
+        List<List<String>> linesByColumn = new ArrayList<>();
         for (int i = 0; i < widths.length; i++) {
-            parts.add(widths[i] == 0 ? List.of() : fold(cells.get(i), widths[i], i == 0 ? INDENT : ""));
+            linesByColumn.add(widths[i] == 0 ? List.of() : wrapCell(cells.get(i), widths[i], i == 0 ? INDENT : ""));
         }
         List<String> lines = new ArrayList<>();
-        for (int n = 0; n < parts.stream().mapToInt(List::size).max().orElse(0); n++) {
+        int height = linesByColumn.stream().mapToInt(List::size).max().orElse(0);
+        for (int lineNumber = 0; lineNumber < height; lineNumber++) {
             StringBuilder line = new StringBuilder();
             for (int i = 0; i < widths.length; i++) {
-                String part = n < parts.get(i).size() ? parts.get(i).get(n) : "";
+                String part = lineNumber < linesByColumn.get(i).size() ? linesByColumn.get(i).get(lineNumber) : "";
                 String padding = " ".repeat(widths[i] - part.length());
-                boolean right = headings.get(i).startsWith(">");
-                line.append(i == 0 || widths[i] == 0 ? "" : GAP).append(right ? padding + part : part + padding);
+                boolean isRightAligned = headings.get(i).startsWith(">");
+                line.append(i == 0 || widths[i] == 0 ? "" : GAP).append(isRightAligned ? padding + part : part + padding);
             }
             lines.add(line.toString().stripTrailing());
         }
         return lines;
     }
 
-    private static List<String> fold(String cell, int width, String indent) {
+    private static List<String> wrapCell(String cell, int width, String indent) {
         if (cell.length() <= width) {
             return List.of(cell);
         }
@@ -142,21 +162,32 @@ public final class Table {
         return lines;
     }
 
-    /** The width of the widest cell or, if {@code word} is set, of the widest word. */
-    private int width(int column, boolean word) {
+    /** The width at which no cell of a column has to wrap. */
+    private int widestCell(int column) {
         int widest = 1;
-        for (int i = -1; i < rows.size(); i++) {
-            String cell = i < 0 ? bare(headings.get(column)) : rows.get(i).get(column);
-            if (!word) {
-                widest = Math.max(widest, cell.length());
-                continue;
-            }
+        for (String cell : headingAndCells(column)) {
+            widest = Math.max(widest, cell.length());
+        }
+        return widest;
+    }
+
+    /** The least width of a column: that of its longest word, with the indentation of a continuation line. */
+    private int widestWord(int column) {
+        int widest = 1;
+        for (String cell : headingAndCells(column)) {
             String indent = "";
-            for (String token : cell.split(" ")) {
-                widest = Math.max(widest, indent.length() + token.length());
+            for (String word : cell.split(" ")) {
+                widest = Math.max(widest, indent.length() + word.length());
                 indent = column == 0 ? INDENT : "";
             }
         }
         return widest;
+    }
+
+    private List<String> headingAndCells(int column) {
+        List<String> cells = new ArrayList<>();
+        cells.add(withoutMarker(headings.get(column)));
+        rows.forEach(row -> cells.add(row.get(column)));
+        return cells;
     }
 }

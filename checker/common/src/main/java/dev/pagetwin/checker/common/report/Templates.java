@@ -30,7 +30,12 @@ public final class Templates {
 
     private Templates() {}
 
-    /** Renders a template that lies beside {@code owner}, with the stylesheet and script inlined. Lines end in LF. */
+    /**
+     * Renders a template that is a resource beside {@code owner}, with the stylesheet and script inlined. Lines end in
+     * LF.
+     *
+     * @param script the name of a script resource beside {@code owner}, or empty
+     */
     public static String page(Class<?> owner, String template, Map<String, Object> model, String script) {
         return page(owner, template, model, script, "");
     }

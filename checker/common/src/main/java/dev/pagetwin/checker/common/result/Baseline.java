@@ -11,7 +11,8 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
- * The signatures of known failures, stored one per line.
+ * The known failures of {@code --baseline}, which do not fail a run. The file has one signature per line, and a
+ * signature is a text that identifies a failure across runs.
  *
  * @param recording whether this run creates the baseline, and so accepts every failure
  */
@@ -92,7 +93,7 @@ public record Baseline(Set<String> signatures, boolean recording) {
         List<TestResult> tests = result.tests().stream()
                 .map(test -> test.isNewFailure() && accepts(test.signature()) ? test.asKnown() : test)
                 .toList();
-        // The conclusion was drawn from the failures as they were.
+        // If a failure has become known, the old conclusion is out of date. Without one, the last line counts the tests.
         String conclusion = tests.equals(result.tests()) ? result.conclusion() : "";
         return new RunResult(
                 tests, result.summary(), conclusion, result.json(), result.html(), result.hasCompleteReport());

@@ -7,8 +7,9 @@ import java.util.Map;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The table of a litmus test, as JSON and HTML reports have it. A fact is named as in a claim, such as
- * {@code after:order}.
+ * The result table of a litmus test, for the JSON and HTML reports. A litmus test runs a short program many times, and
+ * an outcome is the set of values that one run observed. Each such value is a fact, with a name as in the test's file,
+ * such as {@code after:order}.
  *
  * @param columns the heading of each design or kernel
  * @param always the facts that all outcomes share

@@ -2,7 +2,7 @@ package dev.pagetwin.checker.common.result;
 
 import java.util.concurrent.atomic.AtomicLong;
 
-/** Receives frequent progress updates from a random search. */
+/** Receives frequent progress updates from long work, such as a search, to show them to the user. */
 @FunctionalInterface
 public interface Progress {
     /** Ignores progress. */
@@ -16,8 +16,8 @@ public interface Progress {
     void at(String activity, long steps, long max);
 
     /**
-     * The progress of a stage that takes this one from one percentage to another. It never falls, even if the limit
-     * grows.
+     * Returns a receiver for one stage of the work, and maps the stage's progress to the range from {@code from} to
+     * {@code to} per cent of the whole. The percentage never falls, even if the stage's limit grows.
      */
     default Progress between(int from, int to) {
         AtomicLong reached = new AtomicLong(from);
@@ -31,8 +31,8 @@ public interface Progress {
     default void line(String text) {}
 
     /**
-     * Receives the verdict's line ahead of long work that only explains it. From then on an interrupt changes no
-     * result.
+     * Receives the verdict early, when the remaining work only adds detail to it, as shrinking a failure does. An
+     * interrupt after this call does not change the verdict.
      */
     default void decided(String verdict) {}
 }

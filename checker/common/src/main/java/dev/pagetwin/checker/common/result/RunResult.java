@@ -12,7 +12,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param conclusion the text after the verdict on the last line; if empty, the tests are counted there
  * @param json further members of the JSON report, or null; wall-clock figures go last, under {@code timing}
  * @param html renders the run's HTML report, given its last line; null for a table of the tests
- * @param hasCompleteReport whether a complete report lists the tests, and the last line is never wrapped
+ * @param hasCompleteReport whether the run has a separate report of all its tests. The summary then refers to that
+ *     report, and the last line is printed without wrapping
  */
 public record RunResult(
         List<TestResult> tests,
@@ -59,14 +60,15 @@ public record RunResult(
         return verdict() + ": " + (conclusion.isEmpty() ? counts() : conclusion);
     }
 
-    /** Counts the tests by their verdicts, after the reason for an INCONCLUSIVE. */
+    /**
+     * Counts the tests by verdict, as in "3 PASS, 1 FAIL (1 known)". For an inconclusive run, its reason comes first.
+     */
     public String counts() {
         long known = tests.stream().filter(TestResult::known).count();
         List<String> parts = new ArrayList<>();
-        tests.stream()
-                .filter(test -> test.verdict() == Verdict.INCONCLUSIVE)
-                .limit(verdict() == Verdict.INCONCLUSIVE ? 1 : 0)
-                .forEach(test -> parts.add(test.message()));
+        if (verdict() == Verdict.INCONCLUSIVE) {
+            tests.stream().filter(TestResult::isInconclusive).findFirst().ifPresent(test -> parts.add(test.message()));
+        }
         if (count(Verdict.SKIP) == tests.size()) {
             parts.add("no test ran");
         }

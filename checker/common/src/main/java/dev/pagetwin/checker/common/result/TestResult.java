@@ -10,13 +10,13 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * @param message one line: the failure, or the reason for SKIP or INCONCLUSIVE
  * @param signature one line that identifies a failure across runs, for the baseline
- * @param title names a failure in the last line. Failures with one title count as one.
+ * @param title a short name of the failure for the run's last line, where failures with the same title count as one
  * @param detail further text, possibly empty
  * @param counterexample the file written for this failure
  * @param location where the SARIF report points
  * @param html renders a self-contained HTML report of this test
- * @param outcomes the table of a litmus test, which {@code detail} has as text
- * @param excuse why the target is not to blame for this result
+ * @param outcomes for a litmus test, the table of observed outcomes; {@code detail} has the same table as text
+ * @param excuse why a FAIL or an INCONCLUSIVE does not count against the code under test; usually {@code NONE}
  */
 public record TestResult(
         String name,

@@ -4,7 +4,12 @@ import java.util.List;
 import java.util.function.Predicate;
 
 /**
- * One rule of a verdict table. The first row that matches a piece of evidence decides.
+ * One row of a verdict table. The stages of a check only produce evidence, which is a record of what happened. A table
+ * of these rows then turns the evidence into a verdict, and the first row that matches decides. A row is written as:
+ *
+ * <pre>
+ * when(SomeEvidence.class, "the condition in words", evidence -&gt; ...).then(Verdict.FAIL, "the reason")
+ * </pre>
  *
  * @param reason why the evidence gets this verdict, for the manual
  */

@@ -10,26 +10,30 @@ public final class Suggestion {
 
     /** The name with the smallest edit distance; if none is close, one that contains the word; else null. */
     public static @Nullable String of(String word, List<String> names) {
-        String best = null;
-        int min = Math.max(2, word.length() / 2) + 1;
+        String closest = null;
+        int distanceToBeat = Math.max(2, word.length() / 2) + 1;
         for (String name : names) {
-            int edits = edits(word, name);
-            if (edits < min) {
-                min = edits;
-                best = name;
+            int distance = editDistance(word, name);
+            if (distance < distanceToBeat) {
+                distanceToBeat = distance;
+                closest = name;
             }
         }
-        boolean several = word.length() > 2;
-        return best != null || !several
-                ? best
-                : names.stream()
-                        .filter(name -> name.contains(word))
-                        .min(Comparator.comparing(name -> name.indexOf(word)))
-                        .orElse(null);
+        if (closest != null) {
+            return closest;
+        }
+        if (word.length() <= 2) {
+            // So short a word is a part of too many names.
+            return null;
+        }
+        return names.stream()
+                .filter(name -> name.contains(word))
+                .min(Comparator.comparing(name -> name.indexOf(word)))
+                .orElse(null);
     }
 
-    /** The Levenshtein distance. */
-    private static int edits(String a, String b) {
+    /** The Levenshtein distance, computed with one row of the usual table. */
+    private static int editDistance(String a, String b) {
         int[] row = new int[b.length() + 1];
         for (int j = 0; j <= b.length(); j++) {
             row[j] = j;

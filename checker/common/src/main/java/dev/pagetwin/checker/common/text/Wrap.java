@@ -8,7 +8,7 @@ public final class Wrap {
     /** The widest line. */
     public static final int WIDTH = 80;
 
-    /** After a prefix that leaves fewer characters than this, such as many columns of a table, the line gets longer. */
+    /** The least room for text on a line. If a long prefix leaves less, the line exceeds the width instead. */
     private static final int MIN_ROOM = 16;
 
     private Wrap() {}
@@ -34,7 +34,7 @@ public final class Wrap {
         List<String> lines = new ArrayList<>();
         StringBuilder line = new StringBuilder();
         for (String piece : pieces) {
-            for (String part : cut(piece, room)) {
+            for (String part : splitToFit(piece, room)) {
                 if (line.length() > 0 && line.length() + gap.length() + part.length() > room) {
                     lines.add(line.toString());
                     line.setLength(0);
@@ -43,14 +43,15 @@ public final class Wrap {
             }
         }
         lines.add(line.toString());
-        List<String> out = new ArrayList<>();
+        List<String> indented = new ArrayList<>();
         for (String wrapped : lines) {
-            out.add(((out.isEmpty() ? prefix : indent) + wrapped).stripTrailing());
+            indented.add(((indented.isEmpty() ? prefix : indent) + wrapped).stripTrailing());
         }
-        return out;
+        return indented;
     }
 
-    private static List<String> cut(String piece, int room) {
+    /** Splits a piece into parts that fit: at a space if possible, else after a bar or a comma, else anywhere. */
+    private static List<String> splitToFit(String piece, int room) {
         List<String> parts = new ArrayList<>();
         String rest = piece;
         while (rest.length() > room) {

@@ -1,8 +1,8 @@
 package dev.pagetwin.checker.bench.fullsize;
 
-/** Formats tags, one digit each. */
-final class Shown {
-    private Shown() {}
+/** Formats the tags of a page as one hexadecimal digit for each granule. */
+final class TagDigits {
+    private TagDigits() {}
 
     static String tags(byte[] tags) {
         StringBuilder out = new StringBuilder();
@@ -12,6 +12,7 @@ final class Shown {
         return out.toString();
     }
 
+    /** Formats tags that are stored two to a byte, with the even granule in the low four bits. */
     static String packed(byte[] packed) {
         byte[] tags = new byte[2 * packed.length];
         for (int i = 0; i < tags.length; i++) {

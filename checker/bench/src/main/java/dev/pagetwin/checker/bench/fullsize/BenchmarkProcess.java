@@ -1,0 +1,133 @@
+package dev.pagetwin.checker.bench.fullsize;
+
+import java.util.List;
+import java.util.SplittableRandom;
+import java.util.random.RandomGenerator;
+import java.util.stream.IntStream;
+
+/**
+ * The benchmark's workload: one process of a given size, on which one mm operation is run. The benchmark calls such an
+ * operation a path. Use {@link #prepare} first, and then {@link #run}, which is the part to time.
+ *
+ * <p>The first tenth of the pages is in a PROT_MTE VMA, with tags that change every 8 granules. There are two layouts.
+ * A fresh process is faulted in sequentially, so its PFNs and swap slots are consecutive. An aged one is faulted in and
+ * swapped out in random order.
+ */
+final class BenchmarkProcess {
+    /** The number of 16-byte granules in a page of 4 KiB. Each has its own tag. */
+    static final List<String> PATHS =
+            List.of("populate", "fork", "exit", "munmap", "mprotect", "mremap", "swap-out", "swap-in", "swapoff");
+    static final int GRANULES = 256;
+
+    private static final int PARENT = 0;
+    private static final int CHILD = 1;
+
+    /** The range starts at address 0, and takes page frames and swap slots from 0 on. */
+    private static final int FIRST_VA = 0;
+
+    private static final int FIRST_PFN = 0;
+    private static final int FIRST_SLOT = 0;
+
+    /** The value that is stored in every page. */
+    private static final int PAGE_DATA = 3;
+    private static final int GRANULES_PER_TAG_RUN = 8;
+
+    private final Side side;
+    private final int pages;
+    private final int taggedPages;
+    private final boolean aged;
+    private final RandomGenerator random = new SplittableRandom(1);
+
+    BenchmarkProcess(Side side, int pages, boolean aged) {
+        this.side = side;
+        this.pages = pages;
+        this.taggedPages = pages / 10;
+        this.aged = aged;
+    }
+
+    private int[] shuffled() {
+        int[] order = IntStream.range(0, pages).toArray();
+        for (int i = pages - 1; i > 0; i--) {
+            int j = random.nextInt(i + 1);
+            int swapped = order[i];
+            order[i] = order[j];
+            order[j] = swapped;
+        }
+        return order;
+    }
+
+    private void populate() {
+        if (!aged) {
+            side.populate(PARENT, FIRST_VA, pages, FIRST_PFN, PAGE_DATA);
+            return;
+        }
+        int[] order = shuffled();
+        for (int i = 0; i < pages; i++) {
+            side.populate(PARENT, order[i], /* len= */ 1, i, PAGE_DATA);
+        }
+    }
+
+    private void swapOut() {
+        if (!aged) {
+            side.swapOut(PARENT, FIRST_VA, pages, FIRST_SLOT);
+            return;
+        }
+        int[] order = shuffled();
+        for (int i = 0; i < pages; i++) {
+            side.swapOut(PARENT, order[i], /* len= */ 1, i);
+        }
+    }
+
+    /** The tag of a granule: an arbitrary pattern of the values 1 to 15, which differs between neighbouring pages. */
+    static int tag(int va, int granule) {
+        return 1 + (va * 7 + granule / GRANULES_PER_TAG_RUN) % 15;
+    }
+
+    /** Sets up the state that the operation needs. */
+    void prepare(String path) {
+        side.mmap(PARENT, FIRST_VA, taggedPages, /* mte= */ true);
+        side.mmap(PARENT, taggedPages, pages - taggedPages, /* mte= */ false);
+        if (path.equals("populate")) {
+            return;
+        }
+        populate();
+        side.tag(PARENT, FIRST_VA, taggedPages);
+        switch (path) {
+            case "exit" -> side.fork(PARENT, CHILD);
+            case "swap-in", "swapoff" -> swapOut();
+            default -> {}
+        }
+    }
+
+    void run(String path) {
+        switch (path) {
+            case "populate" -> side.populate(PARENT, FIRST_VA, pages, FIRST_PFN, PAGE_DATA);
+            case "fork" -> side.fork(PARENT, CHILD);
+            case "exit" -> side.exit(CHILD);
+            case "munmap" -> side.munmap(PARENT, FIRST_VA, pages);
+            case "mprotect" -> {
+                side.mprotect(PARENT, FIRST_VA, taggedPages, /* mte= */ true);
+                side.mprotect(PARENT, taggedPages, pages - taggedPages, /* mte= */ false);
+            }
+            case "mremap" -> {
+                side.mremap(PARENT, FIRST_VA, taggedPages, pages);
+                side.mremap(PARENT, taggedPages, pages - taggedPages, pages + taggedPages);
+            }
+            case "swap-out" -> side.swapOut(PARENT, FIRST_VA, pages, FIRST_SLOT);
+            case "swap-in" -> side.swapIn(PARENT, FIRST_VA, pages, FIRST_PFN);
+            case "swapoff" -> side.swapoff(FIRST_PFN);
+            default -> throw new IllegalArgumentException(path);
+        }
+    }
+
+    /** Describes what is mapped at one of the {@link #addressCount} addresses, to compare two implementations. */
+    String describeAddress(int index) {
+        int addressesPerProcess = 2 * pages;
+        return side.describe(index / addressesPerProcess, index % addressesPerProcess);
+    }
+
+    /** The number of addresses that a path may touch: in two processes, the range and the target of mremap. */
+    int addressCount() {
+        return 4 * pages;
+    }
+}
