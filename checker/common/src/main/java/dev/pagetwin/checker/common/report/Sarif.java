@@ -98,7 +98,7 @@ public final class Sarif {
         return new Log(SCHEMA, "2.1.0", List.of(run));
     }
 
-    /** Whether a test is reported: a new failure, or any other result that has a location and is not a known failure. */
+    /** Whether a test is reported: a new failure, or another result with a location, unless it is known. */
     private static boolean isFinding(TestResult test) {
         return test.isNewFailure() || (test.location() != null && !test.known());
     }
