@@ -128,6 +128,11 @@
       </dependency>
       <dependency>
         <groupId>dev.pagetwin</groupId>
+        <artifactId>pagetwin-design</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.pagetwin</groupId>
         <artifactId>pagetwin-jqwik</artifactId>
         <version>${project.version}</version>
       </dependency>
@@ -150,6 +155,12 @@
       <dependency>
         <groupId>dev.pagetwin</groupId>
         <artifactId>pagetwin-model</artifactId>
+        <version>${project.version}</version>
+        <type>test-jar</type>
+      </dependency>
+      <dependency>
+        <groupId>dev.pagetwin</groupId>
+        <artifactId>pagetwin-design</artifactId>
         <version>${project.version}</version>
         <type>test-jar</type>
       </dependency>

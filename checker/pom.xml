@@ -17,6 +17,7 @@
   <modules>
     <module>common</module>
     <module>model</module>
+    <module>design</module>
     <module>jqwik</module>
     <module>reviews</module>
     <module>cli</module>

@@ -32,6 +32,10 @@
     </dependency>
     <dependency>
       <groupId>dev.pagetwin</groupId>
+      <artifactId>pagetwin-design</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>dev.pagetwin</groupId>
       <artifactId>pagetwin-reviews</artifactId>
     </dependency>
     <dependency>
@@ -94,6 +98,12 @@
     <dependency>
       <groupId>dev.pagetwin</groupId>
       <artifactId>pagetwin-model</artifactId>
+      <type>test-jar</type>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>dev.pagetwin</groupId>
+      <artifactId>pagetwin-design</artifactId>
       <type>test-jar</type>
       <scope>test</scope>
     </dependency>

@@ -37,6 +37,10 @@
       <artifactId>pagetwin-model</artifactId>
     </dependency>
     <dependency>
+      <groupId>dev.pagetwin</groupId>
+      <artifactId>pagetwin-design</artifactId>
+    </dependency>
+    <dependency>
       <groupId>net.jqwik</groupId>
       <artifactId>jqwik</artifactId>
       <scope>compile</scope>
@@ -120,6 +124,7 @@
                 <publish id="pagetwin-checker" from=".."/>
                 <publish id="pagetwin-common" from="../common"/>
                 <publish id="pagetwin-model" from="../model"/>
+                <publish id="pagetwin-design" from="../design"/>
                 <publish id="pagetwin-jqwik" from="."/>
                 <checksum algorithm="SHA-1" fileext=".sha1">
                   <fileset dir="${group}"/>

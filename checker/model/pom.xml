@@ -43,24 +43,9 @@
       <optional>true</optional>
     </dependency>
     <dependency>
-      <!-- Instruments a design, so that an endless loop is reported. -->
+      <!-- Generates the code that binds each operation to the implementation. -->
       <groupId>org.ow2.asm</groupId>
       <artifactId>asm</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>org.ow2.asm</groupId>
-      <artifactId>asm-tree</artifactId>
-    </dependency>
-    <dependency>
-      <!-- Finds the lines of a design that never ran. -->
-      <groupId>org.jacoco</groupId>
-      <artifactId>org.jacoco.core</artifactId>
-    </dependency>
-    <dependency>
-      <!-- Copies a design's state. This artifact has its own package names, so it can run beside Spark's Kryo. -->
-      <groupId>com.esotericsoftware.kryo</groupId>
-      <artifactId>kryo5</artifactId>
-      <version>${kryo.version}</version>
     </dependency>
     <dependency>
       <groupId>org.eclipse.collections</groupId>
@@ -69,11 +54,6 @@
     <dependency>
       <groupId>org.eclipse.collections</groupId>
       <artifactId>eclipse-collections</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>com.deque.html.axe-core</groupId>
-      <artifactId>selenium</artifactId>
-      <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>dev.pagetwin</groupId>

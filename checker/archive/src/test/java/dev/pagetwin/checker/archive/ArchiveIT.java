@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.pagetwin.checker.common.host.Directories;
 import dev.pagetwin.checker.common.result.ExitCode;
 import dev.pagetwin.checker.jqwik.Jqwik;
-import dev.pagetwin.checker.design.CompiledDesigns;
+import dev.pagetwin.checker.model.design.CompiledDesigns;
 import dev.pagetwin.checker.model.fixture.Needs;
 import java.io.IOException;
 import java.lang.module.ModuleFinder;
@@ -26,7 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** The first program in the release archive, and the files of the archive. */
 class ArchiveIT {
-    private static final List<String> LIBRARY_MODULES = List.of("spec", "impl", "common", "model", "jqwik");
+    private static final List<String> LIBRARY_MODULES = List.of("spec", "impl", "common", "model", "design", "jqwik");
     private static final String VERSION = Installation.VERSION;
     private static final Path CHECKOUT = Path.of(System.getProperty("pagetwin.root"));
     private static final Pattern LINK = Pattern.compile("]\\(([^):#]+)[)#]");

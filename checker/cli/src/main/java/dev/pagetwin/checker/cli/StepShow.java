@@ -30,7 +30,6 @@ import dev.pagetwin.checker.model.report.html.CexPage;
 import dev.pagetwin.checker.model.script.steps.TakenSteps;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
-import dev.pagetwin.checker.design.guard.DesignOutput;
 import dev.pagetwin.checker.model.twin.LiveRun;
 import dev.pagetwin.checker.model.twin.Run;
 import dev.pagetwin.checker.model.twin.cleanup.Cleanup;
@@ -131,7 +130,7 @@ public final class StepShow {
                     "--json: the steps of " + input.name()
                             + " agree with the specification, so there is no counterexample to print; use replay --json for the result");
         }
-        DesignOutput.show(bounds, design, compare, runBeforeCleanup.ops());
+        Run.showOutput(bounds, design, compare, runBeforeCleanup.ops());
         String title = wrongResult == null
                 ? "No failure in " + Phrases.count(runBeforeCleanup.ops().size(), "step") + " of " + design.name()
                 : "Stopped at " + wrongResult;
@@ -175,7 +174,7 @@ public final class StepShow {
         // Without the design, only the specification is replayed, and the failure is taken from the file.
         RecordedRun recording = design == null ? Failures.recorded(cex) : RecordedRun.of(cex, design);
         if (design != null) {
-            DesignOutput.show(cex.bounds(), design, cex.compare(), cex.ops());
+            Run.showOutput(cex.bounds(), design, cex.compare(), cex.ops());
         }
         write(html, () -> CexPage.ofFailure(cex, recording, design, replayCommand).html());
         write(itf, () -> Json.text(Itf.of(cex, withAllStates(cex, design, recording))) + "\n");

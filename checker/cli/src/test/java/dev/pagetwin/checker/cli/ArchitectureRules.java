@@ -39,7 +39,7 @@ public abstract class ArchitectureRules {
 
     /** The modules of the first program, below {@link #CHECKER}. */
     protected static final List<String> MODULES =
-            List.of("common", "model", "jqwik", "reviews", "cli", "spark", "bench");
+            List.of("common", "model", "design", "jqwik", "reviews", "cli", "spark", "bench");
 
     private static final String KERNEL_VIEW = "dev.pagetwin.impl.KernelView";
     private static final String ABSTRACTION = "dev.pagetwin.checker.model.twin.state.Abstraction";

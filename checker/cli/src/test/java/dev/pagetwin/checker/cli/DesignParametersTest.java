@@ -8,7 +8,7 @@ import dev.pagetwin.checker.jqwik.Jqwik;
 import dev.pagetwin.checker.jqwik.LockstepChains;
 import dev.pagetwin.checker.jqwik.LockstepContract;
 import dev.pagetwin.checker.model.bug.input.CexFiles;
-import dev.pagetwin.checker.design.CompiledDesigns;
+import dev.pagetwin.checker.model.design.CompiledDesigns;
 import dev.pagetwin.impl.arch.DesignHooks;
 import java.net.URL;
 import java.net.URLClassLoader;

@@ -12,7 +12,7 @@ import dev.pagetwin.checker.jqwik.LockstepContract;
 import dev.pagetwin.checker.model.bug.SeededBug;
 import dev.pagetwin.checker.model.bug.SeededBugs;
 import dev.pagetwin.checker.model.cex.DesignField;
-import dev.pagetwin.checker.design.CompiledDesigns;
+import dev.pagetwin.checker.model.design.CompiledDesigns;
 import dev.pagetwin.checker.model.design.DesignException;
 import dev.pagetwin.checker.model.design.Designs;
 import dev.pagetwin.checker.design.UserDesign;

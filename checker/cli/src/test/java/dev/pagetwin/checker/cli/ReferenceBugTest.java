@@ -7,7 +7,7 @@ import dev.pagetwin.checker.common.result.ExitCode;
 import dev.pagetwin.checker.jqwik.Jqwik;
 import dev.pagetwin.checker.model.bug.SeededBugs;
 import dev.pagetwin.checker.model.bug.input.CexFiles;
-import dev.pagetwin.checker.design.CompiledDesigns;
+import dev.pagetwin.checker.model.design.CompiledDesigns;
 import dev.pagetwin.checker.model.design.ReferenceBug;
 import dev.pagetwin.checker.model.design.StoreDesign;
 import dev.pagetwin.checker.model.design.hooks.TrackingHooks;

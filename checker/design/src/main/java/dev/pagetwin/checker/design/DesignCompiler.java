@@ -1,6 +1,5 @@
 package dev.pagetwin.checker.design;
 
-import dev.pagetwin.checker.model.design.ClassPath;
 import com.sun.source.tree.CompilationUnitTree;
 import com.sun.source.tree.ExpressionTree;
 import com.sun.source.util.JavacTask;

@@ -29,7 +29,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *       are libraries.
  * </ul>
  */
-public final class DesignLoader extends URLClassLoader implements LineCoverage.Loader {
+final class DesignLoader extends URLClassLoader implements LineCoverage.Loader {
     /** The packages whose objects pagetwin must recognise, even if the design's class path has them too. */
     private static final List<String> SHARED = List.of("dev.pagetwin.", "org.eclipse.collections.");
 
@@ -99,7 +99,7 @@ public final class DesignLoader extends URLClassLoader implements LineCoverage.L
         return usesJars;
     }
 
-    public static boolean isShared(String className) {
+    static boolean isShared(String className) {
         return SHARED.stream().anyMatch(className::startsWith);
     }
 

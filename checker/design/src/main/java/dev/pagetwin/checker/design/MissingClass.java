@@ -1,6 +1,6 @@
 package dev.pagetwin.checker.design;
 
-import dev.pagetwin.checker.model.design.ClassPath;
+import dev.pagetwin.checker.model.code.ClassFiles;
 import dev.pagetwin.checker.common.host.Directories;
 import dev.pagetwin.checker.common.result.Output;
 import dev.pagetwin.checker.common.text.Suggestion;
@@ -59,7 +59,7 @@ final class MissingClass {
     private static boolean isInsidePackage(Path entry, String className) {
         Path classFile = Path.of(className.replace('.', '/') + ".class");
         return Files.isDirectory(entry)
-                && ClassPath.filesIn(entry, ".class").stream()
+                && ClassFiles.filesIn(entry, ".class").stream()
                         .anyMatch(file -> file.toAbsolutePath().normalize().endsWith(classFile)
                                 && entry.relativize(file).getNameCount() < classFile.getNameCount());
     }
@@ -67,7 +67,7 @@ final class MissingClass {
     private static List<String> classesIn(Path entry) throws IOException {
         List<String> files;
         if (Files.isDirectory(entry)) {
-            files = ClassPath.filesIn(entry, ".class").stream()
+            files = ClassFiles.filesIn(entry, ".class").stream()
                     .map(file -> entry.relativize(file).toString().replace(File.separatorChar, '/'))
                     .toList();
         } else {
@@ -88,7 +88,7 @@ final class MissingClass {
                 Stream.of(className.split("[.$]")).map(part -> part + ".java").toList();
         return classpath.stream()
                 .filter(Files::isDirectory)
-                .flatMap(directory -> ClassPath.filesIn(directory, ".java").stream())
+                .flatMap(directory -> ClassFiles.filesIn(directory, ".java").stream())
                 .filter(file -> fileNames.contains(Directories.name(file)))
                 .findFirst()
                 .orElse(null);

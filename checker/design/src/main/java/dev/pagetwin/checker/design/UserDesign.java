@@ -1,6 +1,7 @@
 package dev.pagetwin.checker.design;
 
-import dev.pagetwin.checker.model.design.ClassPath;
+import dev.pagetwin.checker.model.code.DesignProbe;
+import dev.pagetwin.checker.model.code.DesignOrigin;
 import dev.pagetwin.checker.model.design.DesignException;
 import dev.pagetwin.checker.model.design.DesignParameters;
 import dev.pagetwin.checker.model.design.Reference;
@@ -49,7 +50,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** A user-supplied {@link DesignHooks} class, run with the reference's core mm code. */
 public final class UserDesign implements Design {
-    private final DesignParameters.Call call;
+    private final DesignConstructors.Call call;
     private final DesignLoader loader;
     private final TestStatics testStatics;
     private final List<Path> classpath;
@@ -65,7 +66,7 @@ public final class UserDesign implements Design {
     private final DesignHooks sample;
 
     private UserDesign(
-            DesignParameters.Call call,
+            DesignConstructors.Call call,
             List<Path> classpath,
             @Nullable DesignSource source,
             DesignLoader loader,
@@ -137,7 +138,7 @@ public final class UserDesign implements Design {
      * @throws DesignException as {@link #of(Class, List)} does
      */
     public static UserDesign uninspected(Class<?> type, List<?> parameters) throws DesignException {
-        return uninspected(type.getName() + DesignParameters.format(type, parameters), placeOf(type), loaderOf(type));
+        return uninspected(type.getName() + DesignConstructors.format(type, parameters), placeOf(type), loaderOf(type));
     }
 
     /** @param test the loader in which a test has the design's classes already, or null */
@@ -171,7 +172,7 @@ public final class UserDesign implements Design {
         }
         try {
             requireHooks(type);
-            return new UserDesign(DesignParameters.bind(type, name), classpath, source, loader, test, learnsLeaks);
+            return new UserDesign(DesignConstructors.bind(type, name), classpath, source, loader, test, learnsLeaks);
         } catch (DesignException | BadInput e) {
             throw e;
         } catch (Throwable e) {
@@ -222,7 +223,7 @@ public final class UserDesign implements Design {
      * @throws BadInput if the test has set a static field that the design reads
      */
     public static UserDesign of(Class<?> type, List<?> parameters) throws DesignException {
-        String name = type.getName() + DesignParameters.format(type, parameters);
+        String name = type.getName() + DesignConstructors.format(type, parameters);
         return load(name, placeOf(type), /* source= */ null, loaderOf(type), /* learnsLeaks= */ true);
     }
 
@@ -289,7 +290,7 @@ public final class UserDesign implements Design {
     }
 
     /** The names of the fields in which runs have left objects behind. A cluster's driver adds those of its workers. */
-    public Set<String> fieldsWithLeftovers() {
+    Set<String> fieldsWithLeftovers() {
         return inspector.fieldsWithLeftovers();
     }
 
@@ -308,7 +309,7 @@ public final class UserDesign implements Design {
         return urls.toArray(URL[]::new);
     }
 
-    private static DesignHooks make(DesignParameters.Call call) throws DesignException {
+    private static DesignHooks make(DesignConstructors.Call call) throws DesignException {
         String name = call.constructor().getName() + call.text();
         try {
             HangDetector.begin();
@@ -319,6 +320,16 @@ public final class UserDesign implements Design {
         } catch (ReflectiveOperationException | LinkageError e) {
             throw new DesignException("design " + name + ": cannot be instantiated: " + e);
         }
+    }
+
+    @Override
+    public DesignOrigin origin() {
+        return new UserOrigin(this);
+    }
+
+    @Override
+    public DesignProbe probe() {
+        return new UserProbe(this);
     }
 
     @Override
@@ -463,7 +474,7 @@ public final class UserDesign implements Design {
      * @throws BadInput if the design's constructor fails, or a hook does while the kernel boots
      * @throws RuntimeException if pagetwin's own code fails
      */
-    public Kernel boot(Bounds bounds, @Nullable HookRecorder recorder) {
+    Kernel boot(Bounds bounds, @Nullable HookRecorder recorder) {
         // A test may also set a field after the design was loaded.
         testStatics.check();
         DesignHooks design = makeAgain(call);
@@ -493,7 +504,7 @@ public final class UserDesign implements Design {
         return kernel;
     }
 
-    private static DesignHooks makeAgain(DesignParameters.Call call) {
+    private static DesignHooks makeAgain(DesignConstructors.Call call) {
         try {
             return make(call);
         } catch (DesignException e) {

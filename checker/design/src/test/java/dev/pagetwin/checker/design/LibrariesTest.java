@@ -1,6 +1,6 @@
 package dev.pagetwin.checker.design;
 
-import dev.pagetwin.checker.model.design.ClassPath;
+import dev.pagetwin.checker.model.design.CompiledDesigns;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 

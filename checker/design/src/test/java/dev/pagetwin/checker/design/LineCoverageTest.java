@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.design;
 
+import dev.pagetwin.checker.model.design.CompiledDesigns;
 import dev.pagetwin.checker.model.design.DesignException;
 import static org.assertj.core.api.Assertions.assertThat;
 

@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.jqwik;
 
+import dev.pagetwin.checker.model.twin.Run;
 import dev.pagetwin.checker.common.host.AtomicFile;
 import dev.pagetwin.checker.common.result.Output;
 import dev.pagetwin.checker.model.bug.SeededBugs;
@@ -11,7 +12,6 @@ import dev.pagetwin.checker.model.report.FailureAdvice;
 import dev.pagetwin.checker.model.report.RecordedRun;
 import dev.pagetwin.checker.model.report.html.CexPage;
 import dev.pagetwin.checker.model.twin.Design;
-import dev.pagetwin.checker.design.guard.DesignOutput;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -35,7 +35,7 @@ final class FailureReport {
     static List<String> write(Counterexample found, Design design, Path directory) {
         Counterexample cex = withSeededBug(found, design);
         RecordedRun recording = RecordedRun.of(cex, design);
-        DesignOutput.show(cex.bounds(), design, cex.compare(), cex.ops());
+        Run.showOutput(cex.bounds(), design, cex.compare(), cex.ops());
         Path file = directory.resolve(cex.id() + Counterexamples.EXTENSION).toAbsolutePath();
         Path page = file.resolveSibling(cex.id() + ".html");
         List<String> lines = new ArrayList<>(FailureAdvice.evidence(cex, recording, design));

@@ -5,7 +5,7 @@ import dev.pagetwin.checker.common.result.Progress;
 import dev.pagetwin.checker.model.bug.input.DesignName;
 import dev.pagetwin.checker.design.Rehearsal;
 import dev.pagetwin.checker.model.check.Remote;
-import dev.pagetwin.checker.model.design.ClassPath;
+import dev.pagetwin.checker.design.ClassPath;
 import dev.pagetwin.checker.model.design.DesignException;
 import dev.pagetwin.checker.design.DesignSource;
 import dev.pagetwin.checker.model.design.Designs;

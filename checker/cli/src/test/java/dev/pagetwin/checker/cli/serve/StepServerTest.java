@@ -7,7 +7,7 @@ import dev.pagetwin.checker.cli.CliRun;
 import dev.pagetwin.checker.common.result.ExitCode;
 import dev.pagetwin.checker.model.cex.CexException;
 import dev.pagetwin.checker.model.cex.OpText;
-import dev.pagetwin.checker.design.CompiledDesigns;
+import dev.pagetwin.checker.model.design.CompiledDesigns;
 import dev.pagetwin.checker.model.design.DesignException;
 import dev.pagetwin.checker.model.design.Designs;
 import dev.pagetwin.checker.design.UserDesign;

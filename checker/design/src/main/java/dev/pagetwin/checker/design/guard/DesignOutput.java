@@ -1,16 +1,10 @@
 package dev.pagetwin.checker.design.guard;
 
-import dev.pagetwin.checker.model.twin.Compare;
-import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.guard.HangDetector;
-import dev.pagetwin.checker.model.twin.Run;
 import dev.pagetwin.checker.model.guard.Thrown;
-import dev.pagetwin.spec.Bounds;
-import dev.pagetwin.spec.op.Op;
 import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
 import java.nio.charset.Charset;
-import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
@@ -39,15 +33,14 @@ public final class DesignOutput {
     }
 
     /** Repeats steps that have run in this process, and writes what the design prints in them to standard error. */
-    public static void show(Bounds bounds, Design design, Compare compare, List<Op> ops) {
+    public static void show(Runnable steps) {
         if (!anyDesignPrints) {
             return;
         }
         ByteArrayOutputStream printed = new ByteArrayOutputStream();
         RECORDING.set(printed);
         try {
-            // The progress check would take steps of its own.
-            Run.of(bounds, design, compare == Compare.PROGRESS ? Compare.REFINEMENT : compare, ops);
+            steps.run();
         } finally {
             RECORDING.remove();
         }

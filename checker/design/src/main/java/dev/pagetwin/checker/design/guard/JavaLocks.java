@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.design.guard;
 
+import dev.pagetwin.checker.model.guard.StepGuard;
 import dev.pagetwin.checker.model.guard.HangDetector;
 import dev.pagetwin.checker.model.guard.LockRules;
 import dev.pagetwin.checker.model.guard.Thrown;
@@ -14,7 +15,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * Applies the {@link LockRules} to one instance of a Java design. The design's rewritten classes call the static
  * methods, which do nothing outside a step: the checker's own queries are no kernel code.
  */
-public final class JavaLocks {
+public final class JavaLocks implements StepGuard {
     private static final ThreadLocal<@Nullable JavaLocks> IN_STEP = new ThreadLocal<>();
 
     private final LockRules rules;
@@ -56,6 +57,7 @@ public final class JavaLocks {
      * @throws LockRules.Violation if a lock is held afterwards. A hook of pagetwin's own base class can leave one,
      *     through a method that the design overrides
      */
+    @Override
     public long inStep(LongSupplier step) {
         rules.releaseIf(taken -> true);
         IN_STEP.set(this);

@@ -9,7 +9,4 @@ import java.util.Map;
  *
  * @param probes the numbers of the probes, by JaCoCo's checksum of each class file
  */
-public record LineHits(Map<Long, BitSet> probes) implements Serializable {
-    /** The hits of a design whose lines are not counted. */
-    public static final LineHits NONE = new LineHits(Map.of());
-}
+public record LineHits(Map<Long, BitSet> probes) implements Serializable {}

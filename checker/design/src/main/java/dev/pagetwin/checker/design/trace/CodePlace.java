@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.design.trace;
 
+import dev.pagetwin.checker.model.code.TracedCall;
 import dev.pagetwin.checker.model.guard.Thrown;
 import java.io.IOException;
 import java.io.InputStream;
@@ -20,10 +21,9 @@ import org.objectweb.asm.tree.MethodNode;
  * @param text the file and line, or why there is none
  * @param byUser whether the code is the user's, and not inherited from pagetwin
  */
-public record CodePlace(String text, boolean byUser) {
-    public static final CodePlace NOT_IMPLEMENTED = new CodePlace("not implemented", false);
+record CodePlace(String text, boolean byUser) {
+    static final CodePlace NOT_IMPLEMENTED = new CodePlace(TracedCall.NOT_IMPLEMENTED, false);
 
-    public static final String INHERITED = "inherited from ";
 
     /** The place of a call that was recorded without details. */
     static final CodePlace UNKNOWN = new CodePlace("", false);
@@ -40,7 +40,7 @@ public record CodePlace(String text, boolean byUser) {
             }
             return isUsers(owner, design)
                     ? new CodePlace(firstLine(owner, hook), true)
-                    : new CodePlace(INHERITED + owner.getSimpleName(), false);
+                    : new CodePlace(TracedCall.INHERITED + owner.getSimpleName(), false);
         } catch (NoSuchMethodException e) {
             throw new IllegalStateException(e);
         }

@@ -2,10 +2,12 @@ package dev.pagetwin.checker.design.trace;
 
 import dev.pagetwin.checker.model.twin.Symbols;
 import dev.pagetwin.checker.model.code.FieldChange;
+import java.util.function.Function;
+import dev.pagetwin.impl.Kernel;
+import dev.pagetwin.checker.model.code.CallTracer;
 import dev.pagetwin.checker.model.code.TracedCall;
 import dev.pagetwin.checker.model.code.TracedStep;
 import dev.pagetwin.checker.design.inspect.FieldValues;
-import dev.pagetwin.checker.model.guard.StepListener;
 import dev.pagetwin.impl.arch.ArchHooks;
 import dev.pagetwin.impl.arch.DesignHooks;
 import dev.pagetwin.impl.arch.PageTableEnv;
@@ -31,7 +33,7 @@ import java.util.stream.Stream;
  * Records the calls between one kernel and its design, through proxies. Only the replay of a failure boots with a
  * recorder, so a search pays nothing.
  */
-public final class HookRecorder implements StepListener {
+public final class HookRecorder implements CallTracer {
     /** A hook in an endless loop may call a million services. */
     private static final int MAX_SERVICES = 10_000;
 
@@ -43,18 +45,8 @@ public final class HookRecorder implements StepListener {
     /** These return constants. */
     private static final Set<String> SETTINGS = Set.of("savesAtUnmap", "scrubs", "geometry", "contPtes");
 
-    /** How much of a step is recorded. Each level includes those before it. */
-    public enum Level {
-        NOTHING,
-        /** Hooks and services, with their arguments and results. */
-        CALLS,
-        /** The lines of service calls, and the fields that change. This copies the fields around each hook. */
-        DETAILS,
-        /** The checker's queries after the step. */
-        QUERIES
-    }
-
     private final CallText text;
+    private final Function<HookRecorder, Kernel> booter;
     private final Map<Method, CodePlace> hookPlaces = new HashMap<>();
     private final List<TracedCall> hooks = new ArrayList<>();
     private final Set<TracedCall> queries = new LinkedHashSet<>();
@@ -71,24 +63,34 @@ public final class HookRecorder implements StepListener {
     /** Whether a service is running in which another CPU can call hooks. */
     private boolean inService;
 
-    /** A recorder for a kernel of this size. */
-    public HookRecorder(Bounds bounds) {
+    /**
+     * A recorder for a kernel of this size.
+     *
+     * @param booter boots the kernel, with hooks that the given recorder has {@linkplain #wrap wrapped}
+     */
+    public HookRecorder(Bounds bounds, Function<HookRecorder, Kernel> booter) {
         this.text = new CallText(bounds);
+        this.booter = booter;
     }
 
-    /** Sets what counts the hardware events of the running step. */
+    @Override
+    public Kernel boot() {
+        return booter.apply(this);
+    }
+
+    @Override
     public void countEventsBy(IntSupplier counter) {
         loggedEvents = counter;
     }
 
-    /** Starts to record the next step. */
+    @Override
     public void start(Level wanted) {
         level = wanted;
         hooks.clear();
         queries.clear();
     }
 
-    /** Stops recording, and returns the calls since {@link #start}. */
+    @Override
     public TracedStep stop() {
         level = Level.NOTHING;
         inStep = false;

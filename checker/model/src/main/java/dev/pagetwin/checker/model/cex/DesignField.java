@@ -4,7 +4,6 @@ import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.model.design.DesignParameters;
 import dev.pagetwin.checker.model.design.Designs;
 import dev.pagetwin.checker.model.design.SuiteDesigns;
-import dev.pagetwin.checker.design.UserDesign;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.impl.arch.DesignHooks;
 import org.checkerframework.checker.nullness.qual.Nullable;
@@ -23,7 +22,7 @@ public final class DesignField {
         String field =
                 Texts.kebab(DesignParameters.strip(design.name()), Texts.NAME) + DesignParameters.in(design.name());
         boolean isTaken = Designs.named(field) != null || suiteClass(field) != null && !SuiteDesigns.contains(design);
-        return design instanceof UserDesign && isTaken ? "my-" + field : field;
+        return isTaken ? design.origin().resolveNameClash(field) : field;
     }
 
     /**

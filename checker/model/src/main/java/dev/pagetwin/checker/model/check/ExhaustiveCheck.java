@@ -14,7 +14,6 @@ import dev.pagetwin.checker.model.cex.Counterexamples;
 import dev.pagetwin.checker.model.design.DesignPresets;
 import dev.pagetwin.checker.model.design.Designs;
 import dev.pagetwin.checker.model.design.PresetSelection;
-import dev.pagetwin.checker.design.UserDesign;
 import dev.pagetwin.checker.model.explain.Hunt;
 import dev.pagetwin.checker.model.explore.ExplorationResult;
 import dev.pagetwin.checker.model.explore.PairModelSource;
@@ -332,10 +331,7 @@ public record ExhaustiveCheck(
 
     private List<String> symmetryNotes(List<Question> questions) {
         if (symmetry && !symmetric()) {
-            return List.of(
-                    design instanceof UserDesign
-                            ? "symmetry is off: the design does not declare @Symmetric"
-                            : "symmetry is off: the design may keep more than the saved tags of each swap slot");
+            return List.of("symmetry is off: " + design.origin().whySymmetryIsOff());
         }
         List<String> without = questions.stream()
                 .filter(question -> symmetric() && !question.symmetry())

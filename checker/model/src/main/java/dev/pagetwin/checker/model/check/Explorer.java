@@ -8,7 +8,6 @@ import dev.pagetwin.checker.common.stop.Stop;
 import dev.pagetwin.checker.common.stop.Unsupported;
 import dev.pagetwin.checker.model.cex.CexFile;
 import dev.pagetwin.checker.model.cex.Counterexample;
-import dev.pagetwin.checker.design.UserDesign;
 import dev.pagetwin.checker.model.explain.Proof;
 import dev.pagetwin.checker.model.explore.Exploration;
 import dev.pagetwin.checker.model.explore.ExplorationResult;
@@ -115,7 +114,7 @@ public record Explorer(Options options) {
             throw new BadInput(file.name() + ": has race=lock, which --exhaustive does not search");
         }
         Proof proof = new Proof(cex, design);
-        Question question = proof.question(!(design instanceof UserDesign));
+        Question question = proof.question(design.origin().allowsSymmetryInProofs());
         checkSaves(design, question.preset());
         ExplorationResult answer = explore(question, context.stop(), context.progress(), new Throughput());
         return answer.failing() != null || answer.outcome().status() == SearchResult.Status.EXHAUSTED

@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.model.check;
 
+import dev.pagetwin.checker.model.twin.Run;
 import dev.pagetwin.checker.common.report.RunPage;
 import dev.pagetwin.checker.common.result.RunContext;
 import dev.pagetwin.checker.common.result.TestResult;
@@ -16,7 +17,6 @@ import dev.pagetwin.checker.model.report.Locations;
 import dev.pagetwin.checker.model.report.RecordedRun;
 import dev.pagetwin.checker.model.report.html.CexPage;
 import dev.pagetwin.checker.model.twin.Design;
-import dev.pagetwin.checker.design.guard.DesignOutput;
 import dev.pagetwin.checker.model.twin.Divergence;
 import dev.pagetwin.checker.model.verdict.ModelVerdicts;
 import dev.pagetwin.checker.model.verdict.RunEvidence.Diverged;
@@ -75,7 +75,7 @@ public final class Failures {
 
     /** Writes a new counterexample. If that fails, its text goes into the result instead. */
     private static TestResult write(Counterexample cex, Design design, List<String> origin, RunContext context) {
-        DesignOutput.show(cex.bounds(), design, cex.compare(), cex.ops());
+        Run.showOutput(cex.bounds(), design, cex.compare(), cex.ops());
         RecordedRun run = RecordedRun.of(cex, design);
         List<String> designNotes = design.failureNotes(cex.bounds(), cex.compare(), cex.ops());
         List<String> notes = new ArrayList<>(designNotes);

@@ -12,7 +12,6 @@ import dev.pagetwin.checker.model.cex.Counterexamples;
 import dev.pagetwin.checker.model.design.DesignPresets;
 import dev.pagetwin.checker.model.design.Designs;
 import dev.pagetwin.checker.model.design.PresetSelection;
-import dev.pagetwin.checker.design.UserDesign;
 import dev.pagetwin.checker.model.explain.Hunt;
 import dev.pagetwin.checker.model.random.BatchWorkers;
 import dev.pagetwin.checker.model.random.PlannedRun;
@@ -220,10 +219,8 @@ public final class RandomCheck {
                 .add(Heading.NOTE, otherChoices(report.coverage()))
                 .add(Heading.NOT_TESTED, design.reservations())
                 .add(Heading.NOT_TESTED, leftOut)
-                .add(Heading.NOT_TESTED, DesignCoverage.inapplicable(inapplicable));
-        if (design instanceof UserDesign users) {
-            scope.add(Heading.COVERAGE, users.lineCoverage().notes());
-        }
+                .add(Heading.NOT_TESTED, DesignCoverage.inapplicable(inapplicable))
+                .add(Heading.COVERAGE, design.probe().coverageNotes());
         return scope.linesAbove(report.conclusion(), 1 + linesOfCaller.getAsInt(), "--verbose");
     }
 
@@ -336,8 +333,8 @@ public final class RandomCheck {
             notes.addAll(otherChoices(coverage));
         }
         notes.addAll(DesignCoverage.notes(design, failed));
-        if (!failed && design instanceof UserDesign users) {
-            notes.addAll(users.lineCoverage().notes());
+        if (!failed) {
+            notes.addAll(design.probe().coverageNotes());
         }
         return notes;
     }

@@ -19,7 +19,6 @@ import dev.pagetwin.checker.model.report.Locations;
 import dev.pagetwin.checker.model.report.Replayed;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
-import dev.pagetwin.checker.design.guard.DesignOutput;
 import dev.pagetwin.checker.model.twin.Divergence;
 import dev.pagetwin.checker.model.twin.Run;
 import dev.pagetwin.checker.model.verdict.ModelVerdicts;
@@ -167,7 +166,7 @@ public final class Replays {
         }
         for (Counterexample cex : ranOnTarget) {
             Bounds bounds = cex.bounds().withProfile(design.profile(cex.bounds().profile()));
-            DesignOutput.show(bounds, design, compare, cex.allOps());
+            Run.showOutput(bounds, design, compare, cex.allOps());
         }
     }
 

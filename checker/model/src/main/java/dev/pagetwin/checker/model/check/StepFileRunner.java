@@ -14,7 +14,6 @@ import dev.pagetwin.checker.model.script.steps.StepFile;
 import dev.pagetwin.checker.model.script.steps.Transcript;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
-import dev.pagetwin.checker.design.guard.DesignOutput;
 import dev.pagetwin.checker.model.twin.LiveRun;
 import dev.pagetwin.checker.model.twin.NotApplicable;
 import dev.pagetwin.checker.model.twin.Run;
@@ -102,7 +101,7 @@ public final class StepFileRunner {
         if (run.hasFailed()) {
             return shrunk(path, run, Wrap.words("", "The steps of " + path + " fail in " + Failures.CLEANUP));
         }
-        DesignOutput.show(file.bounds(design), design, compare, ownSteps);
+        Run.showOutput(file.bounds(design), design, compare, ownSteps);
         return ModelVerdicts.judge(new Agreed(path.toString(), lines.wrongResult(), lines.withoutEffect(), notes))
                 .withDetail(steps.indent(4));
     }

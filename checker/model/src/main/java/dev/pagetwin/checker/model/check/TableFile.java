@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.model.check;
 
+import dev.pagetwin.checker.model.code.ClassFiles;
 import com.google.gson.Gson;
 import com.google.gson.JsonParseException;
 import dev.pagetwin.checker.common.host.Digest;
@@ -7,9 +8,7 @@ import dev.pagetwin.checker.common.host.Directories;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.result.Output;
 import dev.pagetwin.checker.common.text.Phrases;
-import dev.pagetwin.checker.model.design.ClassPath;
 import dev.pagetwin.checker.model.design.Designs;
-import dev.pagetwin.checker.design.UserDesign;
 import dev.pagetwin.checker.model.explore.ExplorationResult;
 import dev.pagetwin.checker.model.explore.Question;
 import dev.pagetwin.checker.model.explore.engine.SearchResult;
@@ -49,11 +48,12 @@ final class TableFile {
 
     /** The report on C files says which of their lines ran, and a saved result does not know that. */
     private static @Nullable String digestOf(Design design) {
-        List<Path> classpath = ClassPath.ofClasses(Machine.class, Kernel.class, TableFile.class);
-        if (design instanceof UserDesign own) {
-            return Digest.of(own.fullName(), ClassPath.digest(classpath), ClassPath.digest(own.classpath()));
+        List<Path> pagetwin = ClassFiles.placesOf(Machine.class, Kernel.class, TableFile.class);
+        String loadedCode = design.origin().digest();
+        if (loadedCode != null) {
+            return Digest.of(loadedCode, ClassFiles.digest(pagetwin));
         }
-        return Designs.ALL.contains(design) ? ClassPath.digest(classpath) : null;
+        return Designs.ALL.contains(design) ? ClassFiles.digest(pagetwin) : null;
     }
 
     private @Nullable Path savedFile(Question question) {

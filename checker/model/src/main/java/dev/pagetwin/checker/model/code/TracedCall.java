@@ -2,7 +2,6 @@ package dev.pagetwin.checker.model.code;
 
 import java.util.Set;
 
-import dev.pagetwin.checker.design.trace.CodePlace;
 import java.util.List;
 
 /**
@@ -32,6 +31,12 @@ public record TracedCall(
         int unrecorded,
         List<FieldChange> changes,
         int events) {
+    /** The {@link #place} of an optional hook that the design lacks. */
+    public static final String NOT_IMPLEMENTED = "not implemented";
+
+    /** Begins the {@link #place} of a hook that the design inherits from pagetwin. The name of the class follows. */
+    public static final String INHERITED = "inherited from ";
+
 
     /**
      * What a call is about. Objects are named by their symbols, such as {@code p0} or {@code s3}.
@@ -61,7 +66,7 @@ public record TracedCall(
 
     /** Whether the design lacks this optional hook. */
     public boolean isMissing() {
-        return place.equals(CodePlace.NOT_IMPLEMENTED.text());
+        return place.equals(NOT_IMPLEMENTED);
     }
 
     /** Whether the method is void. A missing hook with a result has a default that answers for it. */
@@ -71,7 +76,7 @@ public record TracedCall(
 
     /** Whether the design inherits this hook from pagetwin. */
     public boolean isInherited() {
-        return place.startsWith(CodePlace.INHERITED);
+        return place.startsWith(INHERITED);
     }
 
     /** Whether this is no call, but an event on another CPU. */

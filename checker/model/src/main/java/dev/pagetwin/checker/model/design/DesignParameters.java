@@ -1,17 +1,6 @@
 package dev.pagetwin.checker.model.design;
 
-import java.lang.invoke.MethodType;
-import java.lang.reflect.Constructor;
-import java.util.ArrayList;
-import java.util.LinkedHashMap;
-import java.util.List;
-import java.util.Map;
-import java.util.StringJoiner;
-import java.util.function.Function;
 import java.util.regex.Pattern;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
-import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * The arguments of a design's constructor. Every front end passes them as text after the class's name, as in {@code
@@ -19,27 +8,12 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  */
 public final class DesignParameters {
     /** The longest list, with its parentheses. */
-    private static final int MAX_LENGTH = 200;
+    public static final int MAX_LENGTH = 200;
 
-    private static final String VALUE = "[\\w.+-]+";
+    /** The regular expression for one parameter. */
+    public static final String VALUE = "[\\w.+-]+";
+
     private static final Pattern LIST = Pattern.compile("\\(" + VALUE + "(," + VALUE + ")*\\)");
-
-    private static final Map<Class<?>, Function<String, @Nullable Object>> PARSERS = Map.of(
-            Boolean.class, text -> text.matches("true|false") ? Boolean.valueOf(text) : null,
-            Byte.class, Byte::valueOf,
-            Short.class, Short::valueOf,
-            Integer.class, Integer::valueOf,
-            Long.class, Long::valueOf,
-            Float.class, Float::valueOf,
-            Double.class, Double::valueOf,
-            String.class, text -> text);
-
-    /**
-     * A constructor with its arguments.
-     *
-     * @param text the arguments in their one spelling, such as {@code (8,true)}; empty if there are none
-     */
-    public record Call(Constructor<?> constructor, List<Object> arguments, String text) {}
 
     private DesignParameters() {}
 
@@ -57,109 +31,5 @@ public final class DesignParameters {
     /** The parameters in a design's name, with their parentheses; empty if there are none. */
     public static String in(String name) {
         return name.substring(strip(name).length());
-    }
-
-    public static String format(Class<?> design, List<?> values) throws DesignException {
-        StringJoiner list = new StringJoiner(",", "(", ")").setEmptyValue("");
-        for (Object value : values) {
-            String text = value instanceof Enum<?> constant ? constant.name() : String.valueOf(value);
-            boolean simple = value instanceof Enum || value != null && PARSERS.containsKey(value.getClass());
-            if (!simple || !text.matches(VALUE)) {
-                throw new DesignException("design " + design.getName() + ": found the parameter '" + text
-                        + "', expected a boolean, a number, an enum constant, or a string of letters, digits and _.+-");
-            }
-            list.add(text);
-        }
-        return list.toString();
-    }
-
-    /** Finds the one public constructor that takes the parameters in the design's name. */
-    public static Call bind(Class<?> design, String name) throws DesignException {
-        List<String> values = split(name);
-        List<Call> calls = new ArrayList<>();
-        for (Constructor<?> constructor : design.getConstructors()) {
-            List<Object> arguments = arguments(constructor, values);
-            if (arguments != null) {
-                calls.add(new Call(constructor, arguments, format(design, arguments)));
-            }
-        }
-        if (calls.size() == 1) {
-            return calls.get(0);
-        }
-        String signatures = Stream.of(design.getConstructors())
-                .map(DesignParameters::signature)
-                .sorted()
-                .collect(Collectors.joining(" or "));
-        if (signatures.isEmpty()) {
-            throw new DesignException("design " + name + ": has no public constructor");
-        }
-        if (calls.isEmpty()) {
-            throw new DesignException("design " + design.getName() + ": found "
-                    + (values.isEmpty() ? "no parameters" : "the parameters " + in(name)) + ", expected " + signatures);
-        }
-        throw new DesignException("design " + name + ": " + calls.size()
-                + " constructors take these parameters; keep only one of " + signatures);
-    }
-
-    private static List<String> split(String name) throws DesignException {
-        String list = in(name).replaceAll(" *([(,)]) *", "$1");
-        if (list.isEmpty() || list.equals("()")) {
-            return List.of();
-        }
-        if (!isList(list)) {
-            throw new DesignException("design " + strip(name) + ": found " + in(name)
-                    + ", expected parameters such as (8,true,LAZY), in at most " + MAX_LENGTH + " characters");
-        }
-        return List.of(list.substring(1, list.length() - 1).split(","));
-    }
-
-    /** The values as the constructor's types; null if they do not fit. */
-    private static @Nullable List<Object> arguments(Constructor<?> constructor, List<String> values) {
-        if (constructor.getParameterCount() != values.size()) {
-            return null;
-        }
-        List<Object> arguments = new ArrayList<>();
-        for (int i = 0; i < values.size(); i++) {
-            Object argument = parse(constructor.getParameterTypes()[i], values.get(i));
-            if (argument == null) {
-                return null;
-            }
-            arguments.add(argument);
-        }
-        return arguments;
-    }
-
-    private static @Nullable Object parse(Class<?> type, String text) {
-        if (type.isEnum()) {
-            return constants(type).get(text);
-        }
-        Class<?> boxed = MethodType.methodType(type).wrap().returnType();
-        Function<String, @Nullable Object> parser = PARSERS.get(boxed);
-        try {
-            return parser == null ? null : parser.apply(text);
-        } catch (NumberFormatException e) {
-            return null;
-        }
-    }
-
-    private static Map<String, Object> constants(Class<?> type) {
-        Map<String, Object> byName = new LinkedHashMap<>();
-        @Nullable Object[] values = type.getEnumConstants();
-        if (values != null) {
-            for (Object value : values) {
-                if (value instanceof Enum<?> constant) {
-                    byName.put(constant.name(), constant);
-                }
-            }
-        }
-        return byName;
-    }
-
-    private static String signature(Constructor<?> constructor) {
-        StringJoiner types = new StringJoiner(",", "(", ")");
-        for (Class<?> type : constructor.getParameterTypes()) {
-            types.add(type.isEnum() ? String.join("|", constants(type).keySet()) : type.getSimpleName());
-        }
-        return types.toString();
     }
 }

@@ -1,6 +1,5 @@
 package dev.pagetwin.checker.model.design;
 
-import dev.pagetwin.checker.design.UserDesign;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.model.design.hooks.BufferHooks;
 import dev.pagetwin.checker.model.design.hooks.EagerBlockHooks;
@@ -42,7 +41,7 @@ public final class SuiteDesigns {
             throw new IllegalArgumentException(hooks + " is missing from SuiteDesigns.CLASSES");
         }
         try {
-            return UserDesign.load(hooks.getName() + parameters, List.of());
+            return DesignClasses.find().load(hooks.getName() + parameters, List.of());
         } catch (DesignException e) {
             throw new BadInput(String.valueOf(e.getMessage()));
         }
@@ -50,6 +49,6 @@ public final class SuiteDesigns {
 
     /** Whether a design was loaded from one of {@link #CLASSES}. */
     public static boolean contains(Design design) {
-        return design instanceof UserDesign loaded && CLASSES.contains(loaded.type());
+        return design.origin().classes().stream().anyMatch(CLASSES::contains);
     }
 }

@@ -1,7 +1,5 @@
 package dev.pagetwin.checker.model.guard;
 
-import dev.pagetwin.checker.model.twin.Divergence;
-import dev.pagetwin.checker.model.twin.FailureClass;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.stop.Unsupported;
 import dev.pagetwin.impl.Kernel;
@@ -45,7 +43,8 @@ public final class Thrown {
      * @param isEndlessLoop whether the code was stopped wherever it happened to be
      */
     public record Place(String location, String message, boolean inDesign, boolean isEndlessLoop) {
-        private String text() {
+        /** The location and the message, in one line. */
+        public String text() {
             return location + ": " + message;
         }
     }
@@ -158,25 +157,9 @@ public final class Thrown {
         return designFrame(origin) == null && placeInImplementation(origin) != null;
     }
 
-    /** The source location of a crash, such as {@code MyTags.java:31, in swapRestore: ...}, or null. */
-    public static @Nullable String where(Divergence divergence) {
-        Place place = placeOf(divergence);
-        return place == null ? null : place.text();
-    }
-
-    /** Whether {@link #where} names a line of a user's design. */
-    public static boolean isInDesign(Divergence divergence) {
-        Place place = placeOf(divergence);
-        return place != null && place.inDesign();
-    }
-
-    /** Where the exception was thrown that has ended a run or its progress check; null if that is not known. */
-    public static @Nullable Place placeOf(Divergence divergence) {
-        boolean mayHaveThrown = divergence.failure() == FailureClass.CRASH || divergence.failure() == FailureClass.PROGRESS;
-        if (!mayHaveThrown || divergence.differences().isEmpty()) {
-            return null;
-        }
-        return PLACES.get(divergence.differences().get(0).impl());
+    /** Where an exception with this {@link #text} was last thrown; null if that is not known. */
+    public static @Nullable Place findPlace(String text) {
+        return PLACES.get(text);
     }
 
     /** The innermost stack frame in user code, with the exception's message; null if there is none. */

@@ -1,6 +1,5 @@
 package dev.pagetwin.checker.model.guard;
 
-import dev.pagetwin.checker.model.twin.UnshrunkFailure;
 import java.lang.management.ManagementFactory;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -40,7 +39,7 @@ public final class Watchdog {
         /**
          * Ends the check, while the thread is stuck in a method.
          *
-         * @throws UnshrunkFailure if the steps and their design are known
+         * @throws RuntimeException an {@code UnshrunkFailure}, if the steps and their design are known
          */
         void giveUp(StackTraceElement loop);
     }
@@ -58,7 +57,7 @@ public final class Watchdog {
     /**
      * Does some work, and returns its result or throws what it throws.
      *
-     * @throws UnshrunkFailure if a step does not return
+     * @throws RuntimeException an {@code UnshrunkFailure}, if a step does not return
      * @throws IllegalStateException if the caller is interrupted
      */
     public static <T extends Object> T watch(Supplier<T> work) {

@@ -1,12 +1,12 @@
 package dev.pagetwin.checker.model.report;
 
+import dev.pagetwin.checker.model.twin.CrashPlace;
 import dev.pagetwin.checker.common.report.Colours;
 import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.common.text.Wrap;
 import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.twin.Difference;
 import dev.pagetwin.checker.model.twin.Divergence;
-import dev.pagetwin.checker.model.guard.Thrown;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Profile;
 import dev.pagetwin.spec.id.Cpu;
@@ -81,7 +81,7 @@ public final class CexText {
             lines.addAll(hanging("it also breaks " + String.join(", ", broken.subList(1, broken.size()))));
         }
         // The step's own line has a wrong result, and the first sentence an exception.
-        boolean hasThrown = Thrown.where(divergence) != null;
+        boolean hasThrown = CrashPlace.text(divergence) != null;
         List<Difference> differences = divergence.differences().stream()
                 .skip(hasThrown ? 1 : 0)
                 .filter(difference -> !difference.isResult())

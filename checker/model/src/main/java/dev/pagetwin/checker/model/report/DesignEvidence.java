@@ -2,7 +2,7 @@ package dev.pagetwin.checker.model.report;
 
 import dev.pagetwin.checker.model.twin.StatePath;
 import dev.pagetwin.checker.model.code.FieldChange;
-import dev.pagetwin.checker.design.trace.FieldWrites;
+import dev.pagetwin.checker.model.code.DesignProbe;
 import dev.pagetwin.checker.model.code.TracedCall;
 import dev.pagetwin.checker.model.twin.Difference;
 import dev.pagetwin.checker.model.twin.Divergence;
@@ -39,15 +39,15 @@ final class DesignEvidence {
 
     private final Divergence failure;
     private final RecordedRun recording;
-    private final Class<?> design;
+    private final DesignProbe probe;
 
     /** The last call comes first. */
     private final List<Hook> hooks = new ArrayList<>();
 
-    DesignEvidence(Divergence failure, RecordedRun recording, Class<?> design) {
+    DesignEvidence(Divergence failure, RecordedRun recording, DesignProbe probe) {
         this.failure = failure;
         this.recording = recording;
-        this.design = design;
+        this.probe = probe;
         new TreeMap<>(recording.calls())
                 .forEach((step, calls) -> calls.hooks().forEach(call -> hooks.add(new Hook(step, call))));
         int step = failure.step();
@@ -233,7 +233,7 @@ final class DesignEvidence {
 
     /** The line that has made a change, or its hook if several lines can have. */
     private String placeOf(Hook hook, FieldChange change) {
-        String line = FieldWrites.lineOf(design, hook.call.name(), change);
+        String line = probe.findLineOfChange(hook.call.name(), change);
         if (line != null) {
             return line;
         }

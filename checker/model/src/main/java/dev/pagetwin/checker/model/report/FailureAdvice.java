@@ -1,12 +1,10 @@
 package dev.pagetwin.checker.model.report;
 
+import dev.pagetwin.checker.model.twin.CrashPlace;
 import dev.pagetwin.checker.model.bug.SeededBugs;
 import dev.pagetwin.checker.model.cex.Counterexample;
-import dev.pagetwin.checker.model.design.DesignParameters;
-import dev.pagetwin.checker.design.DesignSource;
 import dev.pagetwin.checker.model.design.Designs;
 import dev.pagetwin.checker.model.design.SuiteDesigns;
-import dev.pagetwin.checker.design.UserDesign;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.Divergence;
@@ -16,7 +14,6 @@ import dev.pagetwin.impl.Kernel;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.op.compound.Bulk;
 import dev.pagetwin.spec.op.compound.Raced;
-import java.io.File;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -40,7 +37,7 @@ public final class FailureAdvice {
      */
     public static List<String> lines(Counterexample cex, Design design, Path file) {
         List<String> lines = new ArrayList<>(relatedFiles(cex, design));
-        if (isUsers(design)) {
+        if (!loadArguments(design).isEmpty()) {
             lines.add(replay(cex, design, file));
             lines.add("to keep it as a test: copy it to src/test/counterexamples, and extend LockstepContract");
         } else if (cex.bug() != null || hasKnownBug(design)) {
@@ -65,8 +62,10 @@ public final class FailureAdvice {
      */
     public static String replayCommand(Counterexample cex, @Nullable Design design, String file) {
         String command = launcher() + " " + (design == null ? "replay" : design.replayCommand()) + " " + quoted(file);
-        if (design instanceof UserDesign own && isUsers(own)) {
-            return command + (cex.compare() == Compare.STATE ? " --strict" : "") + designOptions(own);
+        List<String> arguments = design == null ? List.of() : loadArguments(design);
+        if (!arguments.isEmpty()) {
+            String options = arguments.stream().map(FailureAdvice::quoted).collect(Collectors.joining(" "));
+            return command + (cex.compare() == Compare.STATE ? " --strict " : " ") + options;
         }
         boolean isNamedByFile = cex.bug() != null || design != null && isOurs(design);
         return isNamedByFile ? command : command + "  # add the options that choose " + cex.design();
@@ -81,8 +80,9 @@ public final class FailureAdvice {
         return command + (cex.compare() == Compare.STATE ? " --strict" : "") + " --design " + quoted(design.name());
     }
 
-    private static boolean isUsers(Design design) {
-        return design instanceof UserDesign && !SuiteDesigns.contains(design);
+    /** The arguments with which a replay loads the design. One of ours needs none, since its file names it. */
+    private static List<String> loadArguments(Design design) {
+        return isOurs(design) ? List.of() : design.origin().loadArguments();
     }
 
     /**
@@ -92,14 +92,14 @@ public final class FailureAdvice {
     public static List<String> evidence(Counterexample cex, RecordedRun recording, Design design) {
         Divergence failure = cex.divergence();
         List<String> lines = new ArrayList<>();
-        if (design instanceof UserDesign own && isUsers(own)) {
-            if (Thrown.isInDesign(failure)) {
+        if (design.probe().tracesCalls() && !isOurs(design)) {
+            if (CrashPlace.isInDesign(failure)) {
                 return thrownAt(failure);
             }
             if (failure.failure() == FailureClass.CRASH) {
                 lines.add("no line of the design has thrown: also check what its hooks return");
             }
-            lines.addAll(new DesignEvidence(failure, recording, own.type()).lines());
+            lines.addAll(new DesignEvidence(failure, recording, design.probe()).lines());
         } else if (isInOurSource(cex, design)) {
             lines.addAll(thrownAt(failure));
             lines.add("step " + cex.ops().size() + " starts in " + implementationOf(lastOperation(cex)));
@@ -133,7 +133,7 @@ public final class FailureAdvice {
 
     /** A line with the place of the exception that has ended a run, without its message; none if nothing was thrown. */
     private static List<String> thrownAt(Divergence divergence) {
-        Thrown.Place place = Thrown.placeOf(divergence);
+        Thrown.Place place = CrashPlace.of(divergence);
         if (place == null) {
             return List.of();
         }
@@ -150,11 +150,8 @@ public final class FailureAdvice {
     }
 
     /** The files of one of our designs that run on a machine, relative to the top of a checkout. */
-    static List<String> archCode(Design design, Bounds bounds) {
-        Set<Class<?>> classes = new LinkedHashSet<>();
-        if (design instanceof UserDesign loaded) {
-            classes.add(loaded.type());
-        }
+    public static List<String> archCode(Design design, Bounds bounds) {
+        Set<Class<?>> classes = new LinkedHashSet<>(design.origin().classes());
         design.boot(bounds).archClasses().forEach(type -> classes.add(type.getNestHost()));
         return classes.stream().map(FailureAdvice::sourceOf).toList();
     }
@@ -165,7 +162,7 @@ public final class FailureAdvice {
     }
 
     /** The file that implements an operation, relative to the top of a checkout. */
-    static String implementationOf(Class<?> operation) {
+    public static String implementationOf(Class<?> operation) {
         if (operation == Bulk.Snapshot.class) {
             return sourceOf(Kernel.class);
         }
@@ -174,7 +171,7 @@ public final class FailureAdvice {
     }
 
     /** The file with the rule of an operation, relative to the top of a checkout. */
-    static String ruleOf(Class<?> operation) {
+    public static String ruleOf(Class<?> operation) {
         return "spec/src/main/java/" + operation.getNestHost().getName().replace('.', '/') + ".java";
     }
 
@@ -197,24 +194,6 @@ public final class FailureAdvice {
             }
         }
         return "pagetwin";
-    }
-
-    /** The options that load a user's design as it was given: from its source, or as a class. */
-    private static String designOptions(UserDesign design) {
-        DesignSource source = design.source();
-        if (source == null) {
-            return " --design " + quoted(design.fullName()) + classpathOption(design.classpath());
-        }
-        return " --design " + quoted(source.file() + DesignParameters.in(design.name()))
-                + classpathOption(source.libraries());
-    }
-
-    private static String classpathOption(List<Path> classpath) {
-        String entries = classpath.stream()
-                .map(path -> path.toAbsolutePath().normalize().toString())
-                .distinct()
-                .collect(Collectors.joining(File.pathSeparator));
-        return entries.isEmpty() ? "" : " --classpath " + quoted(entries);
     }
 
     private static String quoted(Object argument) {

@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.model.report;
 
+import dev.pagetwin.checker.model.twin.CrashPlace;
 import dev.pagetwin.spec.state.MmId;
 import dev.pagetwin.checker.model.twin.text.ValueText;
 import dev.pagetwin.checker.model.twin.harm.Harm;
@@ -8,7 +9,6 @@ import dev.pagetwin.checker.model.twin.Difference;
 import dev.pagetwin.checker.model.twin.Divergence;
 import dev.pagetwin.checker.model.twin.harm.Stores;
 import dev.pagetwin.checker.model.twin.harm.Stores.Kind;
-import dev.pagetwin.checker.model.guard.Thrown;
 import dev.pagetwin.spec.Result;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.access.Ldg;
@@ -18,7 +18,6 @@ import dev.pagetwin.spec.op.compound.Raced;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
-import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
@@ -53,7 +52,7 @@ public final class FailureSentence {
             return wrongResult;
         }
         Counterexample.End end = cex.end();
-        if (end != null && Thrown.where(failure) == null) {
+        if (end != null && CrashPlace.text(failure) == null) {
             return describeHarm(end, failure, stores);
         }
         return describeState(cex, Ops.kindOf(last.op()).name());
@@ -70,7 +69,7 @@ public final class FailureSentence {
                     .orElse(call + " breaks the design's invariant or promise " + String.join(", ", failure.broken()));
         }
         Difference first = failure.differences().get(0);
-        String problem = Objects.requireNonNullElse(Thrown.where(failure), first.impl());
+        String problem = Objects.requireNonNullElse(CrashPlace.text(failure), first.impl());
         return switch (failure.failure()) {
             case CRASH -> call + " goes wrong: " + problem;
             case REPRESENTATION -> call + " corrupts the kernel's state: " + problem;

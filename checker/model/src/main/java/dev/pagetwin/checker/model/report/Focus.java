@@ -9,9 +9,8 @@ import dev.pagetwin.spec.state.Pfn;
 import dev.pagetwin.spec.state.Va;
 import dev.pagetwin.spec.state.Id;
 import dev.pagetwin.checker.model.code.FieldChange;
+import dev.pagetwin.checker.model.code.CallTracer;
 import dev.pagetwin.checker.model.cex.OpText;
-import dev.pagetwin.checker.design.UserDesign;
-import dev.pagetwin.checker.design.trace.HookRecorder;
 import dev.pagetwin.checker.model.code.TracedCall;
 import dev.pagetwin.checker.model.code.TracedStep;
 import dev.pagetwin.checker.model.twin.Compare;
@@ -26,9 +25,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
-import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /**
@@ -86,11 +83,11 @@ public record Focus(List<String> ids, List<Integer> steps) {
 
     /** A step such as {@code reclaim.writeback} does not name its slot, but its hooks do. */
     private static List<Set<String>> idsByStep(Bounds bounds, Design design, List<Op> ops) {
-        TracedTwin twin = design instanceof UserDesign ? new TracedTwin(bounds, design, Compare.RESULTS) : null;
+        TracedTwin twin = design.probe().tracesCalls() ? new TracedTwin(bounds, design, Compare.RESULTS) : null;
         List<Set<String>> idsByStep = new ArrayList<>();
         for (Op op : ops) {
             Set<String> ids = symbolsOf(op);
-            TracedStep calls = twin == null ? TracedStep.EMPTY : twin.stepUnchecked(op, HookRecorder.Level.CALLS);
+            TracedStep calls = twin == null ? TracedStep.EMPTY : twin.stepUnchecked(op, CallTracer.Level.CALLS);
             for (TracedCall hook : calls.hooks()) {
                 ids.addAll(hook.operands().symbols());
                 hook.services().forEach(service -> ids.addAll(service.operands().symbols()));

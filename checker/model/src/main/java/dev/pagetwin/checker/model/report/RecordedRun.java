@@ -1,8 +1,8 @@
 package dev.pagetwin.checker.model.report;
 
+import dev.pagetwin.checker.model.code.CallTracer;
 import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.cex.ReplayCost;
-import dev.pagetwin.checker.design.trace.HookRecorder;
 import dev.pagetwin.checker.model.code.TracedStep;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
@@ -109,8 +109,8 @@ public record RecordedRun(
             }
             Op op = ops.get(step++);
             boolean isShown = step > firstFrame || focus.steps().contains(step);
-            HookRecorder.Level level = isShown ? HookRecorder.Level.DETAILS : HookRecorder.Level.NOTHING;
-            TracedStep stepCalls = traced.step(op, ops.size(), step == ops.size() ? HookRecorder.Level.QUERIES : level);
+            CallTracer.Level level = isShown ? CallTracer.Level.DETAILS : CallTracer.Level.NOTHING;
+            TracedStep stepCalls = traced.step(op, ops.size(), step == ops.size() ? CallTracer.Level.QUERIES : level);
             if (!stepCalls.equals(TracedStep.EMPTY)) {
                 calls.put(step, stepCalls);
             }

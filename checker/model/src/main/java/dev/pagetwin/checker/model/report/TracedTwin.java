@@ -1,7 +1,6 @@
 package dev.pagetwin.checker.model.report;
 
-import dev.pagetwin.checker.design.UserDesign;
-import dev.pagetwin.checker.design.trace.HookRecorder;
+import dev.pagetwin.checker.model.code.CallTracer;
 import dev.pagetwin.checker.model.code.TracedStep;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
@@ -21,23 +20,25 @@ import java.util.List;
 import java.util.function.Supplier;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** A twin that records what a user's design does in each step. For any other design, it records no calls. */
+/** A twin that records the calls of its design in each step, if the design has a {@link CallTracer}. */
 final class TracedTwin {
-    private final HookRecorder recorder;
+    /** Null if the design's calls cannot be traced. */
+    private final @Nullable CallTracer tracer;
+
     private final Twin twin;
     private final Geometry geometry;
-    private final boolean recordsCalls;
     private final LiveRun run;
 
     TracedTwin(Bounds bounds, Design design, Compare compare) {
-        recorder = new HookRecorder(bounds);
-        recordsCalls = design instanceof UserDesign;
-        Kernel kernel = design instanceof UserDesign users ? users.boot(bounds, recorder) : design.boot(bounds);
+        tracer = design.probe().newTracer(bounds);
+        Kernel kernel = tracer == null ? design.boot(bounds) : tracer.boot();
         geometry = kernel.geometry();
         twin = new Twin(bounds, kernel, compare, Observer.NONE);
         run = new LiveRun(twin);
-        twin.implementation().setStepListener(recorder);
-        recorder.countEventsBy(twin.implementation()::loggedEvents);
+        if (tracer != null) {
+            twin.implementation().setStepListener(tracer);
+            tracer.countEventsBy(twin.implementation()::loggedEvents);
+        }
     }
 
     Twin twin() {
@@ -51,10 +52,8 @@ final class TracedTwin {
     }
 
     /** Runs and checks one of {@code length} steps. */
-    TracedStep step(Op op, int length, HookRecorder.Level level) {
-        recorder.start(level);
-        run.replaying(length).take(op);
-        TracedStep calls = recorder.stop();
+    TracedStep step(Op op, int length, CallTracer.Level level) {
+        TracedStep calls = trace(level, () -> run.replaying(length).take(op));
         // The progress check has asked about other states too.
         return stalled() ? new TracedStep(calls.hooks(), List.of()) : calls;
     }
@@ -64,22 +63,31 @@ final class TracedTwin {
         return divergence != null && divergence.failure() == FailureClass.PROGRESS;
     }
 
-    /** If a user's design has failed the progress check, takes the steps that lead to the problem. */
+    /** If a traced design has failed the progress check, takes the steps that lead to the problem. */
     List<RecordedRun.LaterStep> repeatProgressCheck() {
-        Stall stall = recordsCalls && stalled() ? twin.implementation().stall() : null;
+        Stall stall = tracer != null && stalled() ? twin.implementation().stall() : null;
         if (stall == null) {
             return List.of();
         }
         return stall.steps().stream()
-                .map(op -> new RecordedRun.LaterStep(op, stepUnchecked(op, HookRecorder.Level.DETAILS)))
+                .map(op -> new RecordedRun.LaterStep(op, stepUnchecked(op, CallTracer.Level.DETAILS)))
                 .toList();
     }
 
     /** Runs a step on the implementation alone. The step is part of a failure that is already known, and may throw. */
-    TracedStep stepUnchecked(Op op, HookRecorder.Level level) {
-        recorder.start(level);
-        unlessItThrows(() -> twin.implementation().run(op));
-        return recorder.stop();
+    TracedStep stepUnchecked(Op op, CallTracer.Level level) {
+        return trace(level, () -> unlessItThrows(() -> twin.implementation().run(op)));
+    }
+
+    /** Runs a step, and returns the design's calls in it. */
+    private TracedStep trace(CallTracer.Level level, Runnable step) {
+        if (tracer == null) {
+            step.run();
+            return TracedStep.EMPTY;
+        }
+        tracer.start(level);
+        step.run();
+        return tracer.stop();
     }
 
     /** Runs code of a failed design for the report. Returns null if it throws, since the verdict stands either way. */

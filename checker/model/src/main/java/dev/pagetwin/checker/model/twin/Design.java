@@ -1,5 +1,7 @@
 package dev.pagetwin.checker.model.twin;
 
+import dev.pagetwin.checker.model.code.DesignProbe;
+import dev.pagetwin.checker.model.code.DesignOrigin;
 import dev.pagetwin.impl.Kernel;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Profile;
@@ -141,6 +143,16 @@ public interface Design {
      */
     default int stepCost() {
         return 1;
+    }
+
+    /** Where the design's code comes from. */
+    default DesignOrigin origin() {
+        return DesignOrigin.BUILT_IN;
+    }
+
+    /** What can be seen of the design's code while it runs. */
+    default DesignProbe probe() {
+        return DesignProbe.NONE;
     }
 
     /** Boots a model kernel with this size and swap configuration. */

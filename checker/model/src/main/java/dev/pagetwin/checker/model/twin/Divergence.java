@@ -96,7 +96,7 @@ public record Divergence(FailureClass failure, int step, List<Difference> differ
     /** A one-line summary. */
     public String summary() {
         Difference first = differences.isEmpty() ? null : differences.get(0).brief();
-        String where = Thrown.where(this);
+        String where = CrashPlace.text(this);
         String detail;
         if (first == null) {
             detail = "";

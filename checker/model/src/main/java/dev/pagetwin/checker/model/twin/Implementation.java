@@ -1,11 +1,11 @@
 package dev.pagetwin.checker.model.twin;
 
+import dev.pagetwin.checker.model.guard.StepGuard;
 import dev.pagetwin.checker.model.twin.state.Abstraction;
 import dev.pagetwin.checker.model.guard.BusyLock;
 import dev.pagetwin.checker.model.twin.state.EventLog;
 import dev.pagetwin.checker.model.guard.HangDetector;
 import dev.pagetwin.checker.model.twin.state.HiddenState;
-import dev.pagetwin.checker.design.guard.JavaLocks;
 import dev.pagetwin.checker.model.twin.state.RaceWindows;
 import dev.pagetwin.checker.model.twin.state.ReferenceCounts;
 import dev.pagetwin.checker.model.twin.state.ReportedMachine;
@@ -81,7 +81,7 @@ public final class Implementation {
 
     /** Runs a step, and returns its {@code ResultCode}. The events stay in the log as numbers. */
     long call(Binding binding, Op op) {
-        JavaLocks locks = ownProperties.locks();
+        StepGuard locks = ownProperties.locks();
         return locks == null ? callWithRace(binding, op) : locks.inStep(() -> callWithRace(binding, op));
     }
 

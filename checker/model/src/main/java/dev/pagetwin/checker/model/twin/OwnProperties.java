@@ -1,12 +1,12 @@
 package dev.pagetwin.checker.model.twin;
 
-import dev.pagetwin.checker.design.guard.JavaLocks;
+import dev.pagetwin.checker.model.guard.StepGuard;
 import dev.pagetwin.spec.Machine;
 import java.util.List;
 import java.util.Map;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** The invariants, conditions and locks that a user has written for one instance of a design. */
+/** The invariants, conditions and locks that a design's author has written, for one instance of it. */
 public interface OwnProperties {
     /** The value for a design that declares no properties. */
     OwnProperties NONE = new OwnProperties() {};
@@ -16,8 +16,8 @@ public interface OwnProperties {
         return List.of();
     }
 
-    /** The design's locks; null if it is not a user's Java class. */
-    default @Nullable JavaLocks locks() {
+    /** What watches the design's locks in each step; null if the lockstep has none to watch. */
+    default @Nullable StepGuard locks() {
         return null;
     }
 

@@ -57,4 +57,11 @@ public record Run(
         }
         return divergence;
     }
+
+    /** Repeats steps that have run in this process, and writes what the design prints in them to standard error. */
+    public static void showOutput(Bounds bounds, Design design, Compare compare, List<Op> ops) {
+        // The progress check would take steps of its own.
+        Compare withoutProgress = compare == Compare.PROGRESS ? Compare.REFINEMENT : compare;
+        design.probe().showOutputOf(() -> of(bounds, design, withoutProgress, ops));
+    }
 }

@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.model.design;
 
+import dev.pagetwin.checker.model.code.ClassFiles;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.pagetwin.checker.common.result.Output;
@@ -26,7 +27,7 @@ class ClassPathDigestTest {
             out.putNextEntry(new ZipEntry("spec-site/model-checked.tsv"));
             out.write(table.getBytes(StandardCharsets.UTF_8));
         }
-        return ClassPath.digest(List.of(jar));
+        return ClassFiles.digest(List.of(jar));
     }
 
     @Test
@@ -39,10 +40,10 @@ class ClassPathDigestTest {
     @Test
     void changesWithAClassInADirectory() {
         Output.write(temp.resolve("my/Design.class"), "code");
-        String before = ClassPath.digest(List.of(temp));
+        String before = ClassFiles.digest(List.of(temp));
         Output.write(temp.resolve("results.tsv"), "one row");
-        assertThat(ClassPath.digest(List.of(temp))).isEqualTo(before);
+        assertThat(ClassFiles.digest(List.of(temp))).isEqualTo(before);
         Output.write(temp.resolve("my/Design.class"), "edited");
-        assertThat(ClassPath.digest(List.of(temp))).isNotEqualTo(before);
+        assertThat(ClassFiles.digest(List.of(temp))).isNotEqualTo(before);
     }
 }

@@ -11,7 +11,7 @@ import com.sun.source.util.SourcePositions;
 import com.sun.source.util.TreeScanner;
 import com.sun.source.util.Trees;
 import dev.pagetwin.checker.common.stop.Stop;
-import dev.pagetwin.checker.design.CompiledDesigns;
+import dev.pagetwin.checker.model.design.CompiledDesigns;
 import dev.pagetwin.checker.model.explore.core.CoreExplorer;
 import dev.pagetwin.checker.model.explore.core.SizedCore;
 import dev.pagetwin.checker.model.fixture.Needs;

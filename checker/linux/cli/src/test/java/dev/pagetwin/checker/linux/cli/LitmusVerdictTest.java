@@ -17,7 +17,7 @@ import dev.pagetwin.checker.litmus.LitmusFiles;
 import dev.pagetwin.checker.litmus.check.LitmusDesigns;
 import dev.pagetwin.checker.litmus.run.CaseRunner;
 import dev.pagetwin.checker.model.cex.shrink.SizedRun;
-import dev.pagetwin.checker.design.CompiledDesigns;
+import dev.pagetwin.checker.model.design.CompiledDesigns;
 import dev.pagetwin.checker.design.UserDesign;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;

@@ -1,13 +1,12 @@
 package dev.pagetwin.checker.model.bug.input;
 
+import dev.pagetwin.checker.model.design.DesignClasses;
 import dev.pagetwin.checker.common.cluster.Cluster;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.model.bug.SeededBug;
 import dev.pagetwin.checker.model.bug.SeededBugs;
-import dev.pagetwin.checker.model.design.ClassPath;
 import dev.pagetwin.checker.model.design.DesignException;
 import dev.pagetwin.checker.model.design.Designs;
-import dev.pagetwin.checker.design.UserDesign;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
 import java.io.Serializable;
@@ -52,7 +51,7 @@ public record DesignName(
         if (classpath.isEmpty()) {
             return this;
         }
-        ShippedClasses classes = new ShippedClasses(UUID.randomUUID(), cluster.share(ClassPath.pack(paths())));
+        ShippedClasses classes = new ShippedClasses(UUID.randomUUID(), cluster.share(DesignClasses.find().pack(paths())));
         return new DesignName(bug, name, classpath, compare, classes);
     }
 
@@ -76,7 +75,7 @@ public record DesignName(
             return builtIn;
         }
         try {
-            return shipped == null ? UserDesign.load(name, paths()) : shipped.load(name);
+            return shipped == null ? DesignClasses.find().load(name, paths()) : shipped.load(name);
         } catch (DesignException e) {
             throw new BadInput("on a worker: " + e.getMessage());
         }

@@ -1,10 +1,9 @@
 package dev.pagetwin.checker.model.bug.input;
 
+import dev.pagetwin.checker.model.design.DesignClasses;
 import dev.pagetwin.checker.common.cluster.Cluster;
 import dev.pagetwin.checker.common.result.Output;
-import dev.pagetwin.checker.model.design.ClassPath;
 import dev.pagetwin.checker.model.design.DesignException;
-import dev.pagetwin.checker.design.UserDesign;
 import dev.pagetwin.checker.model.twin.Design;
 import java.io.IOException;
 import java.io.Serializable;
@@ -31,7 +30,7 @@ public record ShippedClasses(UUID id, Cluster.Job<byte[]> archive) implements Se
         synchronized (LOADED) {
             Design design = LOADED.get(id);
             if (design == null) {
-                design = UserDesign.load(name, unpack());
+                design = DesignClasses.find().load(name, unpack());
                 LOADED.clear();
                 LOADED.put(id, design);
             }
@@ -41,7 +40,7 @@ public record ShippedClasses(UUID id, Cluster.Job<byte[]> archive) implements Se
 
     private List<Path> unpack() throws DesignException {
         try {
-            return ClassPath.unpack(archive.run());
+            return DesignClasses.find().unpack(archive.run());
         } catch (IOException e) {
             throw new DesignException("cannot store the design's classes: " + Output.reason(e));
         }

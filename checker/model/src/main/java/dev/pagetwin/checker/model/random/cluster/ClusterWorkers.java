@@ -1,12 +1,11 @@
 package dev.pagetwin.checker.model.random.cluster;
 
+import org.checkerframework.checker.nullness.qual.Nullable;
 import dev.pagetwin.checker.common.cluster.Cluster;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.stop.Unsupported;
 import dev.pagetwin.checker.model.bug.input.DesignName;
 import dev.pagetwin.checker.model.design.PresetSelection;
-import dev.pagetwin.checker.design.UserDesign;
-import dev.pagetwin.checker.design.lines.LineHits;
 import dev.pagetwin.checker.model.random.BatchWorkers;
 import dev.pagetwin.checker.model.random.RandomSearch;
 import dev.pagetwin.checker.model.random.RunBatch;
@@ -19,7 +18,6 @@ import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -52,11 +50,9 @@ public record ClusterWorkers(Cluster cluster, DesignName name, Design design, Li
      * What a worker sends back.
      *
      * @param passed the results of the job's batches, up to the first that did not pass
-     * @param lines the line coverage of the user's class
-     * @param fieldsWithLeftovers the fields of the user's class that still held something at the end of a run
+     * @param coverage what those have covered of the design's code; null if that is not measured
      */
-    private record Answer(List<RunBatch.Tested> passed, LineHits lines, Set<String> fieldsWithLeftovers)
-            implements Serializable {}
+    private record Answer(List<RunBatch.Tested> passed, @Nullable Serializable coverage) implements Serializable {}
 
     /** The batches for one worker, with what it needs to rebuild the schedule. */
     private record Job(DesignName name, List<String> presets, List<RunBatch> batches) implements Cluster.Job<Answer> {
@@ -79,9 +75,7 @@ public record ClusterWorkers(Cluster cluster, DesignName name, Design design, Li
             } catch (BadInput | Unsupported e) {
                 // The driver runs this batch again, and reports the error.
             }
-            return design instanceof UserDesign own
-                    ? new Answer(passed, own.lineCoverage().hits(), Set.copyOf(own.fieldsWithLeftovers()))
-                    : new Answer(passed, LineHits.NONE, Set.of());
+            return new Answer(passed, design.probe().exportCoverage());
         }
     }
 
@@ -109,10 +103,10 @@ public record ClusterWorkers(Cluster cluster, DesignName name, Design design, Li
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
-        if (design instanceof UserDesign own) {
-            for (Answer answer : answers) {
-                own.lineCoverage().merge(answer.lines());
-                own.fieldsWithLeftovers().addAll(answer.fieldsWithLeftovers());
+        for (Answer answer : answers) {
+            Serializable coverage = answer.coverage();
+            if (coverage != null) {
+                design.probe().mergeCoverage(coverage);
             }
         }
         List<Supplier<RunBatch.Executed>> results = new ArrayList<>();

@@ -1,11 +1,11 @@
 package dev.pagetwin.checker.model.report.html;
 
+import dev.pagetwin.checker.model.twin.CrashPlace;
 import dev.pagetwin.checker.common.report.RunPage;
 import dev.pagetwin.checker.common.report.Templates;
 import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.cex.OpText;
-import dev.pagetwin.checker.design.UserDesign;
 import dev.pagetwin.checker.model.code.TracedStep;
 import dev.pagetwin.checker.model.report.CexText;
 import dev.pagetwin.checker.model.report.FailureAdvice;
@@ -17,7 +17,6 @@ import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.Difference;
 import dev.pagetwin.checker.model.twin.Divergence;
 import dev.pagetwin.checker.model.twin.steps.StepGroups;
-import dev.pagetwin.checker.model.guard.Thrown;
 import dev.pagetwin.spec.Result;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.catalog.Ops;
@@ -108,7 +107,7 @@ public final class CexPage {
         model.put("steps", steps);
         model.put("advice", advice);
         model.put("excerpts", sources.read());
-        model.put("hasHooks", design instanceof UserDesign);
+        model.put("hasHooks", design != null && design.probe().tracesCalls());
         model.put("data", Templates.data(StateData.of(recording)));
         return Templates.page(CexPage.class, "cex", model, "cex.js", "cex.css");
     }
@@ -141,7 +140,7 @@ public final class CexPage {
                         .toList());
         // The step's own line has a wrong result, and the first sentence an exception.
         List<Difference> differences = failure.differences().stream()
-                .skip(Thrown.where(failure) == null ? 0 : 1)
+                .skip(CrashPlace.text(failure) == null ? 0 : 1)
                 .filter(difference -> !difference.isResult())
                 .toList();
         model.put(

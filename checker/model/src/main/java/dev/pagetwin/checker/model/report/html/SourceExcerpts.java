@@ -1,8 +1,7 @@
 package dev.pagetwin.checker.model.report.html;
 
+import dev.pagetwin.checker.model.code.DesignOrigin;
 import dev.pagetwin.checker.common.result.Output;
-import dev.pagetwin.checker.design.DesignSource;
-import dev.pagetwin.checker.design.UserDesign;
 import dev.pagetwin.checker.model.twin.Design;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -111,16 +110,18 @@ final class SourceExcerpts {
     private @Nullable Path find(String file) {
         List<Path> starts = new ArrayList<>();
         Set<String> packages = new LinkedHashSet<>();
-        if (design instanceof UserDesign users && !file.contains("/")) {
-            DesignSource source = users.source();
-            for (Path directory : source == null ? List.<Path>of() : source.directories()) {
+        DesignOrigin origin = design == null ? DesignOrigin.BUILT_IN : design.origin();
+        if (!origin.classes().isEmpty() && !file.contains("/")) {
+            for (Path directory : origin.sourceDirectories()) {
                 if (Files.isRegularFile(directory.resolve(file))) {
                     return directory.resolve(file);
                 }
             }
-            starts.addAll(users.classpath());
-            for (Class<?> type = users.type(); type != null; type = type.getSuperclass()) {
-                packages.add(type.getPackageName().replace('.', '/'));
+            starts.addAll(origin.classpath());
+            for (Class<?> loaded : origin.classes()) {
+                for (Class<?> type = loaded; type != null; type = type.getSuperclass()) {
+                    packages.add(type.getPackageName().replace('.', '/'));
+                }
             }
         } else {
             starts.add(Path.of(System.getProperty("pagetwin.root", "")));

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.pagetwin.checker.common.stop.Stop;
 import dev.pagetwin.checker.model.check.CoreCheck;
-import dev.pagetwin.checker.design.CompiledDesigns;
+import dev.pagetwin.checker.model.design.CompiledDesigns;
 import dev.pagetwin.checker.model.explore.StorageTieModel;
 import dev.pagetwin.checker.model.explore.SwapTieModel;
 import dev.pagetwin.checker.model.explore.TieModel;

@@ -40,7 +40,7 @@ public final class Pages {
     private Pages() {}
 
     /** The committed counterexamples of all seeded bugs. */
-    static List<Counterexample> committed() throws Exception {
+    public static List<Counterexample> committed() throws Exception {
         List<Counterexample> counterexamples = new ArrayList<>();
         try (Stream<Path> files = Files.walk(COMMITTED)) {
             for (Path file : files.filter(f -> f.toString().endsWith(Counterexamples.EXTENSION))
@@ -75,7 +75,7 @@ public final class Pages {
     }
 
     /** The HTML report of a search that found three bugs and missed one. */
-    static RunPage hunt() throws Exception {
+    public static RunPage hunt() throws Exception {
         List<HuntReport.Row> rows = new ArrayList<>();
         List<RunPage.Found> found = new ArrayList<>();
         for (String id : List.of("unuse-forgets-restore", "free-keeps-flag", "swap-free-before-restore")) {
@@ -92,7 +92,7 @@ public final class Pages {
     }
 
     /** The HTML report of a check with no coverage. */
-    static RunPage check() {
+    public static RunPage check() {
         CheckReport report = new CheckReport(
                 "mte",
                 0,

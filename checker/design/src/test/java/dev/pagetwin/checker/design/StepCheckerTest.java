@@ -1,10 +1,18 @@
-package dev.pagetwin.checker.model.twin;
+package dev.pagetwin.checker.design;
 
+import dev.pagetwin.checker.model.twin.Compare;
+import dev.pagetwin.checker.model.twin.Design;
+import dev.pagetwin.checker.model.twin.Difference;
+import dev.pagetwin.checker.model.twin.Divergence;
+import dev.pagetwin.checker.model.twin.FailureClass;
+import dev.pagetwin.checker.model.twin.Implementation;
+import dev.pagetwin.checker.model.twin.Oracle;
+import dev.pagetwin.checker.model.twin.Run;
+import dev.pagetwin.checker.model.twin.StepChecker;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.pagetwin.checker.model.design.DesignException;
 import dev.pagetwin.checker.model.design.Designs;
-import dev.pagetwin.checker.design.UserDesign;
 import dev.pagetwin.impl.Kernel;
 import dev.pagetwin.impl.arch.mte.MteSwapTags;
 import dev.pagetwin.spec.Bounds;

@@ -1,8 +1,6 @@
-package dev.pagetwin.checker.model.design;
+package dev.pagetwin.checker.design;
 
-import dev.pagetwin.checker.design.DesignLoader;
-import dev.pagetwin.checker.common.host.Digest;
-import dev.pagetwin.checker.common.host.Directories;
+import dev.pagetwin.checker.model.code.ClassFiles;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.result.Output;
 import java.io.ByteArrayInputStream;
@@ -10,13 +8,9 @@ import java.io.ByteArrayOutputStream;
 import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.net.URISyntaxException;
-import java.net.URL;
 import java.net.URLClassLoader;
-import java.nio.file.FileVisitOption;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.security.CodeSource;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -24,7 +18,6 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.stream.Stream;
 import java.util.zip.ZipEntry;
-import java.util.zip.ZipFile;
 import java.util.zip.ZipInputStream;
 import java.util.zip.ZipOutputStream;
 import org.checkerframework.checker.nullness.qual.Nullable;
@@ -77,7 +70,7 @@ public final class ClassPath {
     }
 
     /** The existing entries of a loader's class path, after those of its parents. */
-    public static List<Path> of(@Nullable ClassLoader loader) {
+    static List<Path> of(@Nullable ClassLoader loader) {
         if (loader == null) {
             return Stream.of(System.getProperty("java.class.path").split(File.pathSeparator))
                     .filter(entry -> !entry.isEmpty())
@@ -89,74 +82,11 @@ public final class ClassPath {
         if (loader instanceof URLClassLoader withUrls) {
             Stream.of(withUrls.getURLs())
                     .filter(url -> url.getProtocol().equals("file"))
-                    .map(ClassPath::pathOf)
+                    .map(ClassFiles::pathOf)
                     .filter(Files::exists)
                     .forEach(entries::add);
         }
         return entries;
-    }
-
-    private static Path pathOf(URL file) {
-        try {
-            return Path.of(file.toURI());
-        } catch (URISyntaxException e) {
-            // The URL was made without escaping.
-            return new File(file.getPath()).toPath();
-        }
-    }
-
-    /** The jars or directories that hold these classes. */
-    public static List<Path> ofClasses(Class<?>... classes) {
-        Set<Path> entries = new LinkedHashSet<>();
-        for (Class<?> type : classes) {
-            CodeSource source = type.getProtectionDomain().getCodeSource();
-            URL place = source == null ? null : source.getLocation();
-            if (place != null) {
-                entries.add(pathOf(place));
-            }
-        }
-        return List.copyOf(entries);
-    }
-
-    /**
-     * A digest of the class files in the directories, and of the contents of the jars. What our jar has only for the
-     * browsable specification is left out, since that includes the table which a search writes.
-     *
-     * @throws BadInput if an entry cannot be read
-     */
-    public static String digest(List<Path> entries) {
-        List<String> parts = new ArrayList<>();
-        for (Path entry : entries) {
-            if (Files.isDirectory(entry)) {
-                filesIn(entry, ".class").forEach(file -> parts.add(Digest.of(Directories.bytes(file))));
-                continue;
-            }
-            try (ZipFile jar = new ZipFile(entry.toFile())) {
-                jar.stream()
-                        .filter(file -> !file.getName().startsWith("spec-site/"))
-                        .map(file -> file.getName() + " " + file.getCrc())
-                        .sorted()
-                        .forEach(parts::add);
-            } catch (IOException e) {
-                throw new BadInput("class path " + entry + ": " + Output.reason(e));
-            }
-        }
-        return Digest.of(parts.toArray(String[]::new));
-    }
-
-    /**
-     * The files of one kind below a directory, sorted.
-     *
-     * @throws BadInput if the directory cannot be read
-     */
-    public static List<Path> filesIn(Path directory, String suffix) {
-        try (Stream<Path> files = Files.walk(directory, FileVisitOption.FOLLOW_LINKS)) {
-            return files.filter(file -> file.toString().endsWith(suffix) && Files.isRegularFile(file))
-                    .sorted()
-                    .toList();
-        } catch (IOException | UncheckedIOException e) {
-            throw new BadInput("class path " + directory + ": cannot be read, " + e.getMessage());
-        }
     }
 
     /**
@@ -183,7 +113,7 @@ public final class ClassPath {
     }
 
     private static void packClasses(Path root, String prefix, ZipOutputStream archive) throws IOException {
-        for (Path file : filesIn(root, ".class")) {
+        for (Path file : ClassFiles.filesIn(root, ".class")) {
             String name = root.relativize(file).toString().replace(File.separatorChar, '/');
             if (!DesignLoader.isShared(name.replace('/', '.'))) {
                 archive.putNextEntry(new ZipEntry(prefix + name));

@@ -1,5 +1,7 @@
-package dev.pagetwin.checker.model.report;
+package dev.pagetwin.checker.design.report;
 
+import dev.pagetwin.checker.model.report.FailureAdvice;
+import dev.pagetwin.checker.model.report.RecordedRun;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.pagetwin.checker.model.bug.SeededBug;
@@ -7,7 +9,7 @@ import dev.pagetwin.checker.model.bug.SeededBugs;
 import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.cex.Counterexamples;
 import dev.pagetwin.checker.model.cex.DesignField;
-import dev.pagetwin.checker.design.CompiledDesigns;
+import dev.pagetwin.checker.model.design.CompiledDesigns;
 import dev.pagetwin.checker.model.design.Designs;
 import dev.pagetwin.checker.model.design.SuiteDesigns;
 import dev.pagetwin.checker.design.UserDesign;

@@ -1,5 +1,14 @@
-package dev.pagetwin.checker.model.random;
+package dev.pagetwin.checker.design.search;
 
+import dev.pagetwin.checker.model.random.BatchWorkers;
+import dev.pagetwin.checker.model.random.Limit;
+import dev.pagetwin.checker.model.random.PlannedRun;
+import dev.pagetwin.checker.model.random.RandomSearch;
+import dev.pagetwin.checker.model.random.RunBatch;
+import dev.pagetwin.checker.model.random.RunSchedule;
+import dev.pagetwin.checker.model.random.SeededBugRun;
+import dev.pagetwin.checker.model.random.ShortScript;
+import dev.pagetwin.checker.model.random.ShorterFailure;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.pagetwin.checker.common.result.Progress;

@@ -1,4 +1,4 @@
-package dev.pagetwin.checker.model.design;
+package dev.pagetwin.checker.design;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;

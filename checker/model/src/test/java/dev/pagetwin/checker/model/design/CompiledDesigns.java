@@ -1,4 +1,4 @@
-package dev.pagetwin.checker.design;
+package dev.pagetwin.checker.model.design;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

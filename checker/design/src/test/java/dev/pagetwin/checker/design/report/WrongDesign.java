@@ -1,9 +1,10 @@
-package dev.pagetwin.checker.model.report.html;
+package dev.pagetwin.checker.design.report;
 
+import dev.pagetwin.checker.model.report.html.CexPage;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.pagetwin.checker.model.cex.Counterexample;
-import dev.pagetwin.checker.design.CompiledDesigns;
+import dev.pagetwin.checker.model.design.CompiledDesigns;
 import dev.pagetwin.checker.design.UserDesign;
 import dev.pagetwin.checker.model.report.FailureAdvice;
 import dev.pagetwin.checker.model.report.RecordedRun;

@@ -1,13 +1,15 @@
-package dev.pagetwin.checker.model.report;
+package dev.pagetwin.checker.design.report;
 
-import static dev.pagetwin.checker.design.CompiledDesigns.SWAP_OUT;
+import dev.pagetwin.checker.model.report.CexText;
+import dev.pagetwin.checker.model.report.RecordedRun;
+import static dev.pagetwin.checker.model.design.CompiledDesigns.SWAP_OUT;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.pagetwin.checker.common.report.Colours;
 import dev.pagetwin.checker.common.text.Wrap;
 import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.cex.Texts;
-import dev.pagetwin.checker.design.CompiledDesigns;
+import dev.pagetwin.checker.model.design.CompiledDesigns;
 import dev.pagetwin.checker.design.UserDesign;
 import dev.pagetwin.checker.model.report.html.CexPage;
 import dev.pagetwin.checker.model.twin.Compare;

@@ -1,5 +1,9 @@
-package dev.pagetwin.checker.model.random;
+package dev.pagetwin.checker.design.search;
 
+import dev.pagetwin.checker.model.random.PlannedRun;
+import dev.pagetwin.checker.model.random.RandomSearch;
+import dev.pagetwin.checker.model.random.RunSchedule;
+import dev.pagetwin.checker.model.random.SeededBugRun;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 

@@ -1,5 +1,7 @@
-package dev.pagetwin.checker.model.report.html;
+package dev.pagetwin.checker.design.report;
 
+import dev.pagetwin.checker.model.report.html.CexPage;
+import dev.pagetwin.checker.model.report.html.Pages;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.pagetwin.checker.common.host.Resource;

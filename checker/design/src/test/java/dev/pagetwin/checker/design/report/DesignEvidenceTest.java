@@ -1,10 +1,12 @@
-package dev.pagetwin.checker.model.report;
+package dev.pagetwin.checker.design.report;
 
-import static dev.pagetwin.checker.design.CompiledDesigns.SWAP_OUT;
+import dev.pagetwin.checker.model.report.FailureAdvice;
+import dev.pagetwin.checker.model.report.RecordedRun;
+import static dev.pagetwin.checker.model.design.CompiledDesigns.SWAP_OUT;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.pagetwin.checker.model.cex.Counterexample;
-import dev.pagetwin.checker.design.CompiledDesigns;
+import dev.pagetwin.checker.model.design.CompiledDesigns;
 import dev.pagetwin.checker.design.UserDesign;
 import dev.pagetwin.checker.model.twin.Compare;
 import java.io.IOException;

@@ -1,0 +1,150 @@
+package dev.pagetwin.checker.design;
+
+import dev.pagetwin.checker.model.design.DesignException;
+import dev.pagetwin.checker.model.design.DesignParameters;
+import java.lang.invoke.MethodType;
+import java.lang.reflect.Constructor;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.StringJoiner;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * Converts between the arguments of a design's constructor and their text, such as {@code (8,true)}, and finds the
+ * constructor that takes them. {@link DesignParameters} has the syntax of the text.
+ */
+final class DesignConstructors {
+    /** Reads an argument of each supported type, apart from enums. Text that does not fit gives null, or throws. */
+    private static final Map<Class<?>, Function<String, @Nullable Object>> PARSERS = Map.of(
+            Boolean.class, text -> text.matches("true|false") ? Boolean.valueOf(text) : null,
+            Byte.class, Byte::valueOf,
+            Short.class, Short::valueOf,
+            Integer.class, Integer::valueOf,
+            Long.class, Long::valueOf,
+            Float.class, Float::valueOf,
+            Double.class, Double::valueOf,
+            String.class, text -> text);
+
+    /**
+     * A constructor with its arguments.
+     *
+     * @param text the arguments in their one spelling, such as {@code (8,true)}; empty if there are none
+     */
+    record Call(Constructor<?> constructor, List<Object> arguments, String text) {}
+
+    private DesignConstructors() {}
+
+    /**
+     * Writes the arguments that a test passes as text, such as {@code (8,true)}. Empty if there are none.
+     *
+     * @throws DesignException if an argument has no such text
+     */
+    static String format(Class<?> design, List<?> values) throws DesignException {
+        StringJoiner list = new StringJoiner(",", "(", ")").setEmptyValue("");
+        for (Object value : values) {
+            String text = value instanceof Enum<?> constant ? constant.name() : String.valueOf(value);
+            boolean simple = value instanceof Enum || value != null && PARSERS.containsKey(value.getClass());
+            if (!simple || !text.matches(DesignParameters.VALUE)) {
+                throw new DesignException("design " + design.getName() + ": found the parameter '" + text
+                        + "', expected a boolean, a number, an enum constant, or a string of letters, digits and _.+-");
+            }
+            list.add(text);
+        }
+        return list.toString();
+    }
+
+    /** Finds the one public constructor that takes the parameters in the design's name. */
+    static Call bind(Class<?> design, String name) throws DesignException {
+        List<String> values = split(name);
+        List<Call> calls = new ArrayList<>();
+        for (Constructor<?> constructor : design.getConstructors()) {
+            List<Object> arguments = arguments(constructor, values);
+            if (arguments != null) {
+                calls.add(new Call(constructor, arguments, format(design, arguments)));
+            }
+        }
+        if (calls.size() == 1) {
+            return calls.get(0);
+        }
+        String signatures = Stream.of(design.getConstructors())
+                .map(DesignConstructors::signature)
+                .sorted()
+                .collect(Collectors.joining(" or "));
+        if (signatures.isEmpty()) {
+            throw new DesignException("design " + name + ": has no public constructor");
+        }
+        if (calls.isEmpty()) {
+            throw new DesignException("design " + design.getName() + ": found "
+                    + (values.isEmpty() ? "no parameters" : "the parameters " + DesignParameters.in(name)) + ", expected " + signatures);
+        }
+        throw new DesignException("design " + name + ": " + calls.size()
+                + " constructors take these parameters; keep only one of " + signatures);
+    }
+
+    private static List<String> split(String name) throws DesignException {
+        String list = DesignParameters.in(name).replaceAll(" *([(,)]) *", "$1");
+        if (list.isEmpty() || list.equals("()")) {
+            return List.of();
+        }
+        if (!DesignParameters.isList(list)) {
+            throw new DesignException("design " + DesignParameters.strip(name) + ": found " + DesignParameters.in(name)
+                    + ", expected parameters such as (8,true,LAZY), in at most " + DesignParameters.MAX_LENGTH + " characters");
+        }
+        return List.of(list.substring(1, list.length() - 1).split(","));
+    }
+
+    /** The values as the constructor's types; null if they do not fit. */
+    private static @Nullable List<Object> arguments(Constructor<?> constructor, List<String> values) {
+        if (constructor.getParameterCount() != values.size()) {
+            return null;
+        }
+        List<Object> arguments = new ArrayList<>();
+        for (int i = 0; i < values.size(); i++) {
+            Object argument = parse(constructor.getParameterTypes()[i], values.get(i));
+            if (argument == null) {
+                return null;
+            }
+            arguments.add(argument);
+        }
+        return arguments;
+    }
+
+    private static @Nullable Object parse(Class<?> type, String text) {
+        if (type.isEnum()) {
+            return constants(type).get(text);
+        }
+        Class<?> boxed = MethodType.methodType(type).wrap().returnType();
+        Function<String, @Nullable Object> parser = PARSERS.get(boxed);
+        try {
+            return parser == null ? null : parser.apply(text);
+        } catch (NumberFormatException e) {
+            return null;
+        }
+    }
+
+    private static Map<String, Object> constants(Class<?> type) {
+        Map<String, Object> byName = new LinkedHashMap<>();
+        @Nullable Object[] values = type.getEnumConstants();
+        if (values != null) {
+            for (Object value : values) {
+                if (value instanceof Enum<?> constant) {
+                    byName.put(constant.name(), constant);
+                }
+            }
+        }
+        return byName;
+    }
+
+    private static String signature(Constructor<?> constructor) {
+        StringJoiner types = new StringJoiner(",", "(", ")");
+        for (Class<?> type : constructor.getParameterTypes()) {
+            types.add(type.isEnum() ? String.join("|", constants(type).keySet()) : type.getSimpleName());
+        }
+        return types.toString();
+    }
+}

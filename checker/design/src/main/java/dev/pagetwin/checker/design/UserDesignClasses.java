@@ -1,0 +1,26 @@
+package dev.pagetwin.checker.design;
+
+import dev.pagetwin.checker.model.design.DesignClasses;
+import dev.pagetwin.checker.model.design.DesignException;
+import dev.pagetwin.checker.model.twin.Design;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+
+/** The service through which the module {@code model} has a class loaded as a {@link UserDesign}. */
+public final class UserDesignClasses implements DesignClasses {
+    @Override
+    public Design load(String name, List<Path> classpath) throws DesignException {
+        return UserDesign.load(name, classpath);
+    }
+
+    @Override
+    public byte[] pack(List<Path> classpath) {
+        return ClassPath.pack(classpath);
+    }
+
+    @Override
+    public List<Path> unpack(byte[] archive) throws IOException {
+        return ClassPath.unpack(archive);
+    }
+}

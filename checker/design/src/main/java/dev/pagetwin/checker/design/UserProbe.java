@@ -1,0 +1,67 @@
+package dev.pagetwin.checker.design;
+
+import dev.pagetwin.checker.model.code.FieldChange;
+import dev.pagetwin.checker.design.guard.DesignOutput;
+import dev.pagetwin.checker.design.lines.LineHits;
+import dev.pagetwin.checker.design.trace.FieldWrites;
+import dev.pagetwin.checker.design.trace.HookRecorder;
+import dev.pagetwin.checker.model.code.CallTracer;
+import dev.pagetwin.checker.model.code.DesignProbe;
+import dev.pagetwin.spec.Bounds;
+import java.io.Serializable;
+import java.util.List;
+import java.util.Set;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/** Gives the module {@code model} the calls, the output and the line coverage of a user's class. */
+final class UserProbe implements DesignProbe {
+    private final UserDesign design;
+
+    /**
+     * What a worker of a cluster has learnt about the design.
+     *
+     * @param fieldsWithLeftovers the fields in which its runs have left objects behind
+     */
+    private record WorkerCoverage(LineHits lines, Set<String> fieldsWithLeftovers) implements Serializable {}
+
+    UserProbe(UserDesign design) {
+        this.design = design;
+    }
+
+    @Override
+    public boolean tracesCalls() {
+        return true;
+    }
+
+    @Override
+    public CallTracer newTracer(Bounds bounds) {
+        return new HookRecorder(bounds, recorder -> design.boot(bounds, recorder));
+    }
+
+    @Override
+    public @Nullable String findLineOfChange(String hook, FieldChange change) {
+        return FieldWrites.lineOf(design.type(), hook, change);
+    }
+
+    @Override
+    public void showOutputOf(Runnable steps) {
+        DesignOutput.show(steps);
+    }
+
+    @Override
+    public List<String> coverageNotes() {
+        return design.lineCoverage().notes();
+    }
+
+    @Override
+    public Serializable exportCoverage() {
+        return new WorkerCoverage(design.lineCoverage().hits(), Set.copyOf(design.fieldsWithLeftovers()));
+    }
+
+    @Override
+    public void mergeCoverage(Serializable exported) {
+        WorkerCoverage coverage = (WorkerCoverage) exported;
+        design.lineCoverage().merge(coverage.lines());
+        design.fieldsWithLeftovers().addAll(coverage.fieldsWithLeftovers());
+    }
+}

@@ -1,0 +1,13 @@
+package dev.pagetwin.checker.model.guard;
+
+import java.util.function.LongSupplier;
+
+/** Watches the locks of one instance of a design while it takes a step. */
+public interface StepGuard {
+    /**
+     * Runs a step, and returns its result.
+     *
+     * @throws LockRules.Violation if the design breaks one of the {@link LockRules}
+     */
+    long inStep(LongSupplier step);
+}
