@@ -102,7 +102,7 @@ public final class KernelView {
 
     /** Whether a PMD mapping begins at the page ({@code pmd_leaf}). */
     public boolean pteHuge(int mm, @VpnNo int va) {
-        return k.mms.leaf(mm, va) && k.mms.leafStart(va) == va;
+        return k.mms.isPmdMapped(mm, va) && k.mms.pmdStart(va) == va;
     }
 
     /** The page that was pinned at this address, or -1. */
@@ -142,7 +142,7 @@ public final class KernelView {
     // ---- frames
 
     public boolean free(@PfnNo int pfn) {
-        return k.frames.free(pfn);
+        return k.frames.isFree(pfn);
     }
 
     /** The folio's head page, or the frame itself if it is free. */
@@ -235,7 +235,7 @@ public final class KernelView {
 
     /** Whether tag storage is reserved for the page. */
     public boolean reserved(@PfnNo int pfn) {
-        return k.storage.managed() && k.frames.reserved(pfn);
+        return k.storage.isDynamic() && k.frames.reserved(pfn);
     }
 
     /** The first PFN of the tag storage block that contains the frame, or -1. */

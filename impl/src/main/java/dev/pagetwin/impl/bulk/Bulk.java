@@ -43,7 +43,7 @@ public final class Bulk {
     public Bulk(KernelPaths steps, Core k, boolean referencePaths) {
         this.steps = steps;
         this.k = k;
-        reference = referencePaths && !k.storage.managed();
+        reference = referencePaths && !k.storage.isDynamic();
         Set<Guarantee> design = Guarantee.of(k.arch);
         zapRuns = new ZapRuns(k, design);
         mapRuns = new MapRuns(k, design);
@@ -305,14 +305,14 @@ public final class Bulk {
         if (slot != Ids.NO_SLOT && canBatch() && swapOutRuns.permitsReclaim(mm) && swapOutRuns.swapOut(mm, va, slot)) {
             return;
         }
-        long isolated = k.frames.cached(pfn) ? steps.reclaim.isolate(pfn) : steps.reclaim.addToSwap(pfn, slot);
+        long isolated = k.frames.inSwapCache(pfn) ? steps.reclaim.isolate(pfn) : steps.reclaim.addToSwap(pfn, slot);
         if (isolated != ResultCode.OK) {
             return;
         }
         boolean unmapped = steps.reclaim.unmap(mm, va, /* dupFails= */ false, FailNth.NEVER) == ResultCode.OK
                 && k.frames.mapcount(pfn) == 0;
         if (unmapped && k.frames.dirty(pfn)) {
-            unmapped = steps.reclaim.writeback(pfn, FailNth.NEVER) == ResultCode.OK && !k.frames.free(pfn);
+            unmapped = steps.reclaim.writeback(pfn, FailNth.NEVER) == ResultCode.OK && !k.frames.isFree(pfn);
             if (unmapped && k.frames.writeback(pfn)) {
                 steps.reclaim.endWriteback(pfn);
                 unmapped = steps.reclaim.isolate(pfn) == ResultCode.OK;
@@ -326,14 +326,14 @@ public final class Bulk {
     }
 
     private @SlotNo int nextSlot() {
-        while (cursor < k.geometry.slots() && !k.swap.free(Ids.slot(cursor))) {
+        while (cursor < k.geometry.slots() && !k.swap.isFree(Ids.slot(cursor))) {
             cursor++;
         }
         return cursor < k.geometry.slots() ? Ids.slot(cursor) : Ids.NO_SLOT;
     }
 
     private @PfnNo int nextFrame() {
-        while (cursor < k.geometry.frames() && !k.frames.free(Ids.pfn(cursor))) {
+        while (cursor < k.geometry.frames() && !k.frames.isFree(Ids.pfn(cursor))) {
             cursor++;
         }
         return cursor < k.geometry.frames() ? Ids.pfn(cursor) : Ids.NO_PFN;

@@ -156,7 +156,7 @@ final class MapRuns extends PteRuns {
     private boolean populateOne(int mm, @VpnNo int va, long pte, int value) {
         int at = tables.index(mm, va);
         @PfnNo int pfn = PteCodec.pfn(pte);
-        if (words[at] != PteCodec.NONE || !frames.free(pfn)) {
+        if (words[at] != PteCodec.NONE || !frames.isFree(pfn)) {
             return false;
         }
         frames.allocate(pfn);

@@ -58,7 +58,7 @@ final class SwapInRuns extends PteRuns {
         long first = words[at];
         long entry = k.mapping.swappedIn(mm, va, Ids.pfn(0));
         boolean exposes = setPteInitsTags && PteCodec.exposesTags(entry);
-        boolean cache = k.tuning.slotCache() && !swap.any(SwapDeviceState.IN_SWAPOFF);
+        boolean cache = k.tuning.slotCache() && !swap.anyDeviceIs(SwapDeviceState.IN_SWAPOFF);
         int i = 0;
         while (i < n && PteCodec.isSwapLike(words[at + i], first) && nextFrame()) {
             int taken = exposes ? 0 : swapInUntagged(at + i, n - i, first, entry, cache);

@@ -81,7 +81,7 @@ final class SwapOutRuns extends PteRuns {
             }
             int pfn = PteCodec.pfn(pte);
             long page = pages[pfn];
-            if (!FrameWord.isPrivate(page) || FrameWord.isTagged(page) || !swap.free(Ids.slot(slot + i))) {
+            if (!FrameWord.isPrivate(page) || FrameWord.isTagged(page) || !swap.isFree(Ids.slot(slot + i))) {
                 return i;
             }
             swap.allocateUncounted(Ids.slot(slot + i), FrameWord.data(page));
@@ -93,7 +93,7 @@ final class SwapOutRuns extends PteRuns {
 
     private boolean outOne(int at, @SlotNo int slot) {
         long pte = words[at];
-        if (!ordinary(pte) || !frames.isPrivate(PteCodec.pfn(pte)) || !swap.free(slot)) {
+        if (!ordinary(pte) || !frames.isPrivate(PteCodec.pfn(pte)) || !swap.isFree(slot)) {
             return false;
         }
         @PfnNo int pfn = PteCodec.pfn(pte);

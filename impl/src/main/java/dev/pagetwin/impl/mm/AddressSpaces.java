@@ -208,13 +208,13 @@ public final class AddressSpaces {
     /** {@code set_pmd_at}, for an empty or PMD-mapped range. A PMD is encoded as the PTE of its first page. */
     public void setPmd(int mm, @VpnNo int first, long pmd) {
         tables.setPmd(mm, first, 1 << order, pmd);
-        setLeaf(mm, first, true);
+        setPmdMapped(mm, first, true);
     }
 
     /** {@code pmdp_huge_clear_flush}: leaves the range with empty PTEs. */
     public void clearPmd(int mm, @VpnNo int first) {
         tables.setPmd(mm, first, 1 << order, PteCodec.NONE);
-        setLeaf(mm, first, false);
+        setPmdMapped(mm, first, false);
     }
 
     /**
@@ -227,15 +227,15 @@ public final class AddressSpaces {
 
     /** {@code ptep_set_access_flags} or its PMD equivalent: upgrades access to the same page. */
     public void setAccessFlags(int mm, @VpnNo int va, long pte) {
-        if (leaf(mm, va)) {
-            setPmd(mm, leafStart(va), PteCodec.advance(pte, leafStart(va) - va));
+        if (isPmdMapped(mm, va)) {
+            setPmd(mm, pmdStart(va), PteCodec.advance(pte, pmdStart(va) - va));
         } else {
             tables.setAccessFlags(mm, va, pte);
         }
     }
 
     /** The raw PTE, without young and dirty gathered from its contpte block. */
-    public long word(int mm, @VpnNo int va) {
+    public long rawPte(int mm, @VpnNo int va) {
         return ptes[mm * vas + va];
     }
 
@@ -247,8 +247,8 @@ public final class AddressSpaces {
 
     /** A hardware read: marks the PTE or PMD young. */
     public void markYoung(int mm, @VpnNo int va) {
-        if (leaf(mm, va)) {
-            tables.hardwareMarkPmd(mm, leafStart(va), 1 << order, /* write= */ false);
+        if (isPmdMapped(mm, va)) {
+            tables.hardwareMarkPmd(mm, pmdStart(va), 1 << order, /* write= */ false);
         } else if (tables.cpu().managesDirty()) {
             tables.hardwareYoung(mm, va);
         } else {
@@ -258,8 +258,8 @@ public final class AddressSpaces {
 
     /** A hardware write: marks the PTE or PMD young and dirty. */
     public void markDirty(int mm, @VpnNo int va) {
-        if (leaf(mm, va)) {
-            tables.hardwareMarkPmd(mm, leafStart(va), 1 << order, /* write= */ true);
+        if (isPmdMapped(mm, va)) {
+            tables.hardwareMarkPmd(mm, pmdStart(va), 1 << order, /* write= */ true);
         } else if (tables.cpu().managesDirty()) {
             tables.hardwareDirty(mm, va);
         } else {
@@ -291,13 +291,13 @@ public final class AddressSpaces {
     }
 
     /** Whether the page is PMD-mapped ({@code pmd_leaf}). */
-    public boolean leaf(int mm, int va) {
+    public boolean isPmdMapped(int mm, int va) {
         int range = va >> order;
         return order > 0 && range < vas >> order && (leaves[mm * leafBytes + (range >> 3)] & 1 << (range & 7)) != 0;
     }
 
     /** Marks the PMD-sized range around the page as PMD-mapped or PTE-mapped. */
-    public void setLeaf(int mm, int va, boolean value) {
+    public void setPmdMapped(int mm, int va, boolean value) {
         int at = mm * leafBytes + (va >> order >> 3);
         int bit = 1 << (va >> order & 7);
         leafCount += (value ? 1 : 0) - ((leaves[at] & bit) != 0 ? 1 : 0);
@@ -305,7 +305,7 @@ public final class AddressSpaces {
     }
 
     /** The number of PMD mappings of a folio in all address spaces. */
-    public int leafMappings(@PfnNo int head) {
+    public int pmdMappingsOf(@PfnNo int head) {
         return leaves(head, /* migrating= */ false);
     }
 
@@ -342,11 +342,11 @@ public final class AddressSpaces {
 
     /** The size of the mapping in pages: 1, or the PMD size. */
     public int pages(int mm, @VpnNo int va) {
-        return leaf(mm, va) ? 1 << order : 1;
+        return isPmdMapped(mm, va) ? 1 << order : 1;
     }
 
     /** Rounds a virtual page down to a PMD boundary. */
-    public @VpnNo int leafStart(@VpnNo int va) {
+    public @VpnNo int pmdStart(@VpnNo int va) {
         return Ids.vpn(va >> order << order);
     }
 

@@ -242,7 +242,7 @@ public final class Calls {
     }
 
     /** Whether mremap is rolling back. */
-    public boolean back(int mm) {
+    public boolean rollingBack(int mm) {
         return is(mm, CallKind.MOVING) && flag[mm] != 0;
     }
 

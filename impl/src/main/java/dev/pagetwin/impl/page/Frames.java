@@ -82,7 +82,7 @@ public final class Frames {
 
     // ---- allocation and references
 
-    public boolean free(@PfnNo int pfn) {
+    public boolean isFree(@PfnNo int pfn) {
         return !has(pfn, ALLOCATED);
     }
 
@@ -113,7 +113,7 @@ public final class Frames {
      */
     public void split(@PfnNo int pfn, int order) {
         int size = 1 << order;
-        int cache = cached(pfn) ? size : 0;
+        int cache = inSwapCache(pfn) ? size : 0;
         for (int i = pages(pfn) - 1; i >= 0; i--) {
             frames.setOrder(pfn + i, order);
             if (i > 0 && i % size == 0) {
@@ -372,7 +372,7 @@ public final class Frames {
         frames.setSlot(head(pfn), value);
     }
 
-    public boolean cached(@PfnNo int pfn) {
+    public boolean inSwapCache(@PfnNo int pfn) {
         return (words[head(pfn)] & FrameWords.SLOT) != 0;
     }
 
@@ -433,7 +433,7 @@ public final class Frames {
         }
         for (TagRegion region : regions) {
             int holder = region.tagStart() + (pfn - region.memStart()) / region.ratio();
-            if (region.holds(pfn) && !free(Ids.pfn(holder))) {
+            if (region.holds(pfn) && !isFree(Ids.pfn(holder))) {
                 frames.setData(holder, NOISE);
             }
         }

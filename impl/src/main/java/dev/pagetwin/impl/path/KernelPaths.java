@@ -70,6 +70,10 @@ import dev.pagetwin.impl.arch.ArchHooks;
  * All code paths of a kernel. Their public methods are <em>steps</em>: atomic operations between which other threads
  * may run. A step is deterministic, takes every choice as an argument and returns a
  * {@link dev.pagetwin.impl.ResultCode}. Each has an operation of the same name in the specification.
+ *
+ * <p>Each field is one path, named after its class. The checker finds a step by that name: the operation
+ * {@code Reclaim.Unmap} runs {@code reclaim.unmap(...)}. The constructor creates each path through {@link Paths}, which
+ * may substitute a subclass with a seeded bug.
  */
 public class KernelPaths {
     protected final Core core;

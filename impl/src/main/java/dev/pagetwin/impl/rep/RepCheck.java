@@ -156,7 +156,7 @@ public final class RepCheck {
 
     private void checkPte(int mm, int va) {
         long pte = k.mms.pte(mm, Ids.vpn(va));
-        boolean empty = pte == PteCodec.NONE && !k.mms.leaf(mm, va) && !VmaFlags.mapped(k.mms.vma(mm, Ids.vpn(va)));
+        boolean empty = pte == PteCodec.NONE && !k.mms.isPmdMapped(mm, va) && !VmaFlags.mapped(k.mms.vma(mm, Ids.vpn(va)));
         int off = k.mms.offset(mm, Ids.vpn(va));
         if (off >= k.geometry.offsets() || off >= 0 != VmaFlags.shared(k.mms.vma(mm, Ids.vpn(va)))) {
             throw new RepError("mm " + mm + ", va " + va + ": maps offset " + off + " of the file");
@@ -167,7 +167,7 @@ public final class RepCheck {
         }
         if (PteCodec.isPresent(pte)) {
             mappings[PteCodec.pfn(pte)]++;
-            boolean mappingsWithoutRef = k.mms.leaf(mm, va) && k.mms.leafStart(Ids.vpn(va)) != va;
+            boolean mappingsWithoutRef = k.mms.isPmdMapped(mm, va) && k.mms.pmdStart(Ids.vpn(va)) != va;
             if (!mappingsWithoutRef) {
                 countReference(PteCodec.pfn(pte));
             }
@@ -222,7 +222,7 @@ public final class RepCheck {
             throw new RepError("pfn " + pfn + ": is cached for a slot that does not exist");
         }
         @PfnNo int head = k.frames.head(pfn);
-        int cache = k.frames.cached(pfn) ? k.frames.pages(pfn) : 0;
+        int cache = k.frames.inSwapCache(pfn) ? k.frames.pages(pfn) : 0;
         int refs = references[head] + cache + (k.frames.locked(pfn) ? 1 : 0);
         if (k.frames.refcount(pfn) != refs) {
             throw new RepError("pfn " + pfn + ": _refcount is " + k.frames.refcount(pfn) + ", references " + refs);
@@ -233,27 +233,27 @@ public final class RepCheck {
         if (k.frames.mapcount(pfn) != mappings[pfn]) {
             throw new RepError("pfn " + pfn + ": _mapcount is " + k.frames.mapcount(pfn) + ", PTEs " + mappings[pfn]);
         }
-        if (head != pfn && (k.frames.free(pfn) || pfn >= head + k.frames.pages(head))) {
+        if (head != pfn && (k.frames.isFree(pfn) || pfn >= head + k.frames.pages(head))) {
             throw new RepError("pfn " + pfn + ": is a free or out-of-range tail page of pfn " + head);
         }
-        if (k.frames.free(pfn) ? !blank(pfn) || refs != 0 : refs == 0) {
+        if (k.frames.isFree(pfn) ? !blank(pfn) || refs != 0 : refs == 0) {
             throw new RepError("pfn " + pfn
                     + (refs == 0 ? ": has no references, but is not free and cleared" : ": is free, but referenced"));
         }
-        if (k.frames.cached(pfn) && k.swap.cachedAt(slot) != pfn) {
+        if (k.frames.inSwapCache(pfn) && k.swap.cachedAt(slot) != pfn) {
             throw new RepError("pfn " + pfn + ": is cached for slot " + slot + ", which does not point back");
         }
-        if (k.frames.cached(pfn) && k.frames.lazyFree(pfn)) {
+        if (k.frames.inSwapCache(pfn) && k.frames.lazyFree(pfn)) {
             throw new RepError("pfn " + pfn + ": is lazily freed, but in the swap cache");
         }
         boolean reclaim = k.frames.lock(pfn) == FolioLock.RECLAIM || k.frames.writeback(pfn);
         if (k.frames.lock(pfn) == FolioLock.PAGEOUT && !k.cache.holds(pfn)) {
             throw new RepError("pfn " + pfn + ": is under pageout, but not in the page cache");
         }
-        if (k.frames.cached(pfn) && k.cache.holds(pfn)) {
+        if (k.frames.inSwapCache(pfn) && k.cache.holds(pfn)) {
             throw new RepError("pfn " + pfn + ": is in the page cache and in the swap cache");
         }
-        if (!k.frames.cached(pfn) && reclaim) {
+        if (!k.frames.inSwapCache(pfn) && reclaim) {
             throw new RepError("pfn " + pfn + ": is under reclaim, but not in the swap cache");
         }
     }
@@ -293,11 +293,11 @@ public final class RepCheck {
                 && !k.frames.writeback(pfn)
                 && !k.frames.lazyFree(pfn)
                 && !k.frames.ksm(pfn)
-                && !(k.storage.managed() && k.frames.reserved(pfn));
+                && !(k.storage.isDynamic() && k.frames.reserved(pfn));
     }
 
     private void checkCached(@PfnNo int pfn) {
-        if (k.frames.cached(pfn) && k.swap.cachedAt(k.frames.slot(pfn)) != pfn) {
+        if (k.frames.inSwapCache(pfn) && k.swap.cachedAt(k.frames.slot(pfn)) != pfn) {
             throw new RepError("pfn " + pfn + ": is cached for a slot that has another page, or none");
         }
     }
@@ -325,10 +325,10 @@ public final class RepCheck {
         if (k.swap.inSlotCache(slot) && (users[slot] > 0 || !mayBeInSlotCache(Ids.slot(slot)))) {
             throw new RepError("slot " + slot + ": is in the swap slot cache, but in use or the cache is off");
         }
-        if ((k.swap.free(slot) || k.swap.inSlotCache(slot)) && k.swap.data(slot) != 0) {
+        if ((k.swap.isFree(slot) || k.swap.inSlotCache(slot)) && k.swap.data(slot) != 0) {
             throw new RepError("slot " + slot + ": is freed, but still has data");
         }
-        if (!k.swap.free(slot) && k.swap.deviceStateOf(Ids.slot(slot)) == SwapDeviceState.OFF) {
+        if (!k.swap.isFree(slot) && k.swap.deviceStateOf(Ids.slot(slot)) == SwapDeviceState.OFF) {
             throw new RepError("slot " + slot + ": is not free, but its swap device is off");
         }
     }
@@ -336,6 +336,6 @@ public final class RepCheck {
     private boolean mayBeInSlotCache(@SlotNo int slot) {
         return k.tuning.slotCache()
                 && k.swap.deviceStateOf(slot) == SwapDeviceState.ON
-                && !k.swap.any(SwapDeviceState.IN_SWAPOFF);
+                && !k.swap.anyDeviceIs(SwapDeviceState.IN_SWAPOFF);
     }
 }

@@ -66,7 +66,7 @@ public final class SwapMap {
     }
 
     /** Whether any swap device is in this state. */
-    public boolean any(SwapDeviceState state) {
+    public boolean anyDeviceIs(SwapDeviceState state) {
         for (byte b : deviceStates) {
             if (b == state.ordinal()) {
                 return true;
@@ -120,10 +120,10 @@ public final class SwapMap {
         if (inSlotCache(slot)) {
             return SlotState.IN_SLOT_CACHE;
         }
-        return free(slot) ? SlotState.FREE : SlotState.IN_USE;
+        return isFree(slot) ? SlotState.FREE : SlotState.IN_USE;
     }
 
-    public boolean free(@SlotNo int slot) {
+    public boolean isFree(@SlotNo int slot) {
         return map[slot] == 0;
     }
 

@@ -305,9 +305,9 @@ class BulkTest {
         assertThat(changeRuns.protect(new Mprotect(core), 0, Ids.vpn(0), PAGES)).isEqualTo(block);
         assertThat(changeRuns.move(0, Ids.vpn(0), Ids.vpn(2 * block), PAGES)).isEqualTo(block);
         assertThat(zapRuns.zap(0, Ids.vpn(2 * block), PAGES)).isEqualTo(block);
-        assertThat(core.frames.free(Ids.pfn(0))).as("the page frame is free").isFalse();
+        assertThat(core.frames.isFree(Ids.pfn(0))).as("the page frame is free").isFalse();
         assertThat(zapRuns.zap(1, Ids.vpn(0), PAGES)).isEqualTo(firstOfChild);
-        assertThat(core.frames.free(Ids.pfn(0))).as("the page frame is free").isTrue();
+        assertThat(core.frames.isFree(Ids.pfn(0))).as("the page frame is free").isTrue();
         assertThat(core.mms.miscounted()).isEmpty();
     }
 

@@ -53,7 +53,7 @@ public final class HookedTagStorage extends TagStorage {
 
     @Override
     public void tryReserve(@PfnNo int head) {
-        if (managed() && design.reservesAtAllocation(head, frames.pages(head))) {
+        if (isDynamic() && design.reservesAtAllocation(head, frames.pages(head))) {
             super.tryReserve(head);
         }
     }
@@ -71,7 +71,7 @@ public final class HookedTagStorage extends TagStorage {
 
     @Override
     public void free(@PfnNo int head, int pages) {
-        if (managed() && releases(head, pages)) {
+        if (isDynamic() && releases(head, pages)) {
             design.free(head, pages);
         }
         super.free(head, pages);
@@ -121,7 +121,7 @@ public final class HookedTagStorage extends TagStorage {
             // Without the hook, nothing can release an idle block when it is needed.
             boolean lost = reclaims
                     ? isStorage(Ids.pfn(block)) && !empty(Ids.pfn(block))
-                    : managed() && super.users(Ids.pfn(block)) == 0;
+                    : isDynamic() && super.users(Ids.pfn(block)) == 0;
             if (taken[block] != 0 && lost) {
                 report.accept("block p" + block + ", which holds no tags and is not released");
             }

@@ -92,13 +92,13 @@ public class TagStorage {
 
     // ---- queries
 
-    public boolean managed() {
+    public boolean isDynamic() {
         return regions.length > 0;
     }
 
     /** Whether tag storage exists for the page. */
     public boolean taggable(@PfnNo int pfn) {
-        return !managed() || regionOf[pfn] != NO_REGION;
+        return !isDynamic() || regionOf[pfn] != NO_REGION;
     }
 
     /** Whether tag storage exists for every page of the folio. */
@@ -113,12 +113,12 @@ public class TagStorage {
 
     /** Whether the frame is tag storage. */
     public boolean isStorage(@PfnNo int frame) {
-        return managed() && around[frame] != Ids.NO_PFN;
+        return isDynamic() && around[frame] != Ids.NO_PFN;
     }
 
     /** Whether the page has usable tag storage. */
     public boolean hasStorage(@PfnNo int pfn) {
-        return !managed() || frames.reserved(pfn) || (policy == Claim.ALWAYS && taggable(pfn));
+        return !isDynamic() || frames.reserved(pfn) || (policy == Claim.ALWAYS && taggable(pfn));
     }
 
     /** Whether the frame is unavailable for data because it is reserved, or being reserved, for tags. */
@@ -138,7 +138,7 @@ public class TagStorage {
     /** Whether the folio's migration destination must support tags. */
     public boolean needsTaggableDestination(@PfnNo int pfn) {
         boolean wanted = false;
-        for (int i = 0; managed() && i < frames.pages(pfn); i++) {
+        for (int i = 0; isDynamic() && i < frames.pages(pfn); i++) {
             @PfnNo int subpage = Ids.pfn(frames.head(pfn) + i);
             wanted |= frames.reserved(subpage) || tagged(subpage);
         }
@@ -152,7 +152,7 @@ public class TagStorage {
 
     /** The block that a frame of tag storage lies in, or {@link Ids#NO_PFN}. */
     public @PfnNo int blockAround(@PfnNo int frame) {
-        return managed() ? around[frame] : Ids.NO_PFN;
+        return isDynamic() ? around[frame] : Ids.NO_PFN;
     }
 
     // ---- the blocks of a range of pages
@@ -206,7 +206,7 @@ public class TagStorage {
     public boolean empty(@PfnNo int block) {
         int i = block;
         do {
-            if (!frames.free(Ids.pfn(i))) {
+            if (!frames.isFree(Ids.pfn(i))) {
                 return false;
             }
             i++;
@@ -219,7 +219,7 @@ public class TagStorage {
     /** {@code reserve_tag_storage} for a new folio, if possible without blocking. */
     public void tryReserve(@PfnNo int head) {
         int pages = frames.pages(head);
-        if (managed() && policy != Claim.ALWAYS && canReserveNow(head, pages)) {
+        if (isDynamic() && policy != Claim.ALWAYS && canReserveNow(head, pages)) {
             forEachBlock(head, pages, this::take);
             setReserved(head, pages);
         }
@@ -322,7 +322,7 @@ public class TagStorage {
 
     /** {@code free_tag_storage}, from {@code free_pages_prepare}: in any context, for any part of what was reserved. */
     public void free(@PfnNo int head, int pages) {
-        if (!managed()) {
+        if (!isDynamic()) {
             return;
         }
         if (releases(head, pages)) {
@@ -381,12 +381,12 @@ public class TagStorage {
     }
 
     public boolean isParked(@PfnNo int pfn) {
-        return managed() && parked.containsKey(pfn);
+        return isDynamic() && parked.containsKey(pfn);
     }
 
     /** The packed tags saved for a page without tag storage, or null. */
     public byte @Nullable [] savedTags(@PfnNo int pfn) {
-        return managed() ? parked.get(pfn) : null;
+        return isDynamic() ? parked.get(pfn) : null;
     }
 
     /** {@code mte_save_tags_by_pfn}: saves tags until the page gets tag storage or is freed. Must not sleep or fail. */
@@ -427,8 +427,8 @@ public class TagStorage {
     /** Describes each leak: tags saved for a page that is free or has tag storage. */
     public void leakedTags(Consumer<String> report) {
         for (int i : parked.keySet().toSortedArray()) {
-            if (frames.free(Ids.pfn(i)) || hasStorage(Ids.pfn(i))) {
-                String why = frames.free(Ids.pfn(i)) ? "is free" : "has tag storage";
+            if (frames.isFree(Ids.pfn(i)) || hasStorage(Ids.pfn(i))) {
+                String why = frames.isFree(Ids.pfn(i)) ? "is free" : "has tag storage";
                 report.accept("the saved tags of page p" + i + ", which " + why);
             }
         }

@@ -14,7 +14,10 @@ import dev.pagetwin.spec.id.Rejection;
 import dev.pagetwin.spec.id.VpnNo;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** Page aging: setting and clearing the PTE access flag. */
+/**
+ * Page aging: the steps that set and clear the access flag of a PTE. A PTE with the flag is <em>young</em>, and one
+ * without it is <em>old</em>. Hardware sets the flag on an access, and reclaim and {@code MADV_COLD} clear it.
+ */
 public class Age extends KernelPath {
     private final Batch batch;
 
@@ -33,7 +36,9 @@ public class Age extends KernelPath {
         return ResultCode.OK;
     }
 
-    /** {@code folio_referenced_one}. */
+    /**
+     * {@code folio_referenced_one}: makes old every PTE of this address space that maps the same folio as {@code va}.
+     */
     public long reference(int mm, @VpnNo int va) {
         Rejection rejection = k.guards.canUnmapPte(mm, va);
         if (rejection != null) {
@@ -42,7 +47,7 @@ public class Age extends KernelPath {
         @PfnNo int head = k.frames.head(PteCodec.pfn(k.mms.pte(mm, va)));
         for (int i = 0; i < k.geometry.vas(); i++) {
             @VpnNo int other = Ids.vpn(i);
-            if (rejection == null && maps(mm, other, head)) {
+            if (rejection == null && mapsFolio(mm, other, head)) {
                 rejection = k.guards.canUnmapPte(mm, other);
                 if (rejection == null) {
                     rejection = k.guards.notMlocked(mm, other, 1);
@@ -54,8 +59,8 @@ public class Age extends KernelPath {
         }
         for (int i = 0; i < k.geometry.vas(); i++) {
             @VpnNo int page = Ids.vpn(i);
-            if (maps(mm, page, head)) {
-                int count = batch.batchLength(mm, page, k.mms.lastVa(), /* write= */ false);
+            if (mapsFolio(mm, page, head)) {
+                int count = batch.batchLength(mm, page, k.mms.lastVa(), /* compareWriteBit= */ false);
                 k.mms.tables().clearFlushYoungAll(mm, page, count);
                 i += count - 1;
             }
@@ -63,7 +68,8 @@ public class Age extends KernelPath {
         return ResultCode.OK;
     }
 
-    private boolean maps(int mm, @VpnNo int va, @PfnNo int head) {
+    /** Whether the PTE maps a page of the folio that begins at {@code head}. */
+    private boolean mapsFolio(int mm, @VpnNo int va, @PfnNo int head) {
         long pte = k.mms.pte(mm, va);
         return PteCodec.isPresent(pte) && k.frames.head(PteCodec.pfn(pte)) == head;
     }
@@ -78,28 +84,29 @@ public class Age extends KernelPath {
         if (rejection != null) {
             return ResultCode.rejected(rejection);
         }
-        int n = batch.wholeFolioPages(mm, va, /* write= */ false);
+        int pages = batch.wholeFolioPages(mm, va, /* compareWriteBit= */ false);
         @PfnNo int pfn = PteCodec.pfn(k.mms.pte(mm, va));
-        boolean sole = k.frames.folioMapcount(pfn) == n;
+        boolean isSoleMapper = k.frames.folioMapcount(pfn) == pages;
         PageTables tables = k.mms.tables();
-        // The write may mark the PTE that is being aged, unless the step has another race or hardware marks nothing.
+        // The write can come in the middle of the aging only with contpte and hardware dirty bit updates, and
+        // only if no other CPU races with this step already. Otherwise it comes first.
         boolean overlaps = races
-                && sole
+                && isSoleMapper
                 && tables.folds()
                 && tables.cpu().managesDirty()
                 && !tables.isRacing()
-                && anyYoung(mm, va, n);
+                && anyYoung(mm, va, pages);
         if (overlaps) {
             OtherCpu writer = new OtherCpu(tables, RacingAccess.STORE, mm, va, /* beforeWrite= */ true, 1);
-            long result = writer.raceWith(() -> clearYoung(mm, va, n));
-            // An accessor may pass over a PTE that is old already. The write has then come last, but belongs before the
-            // aging.
-            return writer.overlapped() ? result : clearYoung(mm, va, n);
+            long result = writer.raceWith(() -> clearYoung(mm, va, pages));
+            // An accessor may skip a PTE that is old already. The write has then happened after the aging, but
+            // must count as before it, so age the PTEs once more.
+            return writer.overlapped() ? result : clearYoung(mm, va, pages);
         }
         if (races) {
             k.mms.markDirty(mm, va);
         }
-        return sole && anyYoung(mm, va, n) ? clearYoung(mm, va, n) : ResultCode.OK;
+        return isSoleMapper && anyYoung(mm, va, pages) ? clearYoung(mm, va, pages) : ResultCode.OK;
     }
 
     private long clearYoung(int mm, @VpnNo int va, int count) {
@@ -115,10 +122,10 @@ public class Age extends KernelPath {
         if (rejection != null) {
             return rejection;
         }
-        if (k.mms.leaf(mm, va)) {
+        if (k.mms.isPmdMapped(mm, va)) {
             return Rejection.PMD_MAPPED;
         }
-        if (batch.wholeFolioPages(mm, va, /* write= */ false) == 0) {
+        if (batch.wholeFolioPages(mm, va, /* compareWriteBit= */ false) == 0) {
             return Rejection.NOT_LARGE;
         }
         return races ? k.guards.canAccess(mm, va, /* write= */ true) : null;

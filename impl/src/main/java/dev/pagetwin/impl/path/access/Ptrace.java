@@ -11,13 +11,18 @@ import dev.pagetwin.spec.id.Rejection;
 import dev.pagetwin.spec.id.VpnNo;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** {@code access_remote_tags}: a tracer reads and writes the tags of another process. */
+/**
+ * {@code access_remote_tags}: a tracer reads and writes the tags of another process.
+ *
+ * <p>A write takes two steps: {@link #poke} stores the tag and keeps a reference on the page, and {@link #finish}
+ * dirties the page under its lock.
+ */
 public class Ptrace extends KernelPath {
     public Ptrace(Core k) {
         super(k);
     }
 
-    private @Nullable Rejection finds(int mm, @VpnNo int va) {
+    private @Nullable Rejection requireMapped(int mm, @VpnNo int va) {
         Rejection rejection = k.guards.canBeginFault(mm, va);
         if (rejection != null) {
             return rejection;
@@ -26,15 +31,15 @@ public class Ptrace extends KernelPath {
         return PteCodec.isPresent(pte) || PteCodec.isZero(pte) ? null : Rejection.NOT_PRESENT;
     }
 
-    private @Nullable Rejection tagged(int mm, @VpnNo int va) {
+    private @Nullable Rejection requireTaggedVma(int mm, @VpnNo int va) {
         return VmaFlags.mte(k.mms.vma(mm, va)) ? null : Rejection.NOT_TAGGED;
     }
 
     /** {@code PTRACE_PEEKMTETAGS}, one granule. */
     public long peek(int mm, @VpnNo int va, int granule) {
-        Rejection rejection = finds(mm, va);
+        Rejection rejection = requireMapped(mm, va);
         if (rejection == null) {
-            rejection = tagged(mm, va);
+            rejection = requireTaggedVma(mm, va);
         }
         if (rejection == null) {
             rejection = hasTagStorage(k.mms.pte(mm, va));
@@ -48,8 +53,8 @@ public class Ptrace extends KernelPath {
 
     /** Requires tag storage for the page, since ptrace reads tag memory directly. */
     protected @Nullable Rejection hasTagStorage(long pte) {
-        boolean room = PteCodec.isZero(pte) || k.storage.hasStorage(PteCodec.pfn(pte));
-        return room ? null : Rejection.NO_STORAGE;
+        boolean hasStorage = PteCodec.isZero(pte) || k.storage.hasStorage(PteCodec.pfn(pte));
+        return hasStorage ? null : Rejection.NO_STORAGE;
     }
 
     /** The granule's tag, or 0 without {@code PG_mte_tagged}, since the tag memory is then stale. */
@@ -59,9 +64,9 @@ public class Ptrace extends KernelPath {
 
     /** {@code PTRACE_POKEMTETAGS}, one granule, up to where the folio lock is taken; the page is held. */
     public long poke(int mm, @VpnNo int va, int granule, int tag) {
-        Rejection rejection = finds(mm, va);
+        Rejection rejection = requireMapped(mm, va);
         if (rejection == null) {
-            rejection = followsWrite(k.mms.pte(mm, va)) ? tagged(mm, va) : Rejection.NOT_ACCESSIBLE;
+            rejection = followsWrite(k.mms.pte(mm, va)) ? requireTaggedVma(mm, va) : Rejection.NOT_ACCESSIBLE;
         }
         if (rejection != null) {
             return ResultCode.rejected(rejection);

@@ -14,12 +14,17 @@ import dev.pagetwin.spec.id.Rejection;
 import dev.pagetwin.spec.id.VpnNo;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** {@code do_wp_page}: a write fault on a read-only PTE of a writable VMA. */
+/**
+ * {@code do_wp_page}: a write fault on a read-only PTE of a writable VMA. If the process is the page's only owner,
+ * {@link #reuse} makes the PTE writable in one step. Otherwise {@link #copy} copies the page without the page table
+ * lock, and {@link #map} installs the copy unless the PTE has changed meanwhile.
+ */
 public class Cow extends KernelPath {
     public Cow(Core k) {
         super(k);
     }
 
+    /** Requires a read-only, present PTE, not a PMD mapping, in a writable VMA. */
     public @Nullable Rejection guard(int mm, @VpnNo int va) {
         Rejection rejection = k.guards.canBeginFault(mm, va);
         if (rejection != null) {
@@ -32,7 +37,7 @@ public class Cow extends KernelPath {
         if (!PteCodec.isPresent(pte)) {
             return Rejection.NOT_PRESENT;
         }
-        if (k.mms.leaf(mm, va)) {
+        if (k.mms.isPmdMapped(mm, va)) {
             return Rejection.PMD_MAPPED;
         }
         return PteCodec.prot(pte) == Prot.RO ? null : Rejection.NOT_ACCESSIBLE;
@@ -43,9 +48,9 @@ public class Cow extends KernelPath {
      * reference. Always false for large folios and KSM pages.
      */
     protected boolean reusable(@PfnNo int pfn) {
-        int cache = k.frames.cached(pfn) ? 1 : 0;
-        boolean alone = k.frames.order(pfn) == 0 && !k.frames.ksm(pfn) && k.frames.refcount(pfn) == 1 + cache;
-        return alone && (cache == 0 || k.release.canFreeSwap(pfn));
+        int swapCacheRefs = k.frames.inSwapCache(pfn) ? 1 : 0;
+        boolean hasNoOtherReference = k.frames.order(pfn) == 0 && !k.frames.ksm(pfn) && k.frames.refcount(pfn) == 1 + swapCacheRefs;
+        return hasNoOtherReference && (swapCacheRefs == 0 || k.release.canFreeSwap(pfn));
     }
 
     /** {@code PageAnonExclusive}, which allows reuse without further checks. */
@@ -66,7 +71,7 @@ public class Cow extends KernelPath {
         if (!exclusive && !reusable(pfn)) {
             return ResultCode.rejected(Rejection.SHARED);
         }
-        if (!exclusive && k.frames.cached(pfn)) {
+        if (!exclusive && k.frames.inSwapCache(pfn)) {
             k.release.freeSwap(pfn);
         }
         // folio_move_anon_rmap.
@@ -85,6 +90,9 @@ public class Cow extends KernelPath {
 
     /**
      * {@code wp_page_copy}, up to retaking the page table lock. Holds a reference on both pages. Can fail with ENOMEM.
+     *
+     * @param to the frame for the copy, or {@link Ids#NO_PFN} if its allocation fails
+     * @param busy whether the page has a transient extra reference, which prevents its reuse
      */
     public long copy(int mm, @VpnNo int va, @PfnNo int to, boolean busy) {
         Rejection rejection = guard(mm, va);

@@ -14,12 +14,17 @@ import dev.pagetwin.spec.id.SlotNo;
 import dev.pagetwin.spec.id.VpnNo;
 import dev.pagetwin.spec.id.ZapReason;
 
-/** {@code dup_mmap} and {@code copy_pte_range}: copies all VMAs atomically, then one PTE per step. */
+/**
+ * {@code dup_mmap} and {@code copy_pte_range}. The step {@link #fork} creates the child and copies all VMAs at once.
+ * Each {@link #copyPte} then copies one populated PTE, and {@code k.calls} remembers the next. Other threads may run
+ * between these steps.
+ */
 public class Fork extends KernelPath {
     public Fork(Core k) {
         super(k);
     }
 
+    /** Creates the address space {@code child} with the VMAs of {@code mm}, and starts to copy the PTEs. */
     public long fork(int mm, int child) {
         Rejection rejection = k.guards.canBeginCall(mm);
         if (rejection != null) {
@@ -35,6 +40,9 @@ public class Fork extends KernelPath {
         return ResultCode.OK;
     }
 
+    /**
+     * Advances the call to the first PTE from {@code from} on that must be copied, or ends the call if there is none.
+     */
     public void proceed(int mm, int child, int from) {
         @VpnNo int next = k.mms.firstPopulated(mm, from, k.mms.lastVa());
         while (next != Ids.NO_VPN && !needsCopy(mm, next)) {
@@ -47,6 +55,7 @@ public class Fork extends KernelPath {
         }
     }
 
+    /** {@code vma_needs_copy}: whether fork copies the PTEs of the VMA at this address. */
     protected boolean needsCopy(int mm, @VpnNo int va) {
         return VmaFlags.copied(k.mms.vma(mm, va));
     }
@@ -68,9 +77,11 @@ public class Fork extends KernelPath {
         if (dupFails && !swapped) {
             return ResultCode.rejected(Rejection.CANNOT_FAIL);
         }
-        if (k.mms.leaf(mm, va)) {
+        if (k.mms.isPmdMapped(mm, va)) {
             int pages = k.mms.pages(mm, va);
-            proceed(mm, child, k.pmd.copy(mm, child, va) ? va + pages : va);
+            // A pinned THP is split instead of copied, and the next step begins with its first PTE.
+            boolean copied = k.pmd.copy(mm, child, va);
+            proceed(mm, child, copied ? va + pages : va);
             return ResultCode.OK;
         }
         if (PteCodec.isPresent(pte) && needsCopy(PteCodec.pfn(pte))) {
@@ -97,6 +108,7 @@ public class Fork extends KernelPath {
         return k.mapping.staysExclusive(pfn);
     }
 
+    /** Ends a fork that has run out of memory, and starts to tear down the child. */
     protected long abort(int mm, int child) {
         k.calls.end(mm);
         k.zap.begin(child, Ids.vpn(0), k.mms.lastVa(), ZapReason.EXIT);

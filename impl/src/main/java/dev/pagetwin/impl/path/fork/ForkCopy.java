@@ -29,7 +29,7 @@ public class ForkCopy extends Fork {
         if (!PteCodec.isPresent(pte) || !needsCopy(PteCodec.pfn(pte))) {
             return ResultCode.rejected(Rejection.NOT_PINNED);
         }
-        if (k.mms.leaf(mm, va)) {
+        if (k.mms.isPmdMapped(mm, va)) {
             return ResultCode.rejected(Rejection.PMD_MAPPED);
         }
         Rejection rejection = k.guards.canAllocate(to, VmaFlags.mte(k.mms.vma(mm, va)));
@@ -43,6 +43,7 @@ public class ForkCopy extends Fork {
         byte vma = k.mms.vma(child, va);
         k.pages.alloc(to, /* zero= */ false, VmaFlags.mte(vma));
         k.frames.setData(to, k.frames.data(PteCodec.pfn(pte)));
+        // The page table locks are held, so the hook must not sleep.
         k.storage.setAtomic(true);
         copyTags(to, PteCodec.pfn(pte), VmaFlags.mte(vma));
         k.storage.setAtomic(false);

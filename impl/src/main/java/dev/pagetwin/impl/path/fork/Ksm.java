@@ -12,13 +12,18 @@ import dev.pagetwin.spec.id.Rejection;
 import dev.pagetwin.spec.id.VpnNo;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** {@code try_to_merge_one_page}: merges identical pages with each other or with the zero page. */
+/**
+ * Kernel same-page merging ({@code try_to_merge_one_page}), in two steps. {@link #protect} write-protects a page, so
+ * that its content cannot change. {@link #merge} then replaces it with another protected page of equal content, or
+ * {@link #mergeZero} with the zero page.
+ */
 public class Ksm extends KernelPath {
     public Ksm(Core k) {
         super(k);
     }
 
-    private @Nullable Rejection finds(int mm, @VpnNo int va) {
+    /** Requires a present PTE that maps an order-0 page in a private VMA. */
+    private @Nullable Rejection requireSmallPrivatePage(int mm, @VpnNo int va) {
         Rejection rejection = k.guards.canBeginPrivateFault(mm, va);
         if (rejection != null) {
             return rejection;
@@ -30,7 +35,9 @@ public class Ksm extends KernelPath {
         return k.frames.large(PteCodec.pfn(pte)) ? Rejection.LARGE : null;
     }
 
-    /** Whether the page may be equal to another: a tagged one never is ({@code memcmp_pages}). */
+    /**
+     * Whether the page can be merged at all. {@code memcmp_pages} treats a tagged page as different from every other.
+     */
     protected boolean comparable(@PfnNo int pfn) {
         return !k.storage.tagged(pfn);
     }
@@ -44,7 +51,7 @@ public class Ksm extends KernelPath {
      * @param busy whether there is a transient extra reference
      */
     public long protect(int mm, @VpnNo int va, boolean busy) {
-        Rejection rejection = finds(mm, va);
+        Rejection rejection = requireSmallPrivatePage(mm, va);
         if (rejection != null) {
             return ResultCode.rejected(rejection);
         }
@@ -65,7 +72,7 @@ public class Ksm extends KernelPath {
 
     /** Whether the page has references other than its PTEs and the swap cache. */
     protected boolean hasExtraReference(@PfnNo int pfn, boolean busy) {
-        return busy || k.frames.refcount(pfn) != k.frames.mapcount(pfn) + (k.frames.cached(pfn) ? 1 : 0);
+        return busy || k.frames.refcount(pfn) != k.frames.mapcount(pfn) + (k.frames.inSwapCache(pfn) ? 1 : 0);
     }
 
     // ---- merge
@@ -86,15 +93,15 @@ public class Ksm extends KernelPath {
     }
 
     private @Nullable Rejection mergeGuard(int mm, @VpnNo int va, @PfnNo int to) {
-        Rejection rejection = finds(mm, va);
+        Rejection rejection = requireSmallPrivatePage(mm, va);
         if (rejection != null) {
             return rejection;
         }
-        if (k.frames.free(to)) {
+        if (k.frames.isFree(to)) {
             return Rejection.PAGE_FREE;
         }
-        @PfnNo int own = PteCodec.pfn(k.mms.pte(mm, va));
-        if (own == to) {
+        @PfnNo int mappedPage = PteCodec.pfn(k.mms.pte(mm, va));
+        if (mappedPage == to) {
             return Rejection.MERGED;
         }
         if (k.frames.mapcount(to) == 0) {
@@ -106,13 +113,13 @@ public class Ksm extends KernelPath {
         if (k.frames.large(to)) {
             return Rejection.LARGE;
         }
-        if (k.frames.locked(own) || k.frames.locked(to)) {
+        if (k.frames.locked(mappedPage) || k.frames.locked(to)) {
             return Rejection.FOLIO_LOCKED;
         }
-        if (!isKsm(own) || !isKsm(to)) {
+        if (!isKsm(mappedPage) || !isKsm(to)) {
             return Rejection.WRITABLE;
         }
-        boolean equal = k.frames.data(own) == k.frames.data(to) && comparable(own) && comparable(to);
+        boolean equal = k.frames.data(mappedPage) == k.frames.data(to) && comparable(mappedPage) && comparable(to);
         return equal ? null : Rejection.DIFFERENT;
     }
 
@@ -136,7 +143,7 @@ public class Ksm extends KernelPath {
 
     /** {@code replace_page} with {@code use_zero_pages}. */
     public long mergeZero(int mm, @VpnNo int va) {
-        Rejection rejection = finds(mm, va);
+        Rejection rejection = requireSmallPrivatePage(mm, va);
         if (rejection != null) {
             return ResultCode.rejected(rejection);
         }
@@ -157,6 +164,7 @@ public class Ksm extends KernelPath {
         return ResultCode.OK;
     }
 
+    /** Whether the page is filled with zeroes and untagged. */
     protected boolean likeZeroPage(@PfnNo int pfn) {
         return k.frames.data(pfn) == 0 && comparable(pfn);
     }

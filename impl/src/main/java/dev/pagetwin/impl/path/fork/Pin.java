@@ -23,13 +23,13 @@ public class Pin extends KernelPath {
         if (rejection == null && refusesLongTerm(PteCodec.pfn(k.mms.pte(mm, va)))) {
             rejection = Rejection.TAG_STORAGE;
         }
-        return rejection == null ? pinned(mm, va, write) : ResultCode.rejected(rejection);
+        return rejection == null ? takePin(mm, va, write) : ResultCode.rejected(rejection);
     }
 
     /** {@code pin_user_pages} without {@code FOLL_LONGTERM}: also accepts tag storage pages. */
     public long pinShortTerm(int mm, @VpnNo int va, boolean write) {
         Rejection rejection = guard(mm, va, write);
-        return rejection == null ? pinned(mm, va, write) : ResultCode.rejected(rejection);
+        return rejection == null ? takePin(mm, va, write) : ResultCode.rejected(rejection);
     }
 
     /** Whether the page is tag storage and so fails {@code folio_is_longterm_pinnable}. */
@@ -37,13 +37,14 @@ public class Pin extends KernelPath {
         return k.storage.isStorage(pfn);
     }
 
-    private long pinned(int mm, @VpnNo int va, boolean write) {
+    /** Takes a reference and a pin on the mapped page, and records the pin under its address. */
+    private long takePin(int mm, @VpnNo int va, boolean write) {
         @PfnNo int pfn = PteCodec.pfn(k.mms.pte(mm, va));
         k.frames.get(pfn);
         k.frames.addPin(pfn, 1);
         k.mms.setPin(mm, va, pfn, write);
         if (k.cache.holds(pfn)) {
-            // Reclaim may unmap a shmem page, so its pin does not promise a PTE.
+            // Reclaim may unmap a pinned shmem page, so record that the page need not stay mapped here.
             k.mms.displacePin(mm, va);
         }
         return ResultCode.OK;

@@ -26,7 +26,7 @@ public class Unshare extends Cow {
         if (!PteCodec.isPresent(pte)) {
             return Rejection.NOT_PRESENT;
         }
-        if (k.mms.leaf(mm, va)) {
+        if (k.mms.isPmdMapped(mm, va)) {
             return Rejection.PMD_MAPPED;
         }
         if (PteCodec.prot(pte) != Prot.RO) {

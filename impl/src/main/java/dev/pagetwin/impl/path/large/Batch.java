@@ -16,7 +16,15 @@ import dev.pagetwin.spec.id.PfnNo;
 import dev.pagetwin.spec.id.Rejection;
 import dev.pagetwin.spec.id.VpnNo;
 
-/** PTE batching for large folios ({@code folio_pte_batch}). */
+/**
+ * PTE batching for large folios ({@code folio_pte_batch}). A <em>batch</em> is two or more consecutive PTEs that map
+ * consecutive pages of one folio with equal attributes, and that Linux handles together.
+ *
+ * <p>{@link #fork}, {@link #zap}, {@link #move} and {@link #protect} each advance a system call that is in progress
+ * ({@code k.calls}) by one batch, where the ordinary path advances it by one PTE. {@link #free} and {@link #discard}
+ * are {@code MADV_FREE} and its reclaim for a whole large folio. A step is rejected with {@code NOT_LARGE} if there is
+ * no batch at its address.
+ */
 public class Batch extends KernelPath {
     private final Fork fork;
     private final Mremap mremap;
@@ -35,31 +43,32 @@ public class Batch extends KernelPath {
      * {@code folio_pte_batch}: the number of PTEs from {@code va} to {@code last} that map consecutive pages of one
      * folio with equal attributes.
      *
-     * @param write whether the write bit counts ({@code FPB_RESPECT_WRITE})
+     * @param compareWriteBit whether the write bit counts ({@code FPB_RESPECT_WRITE})
      */
-    public int batchLength(int mm, @VpnNo int va, @VpnNo int last, boolean write) {
+    public int batchLength(int mm, @VpnNo int va, @VpnNo int last, boolean compareWriteBit) {
         if (va == Ids.NO_VPN) {
             return 0;
         }
-        long first = k.mms.word(mm, va);
+        long first = k.mms.rawPte(mm, va);
         if (!PteCodec.isPresent(first)) {
             return 0;
         }
         @PfnNo int head = k.frames.head(PteCodec.pfn(first));
-        int most = Math.min(head + k.frames.pages(head) - PteCodec.pfn(first), last + 1 - va);
-        int n = 0;
-        while (n < most && continues(mm, va, n, first, write)) {
-            n++;
+        int limit = Math.min(head + k.frames.pages(head) - PteCodec.pfn(first), last + 1 - va);
+        int length = 0;
+        while (length < limit && continuesBatch(mm, va, length, first, compareWriteBit)) {
+            length++;
         }
-        return n;
+        return length;
     }
 
-    private boolean continues(int mm, @VpnNo int va, int n, long first, boolean write) {
-        @VpnNo int page = Ids.vpn(va + n);
-        long pte = k.mms.word(mm, page);
-        long expected = PteCodec.advance(first, n);
-        return !k.mms.leaf(mm, page)
-                && (write ? matches(pte, expected) : matches(PteCodec.wrprotect(pte), PteCodec.wrprotect(expected)))
+    /** Whether the PTE {@code length} pages after {@code va} extends the batch that begins with {@code first}. */
+    private boolean continuesBatch(int mm, @VpnNo int va, int length, long first, boolean compareWriteBit) {
+        @VpnNo int page = Ids.vpn(va + length);
+        long pte = k.mms.rawPte(mm, page);
+        long expected = PteCodec.advance(first, length);
+        return !k.mms.isPmdMapped(mm, page)
+                && (compareWriteBit ? matches(pte, expected) : matches(PteCodec.wrprotect(pte), PteCodec.wrprotect(expected)))
                 && k.mms.vma(mm, page) == k.mms.vma(mm, va);
     }
 
@@ -70,7 +79,10 @@ public class Batch extends KernelPath {
 
     // ---- fork
 
-    /** {@code copy_present_ptes}. */
+    /**
+     * {@code copy_present_ptes}: shares a batch with the child, copy-on-write. The batch ends before the first pinned
+     * page, and where the dirty bit changes.
+     */
     public long fork(int mm) {
         Rejection rejection = k.guards.inCall(mm, CallKind.FORKING);
         if (rejection != null) {
@@ -79,45 +91,48 @@ public class Batch extends KernelPath {
         @VpnNo int va = k.calls.va(mm);
         int child = k.calls.child(mm);
         long pte = k.mms.pte(mm, va);
-        if (!k.mms.leaf(mm, va) && PteCodec.isPresent(pte) && k.mapping.staysExclusive(PteCodec.pfn(pte))) {
+        if (!k.mms.isPmdMapped(mm, va) && PteCodec.isPresent(pte) && k.mapping.staysExclusive(PteCodec.pfn(pte))) {
             return ResultCode.rejected(Rejection.PINNED);
         }
-        int most = equallyDirty(mm, va, pte, batchLength(mm, va, k.mms.lastVa(), /* write= */ false));
-        int n = 0;
-        while (n < most && !k.mapping.staysExclusive(Ids.pfn(PteCodec.pfn(pte) + n))) {
-            n++;
+        int limit = countEquallyDirty(mm, va, pte, batchLength(mm, va, k.mms.lastVa(), /* compareWriteBit= */ false));
+        int length = 0;
+        while (length < limit && !k.mapping.staysExclusive(Ids.pfn(PteCodec.pfn(pte) + length))) {
+            length++;
         }
-        if (n < 2) {
+        if (length < 2) {
             return ResultCode.rejected(Rejection.NOT_LARGE);
         }
         long copy = PteCodec.mkYoung(PteCodec.withoutCont(PteCodec.wrprotect(pte)));
-        for (int i = 0; i < n; i++) {
+        for (int i = 0; i < length; i++) {
             k.frames.get(PteCodec.pfn(pte));
             fork.clearExclusive(Ids.pfn(PteCodec.pfn(pte) + i));
         }
-        if (hasWritablePte(mm, va, n)) {
-            k.mms.tables().wrprotectAll(mm, va, n);
+        if (hasWritablePte(mm, va, length)) {
+            k.mms.tables().wrprotectAll(mm, va, length);
         }
-        k.mapping.mapAll(child, va, copy, n);
-        for (int i = 0; i < n; i++) {
+        k.mapping.mapAll(child, va, copy, length);
+        for (int i = 0; i < length; i++) {
             k.arch.copyPte(mm, child, Ids.vpn(va + i), PteCodec.advance(copy, i));
         }
-        fork.proceed(mm, child, va + n);
+        fork.proceed(mm, child, va + length);
         return ResultCode.OK;
     }
 
-    /** How many of {@code count} PTEs are as dirty as {@code first}. One read answers for a whole folded block. */
-    private int equallyDirty(int mm, @VpnNo int va, long first, int count) {
-        int n = count == 0 ? 0 : k.mms.tables().batchHint(mm, va);
-        while (n < count && isAsDirty(k.mms.pte(mm, Ids.vpn(va + n)), first)) {
-            n += k.mms.tables().batchHint(mm, Ids.vpn(va + n));
+    /**
+     * Counts the leading PTEs, at most {@code count}, whose dirty bit equals that of {@code first}. The PTEs of a
+     * contpte block share their dirty bit, so one read covers the block.
+     */
+    private int countEquallyDirty(int mm, @VpnNo int va, long first, int count) {
+        int length = count == 0 ? 0 : k.mms.tables().batchHint(mm, va);
+        while (length < count && isAsDirty(k.mms.pte(mm, Ids.vpn(va + length)), first)) {
+            length += k.mms.tables().batchHint(mm, Ids.vpn(va + length));
         }
-        return Math.min(n, count);
+        return Math.min(length, count);
     }
 
     private boolean hasWritablePte(int mm, @VpnNo int va, int count) {
         for (int i = 0; i < count; i++) {
-            if (PteCodec.prot(k.mms.word(mm, Ids.vpn(va + i))).writable()) {
+            if (PteCodec.prot(k.mms.rawPte(mm, Ids.vpn(va + i))).writable()) {
                 return true;
             }
         }
@@ -131,24 +146,26 @@ public class Batch extends KernelPath {
 
     // ---- zap
 
-    /** {@code zap_present_folio_ptes}. */
+    /**
+     * {@code zap_present_folio_ptes}: clears the next batch of the range that is being zapped, and releases its pages.
+     */
     public long zap(int mm) {
         Rejection rejection = k.guards.inCall(mm, CallKind.ZAPPING);
         if (rejection != null) {
             return ResultCode.rejected(rejection);
         }
         @VpnNo int va = k.mms.firstPopulated(mm, k.calls.va(mm), k.calls.last(mm));
-        int n = batchLength(mm, va, k.calls.last(mm), /* write= */ false);
-        if (n < 2) {
+        int length = batchLength(mm, va, k.calls.last(mm), /* compareWriteBit= */ false);
+        if (length < 2) {
             return ResultCode.rejected(Rejection.NOT_LARGE);
         }
         long first = k.mms.pte(mm, va);
-        for (int i = 0; i < n; i++) {
+        for (int i = 0; i < length; i++) {
             k.arch.zapPte(mm, Ids.vpn(va + i), PteCodec.advance(first, i));
             k.mms.displacePin(mm, Ids.vpn(va + i));
         }
-        long pte = k.mms.tables().getAndClearAll(mm, va, n);
-        for (int i = 0; i < n; i++) {
+        long pte = k.mms.tables().getAndClearAll(mm, va, length);
+        for (int i = 0; i < length; i++) {
             long pagePte = PteCodec.advance(pte, i);
             k.zap.zapPresent(pagePte, PteCodec.pfn(pagePte));
         }
@@ -158,7 +175,7 @@ public class Batch extends KernelPath {
 
     // ---- move
 
-    /** {@code move_ptes}. */
+    /** {@code move_ptes}: moves the next batch of an mremap to its destination. */
     public long move(int mm) {
         Rejection rejection = k.guards.inCall(mm, CallKind.MOVING);
         if (rejection == null && k.calls.next(mm) == Ids.NO_VPN) {
@@ -168,25 +185,28 @@ public class Batch extends KernelPath {
             return ResultCode.rejected(rejection);
         }
         @VpnNo int from = k.calls.next(mm);
-        int moved = Math.min(k.calls.len(mm), k.calls.size(mm));
-        int n = batchLength(mm, from, Ids.vpn(k.calls.va(mm) + moved - 1), /* write= */ true);
-        if (n < 2) {
+        int pagesToMove = Math.min(k.calls.len(mm), k.calls.size(mm));
+        int length = batchLength(mm, from, Ids.vpn(k.calls.va(mm) + pagesToMove - 1), /* compareWriteBit= */ true);
+        if (length < 2) {
             return ResultCode.rejected(Rejection.NOT_LARGE);
         }
         @VpnNo int to = Ids.vpn(k.calls.to(mm) + from - k.calls.va(mm));
-        long pte = k.mms.tables().getAndClearAll(mm, from, n);
-        k.mms.tables().setAll(mm, to, pte, n);
-        for (int i = 0; i < n; i++) {
+        long pte = k.mms.tables().getAndClearAll(mm, from, length);
+        k.mms.tables().setAll(mm, to, pte, length);
+        for (int i = 0; i < length; i++) {
             k.mms.displacePin(mm, Ids.vpn(from + i));
             k.arch.movePte(mm, Ids.vpn(from + i), Ids.vpn(to + i), PteCodec.advance(pte, i));
         }
-        mremap.proceed(mm, from + n);
+        mremap.proceed(mm, from + length);
         return ResultCode.OK;
     }
 
     // ---- protect
 
-    /** {@code change_present_ptes}: stops at the first page that needs tag initialisation. */
+    /**
+     * {@code change_present_ptes}: gives the next batch of an mprotect the VMA's protection. Stops before the first
+     * page whose tags must be initialised.
+     */
     public long protect(int mm) {
         Rejection rejection = mprotect.canChangePte(mm);
         if (rejection != null) {
@@ -194,50 +214,54 @@ public class Batch extends KernelPath {
         }
         @VpnNo int va = k.calls.va(mm);
         byte vma = k.mms.vma(mm, va);
-        int n = batchLength(mm, va, k.calls.last(mm), /* write= */ true);
-        long target = n == 0 ? PteCodec.NONE : mprotect.changed(k.mms.pte(mm, va), vma);
-        int ready = 0;
-        while (ready < n && !mprotect.needsTagInit(PteCodec.advance(target, ready))) {
-            ready++;
+        int length = batchLength(mm, va, k.calls.last(mm), /* compareWriteBit= */ true);
+        long target = length == 0 ? PteCodec.NONE : mprotect.changed(k.mms.pte(mm, va), vma);
+        int readyPtes = 0;
+        while (readyPtes < length && !mprotect.needsTagInit(PteCodec.advance(target, readyPtes))) {
+            readyPtes++;
         }
-        if (ready < 2) {
+        if (readyPtes < 2) {
             return ResultCode.rejected(Rejection.NOT_LARGE);
         }
-        long pte = k.mms.tables().modifyProtStart(mm, va, ready);
-        for (int i = 0; i < ready; ) {
-            i += install(mm, Ids.vpn(va + i), PteCodec.advance(pte, i), vma, ready - i);
+        long pte = k.mms.tables().modifyProtStart(mm, va, readyPtes);
+        for (int i = 0; i < readyPtes; ) {
+            i += commitPtes(mm, Ids.vpn(va + i), PteCodec.advance(pte, i), vma, readyPtes - i);
         }
-        mprotect.proceed(mm, va + ready, k.calls.last(mm));
+        mprotect.proceed(mm, va + readyPtes, k.calls.last(mm));
         return ResultCode.OK;
     }
 
     /** {@code commit_anon_folio_batch}: installs the leading PTEs with equal write permission. Returns their number. */
-    private int install(int mm, @VpnNo int va, long was, byte vma, int most) {
-        long pte = k.mapping.withStorageCheck(mprotect.changed(was, vma));
-        int n = 0;
-        while (n < most
-                && k.mapping.withStorageCheck(mprotect.changed(PteCodec.advance(was, n), vma))
-                        == PteCodec.advance(pte, n)) {
-            k.mapping.syncTags(mm, Ids.vpn(va + n), PteCodec.advance(pte, n));
-            n++;
+    private int commitPtes(int mm, @VpnNo int va, long oldPte, byte vma, int limit) {
+        long pte = k.mapping.withStorageCheck(mprotect.changed(oldPte, vma));
+        int length = 0;
+        while (length < limit
+                && k.mapping.withStorageCheck(mprotect.changed(PteCodec.advance(oldPte, length), vma))
+                        == PteCodec.advance(pte, length)) {
+            k.mapping.syncTags(mm, Ids.vpn(va + length), PteCodec.advance(pte, length));
+            length++;
         }
-        k.mms.tables().modifyProtCommit(mm, va, was, pte, n);
-        return n;
+        k.mms.tables().modifyProtCommit(mm, va, oldPte, pte, length);
+        return length;
     }
 
     // ---- free and discard
 
     /** The size in pages of the large folio fully mapped from {@code va}, by PTEs or a PMD; otherwise 0. */
-    public int wholeFolioPages(int mm, @VpnNo int va, boolean write) {
-        if (k.mms.leaf(mm, va)) {
-            boolean first = k.mms.leafStart(va) == va;
+    public int wholeFolioPages(int mm, @VpnNo int va, boolean compareWriteBit) {
+        if (k.mms.isPmdMapped(mm, va)) {
+            boolean first = k.mms.pmdStart(va) == va;
             return first && PteCodec.isPresent(k.mms.pte(mm, va)) ? k.mms.pages(mm, va) : 0;
         }
-        int n = batchLength(mm, va, k.mms.lastVa(), write);
-        return n > 1 && n == k.frames.pages(PteCodec.pfn(k.mms.pte(mm, va))) ? n : 0;
+        int length = batchLength(mm, va, k.mms.lastVa(), compareWriteBit);
+        return length > 1 && length == k.frames.pages(PteCodec.pfn(k.mms.pte(mm, va))) ? length : 0;
     }
 
-    /** {@code madvise_free_pte_range}, for a whole large folio, and {@code madvise_free_huge_pmd}. */
+    /**
+     * {@code madvise_free_pte_range} for a whole large folio, and {@code madvise_free_huge_pmd}: makes the folio clean
+     * and lazyfree. Succeeds without any effect if another process needs the content, if the folio cannot leave the
+     * swap cache, or if its lock is needed and taken.
+     */
     public long free(int mm, @VpnNo int va) {
         Rejection rejection = k.guards.canBeginPrivateFault(mm, va);
         if (rejection == null) {
@@ -246,25 +270,26 @@ public class Batch extends KernelPath {
         if (rejection != null) {
             return ResultCode.rejected(rejection);
         }
-        int n = wholeFolioPages(mm, va, /* write= */ false);
-        if (n == 0) {
+        int length = wholeFolioPages(mm, va, /* compareWriteBit= */ false);
+        if (length == 0) {
             return ResultCode.rejected(Rejection.NOT_LARGE);
         }
         @PfnNo int pfn = PteCodec.pfn(k.mms.pte(mm, va));
-        boolean cached = k.frames.cached(pfn);
+        boolean cached = k.frames.inSwapCache(pfn);
         boolean needsLock = cached || k.frames.dirty(pfn);
-        boolean stays = cached && !k.release.canFreeSwap(pfn);
-        boolean mayGo = k.frames.folioMapcount(pfn) == n || lazyFree.sparesOtherProcesses(mm, pfn);
-        if (mayGo && !stays && !(needsLock && k.frames.locked(pfn))) {
+        boolean staysInSwapCache = cached && !k.release.canFreeSwap(pfn);
+        boolean mayDiscard = k.frames.folioMapcount(pfn) == length || lazyFree.sparesOtherProcesses(mm, pfn);
+        boolean trylockFails = needsLock && k.frames.locked(pfn);
+        if (mayDiscard && !staysInSwapCache && !trylockFails) {
             if (cached) {
                 k.release.deleteFromSwapCache(pfn);
             }
             k.frames.setDirty(pfn, false);
             k.frames.setLazyFree(pfn, true);
-            if (k.mms.leaf(mm, va)) {
+            if (k.mms.isPmdMapped(mm, va)) {
                 k.pmd.clearYoungDirty(mm, va);
             } else {
-                k.mms.tables().clearYoungDirtyAll(mm, va, n, PageTables.YOUNG | PageTables.DIRTY);
+                k.mms.tables().clearYoungDirtyAll(mm, va, length, PageTables.YOUNG | PageTables.DIRTY);
             }
         }
         return ResultCode.OK;
@@ -277,36 +302,37 @@ public class Batch extends KernelPath {
      */
     public long discard(int mm, @VpnNo int va, boolean busy) {
         Rejection rejection = lazyFree.canDiscard(mm, va);
-        int n = rejection == null ? wholeFolioPages(mm, va, /* write= */ true) : 0;
-        if (n == 0) {
+        int length = rejection == null ? wholeFolioPages(mm, va, /* compareWriteBit= */ true) : 0;
+        if (length == 0) {
             return ResultCode.rejected(rejection == null ? Rejection.NOT_LARGE : rejection);
         }
         @PfnNo int pfn = PteCodec.pfn(k.mms.pte(mm, va));
         int dirtyPtes = 0;
-        for (int i = 0; i < n; i++) {
-            // One read decides both, since another CPU may dirty the PTE between two.
-            long word = k.mms.word(mm, Ids.vpn(va + i));
+        for (int i = 0; i < length; i++) {
+            // Read each PTE only once, since another CPU may dirty it between two reads.
+            long word = k.mms.rawPte(mm, Ids.vpn(va + i));
             k.release.keepDirty(word, pfn);
             dirtyPtes += PteCodec.isDirty(word) ? 1 : 0;
         }
-        boolean held = busy || k.frames.refcount(pfn) != k.pmd.mappings(pfn);
-        if (held || k.frames.dirty(pfn)) {
-            if (!k.mms.leaf(mm, va) && dirtyPtes > 0 && dirtyPtes < n) {
-                // Linux clears the batch before it looks, and restores it from the merged bits.
-                k.mms.tables().setAll(mm, va, k.mms.tables().getAndClearAll(mm, va, n), n);
+        boolean hasExtraReference = busy || k.frames.refcount(pfn) != k.pmd.mappings(pfn);
+        if (hasExtraReference || k.frames.dirty(pfn)) {
+            if (!k.mms.isPmdMapped(mm, va) && dirtyPtes > 0 && dirtyPtes < length) {
+                // Linux clears the batch before it tests the dirty bits, and then restores every PTE as dirty.
+                k.mms.tables().setAll(mm, va, k.mms.tables().getAndClearAll(mm, va, length), length);
             }
             k.frames.setLazyFree(pfn, false);
             return ResultCode.failed(Errno.EBUSY);
         }
-        if (k.mms.leaf(mm, va)) {
+        if (k.mms.isPmdMapped(mm, va)) {
             k.pmd.splitPmd(mm, va);
         }
-        long cleared = k.mms.tables().getAndClearAll(mm, va, n);
+        long cleared = k.mms.tables().getAndClearAll(mm, va, length);
         if (PteCodec.isDirty(cleared)) {
-            k.mms.tables().setAll(mm, va, cleared, n);
+            // Another CPU has stored to the folio since the test above.
+            k.mms.tables().setAll(mm, va, cleared, length);
             return lazyFree.keepRedirtied(pfn);
         }
-        for (int i = 0; i < n; i++) {
+        for (int i = 0; i < length; i++) {
             k.frames.removeRmap(Ids.pfn(pfn + i));
             k.release.put(pfn);
         }

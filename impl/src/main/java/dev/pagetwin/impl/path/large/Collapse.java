@@ -14,7 +14,16 @@ import dev.pagetwin.spec.id.Rejection;
 import dev.pagetwin.spec.id.VpnNo;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** {@code collapse_huge_page}: replaces the pages of an aligned range with one large folio. */
+/**
+ * {@code collapse_huge_page}: replaces the pages of an aligned range, the <em>sources</em>, with one large folio. The
+ * call takes three steps, between which {@code k.calls} holds its range and the new folio:
+ *
+ * <ol>
+ *   <li>{@link #collapse} allocates the folio and locks the sources.
+ *   <li>{@link #copy} copies their data and tags.
+ *   <li>{@link #install} maps the folio and releases the sources. {@link #abort} gives up instead.
+ * </ol>
+ */
 public class Collapse extends KernelPath {
     public Collapse(Core k) {
         super(k);
@@ -25,6 +34,9 @@ public class Collapse extends KernelPath {
     /**
      * Allocates the new folio, and isolates and locks the source pages. Fails with ENOMEM, or EBUSY on an extra
      * reference.
+     *
+     * @param pfn the first frame of the new folio, or {@link Ids#NO_PFN} if its allocation fails
+     * @param busy whether a source page has a transient extra reference
      */
     public long collapse(int mm, @VpnNo int va, int order, @PfnNo int pfn, boolean busy) {
         Rejection rejection = guard(mm, va, order, pfn);
@@ -36,14 +48,14 @@ public class Collapse extends KernelPath {
         }
         @VpnNo int last = Ids.vpn(va + (1 << order) - 1);
         for (int at = va; at <= last; at++) {
-            @PfnNo int source = source(mm, Ids.vpn(at));
+            @PfnNo int source = pageAt(mm, Ids.vpn(at));
             if (source != Ids.NO_PFN && hasExtraReference(source, busy)) {
                 return ResultCode.failed(Errno.EBUSY);
             }
         }
         k.pages.alloc(pfn, order, /* zero= */ false, /* tagged= */ false);
         for (int at = va; at <= last; at++) {
-            @PfnNo int source = source(mm, Ids.vpn(at));
+            @PfnNo int source = pageAt(mm, Ids.vpn(at));
             if (source != Ids.NO_PFN && !k.frames.locked(source)) {
                 k.frames.get(source);
                 k.frames.setLock(source, FolioLock.COLLAPSE);
@@ -71,10 +83,10 @@ public class Collapse extends KernelPath {
             anyPresent |= PteCodec.isPresent(pte);
             locked |= PteCodec.isPresent(pte) && k.frames.locked(PteCodec.pfn(pte));
         }
-        if (k.mms.leaf(mm, va)) {
+        if (k.mms.isPmdMapped(mm, va)) {
             return Rejection.PMD_MAPPED;
         }
-        if (k.storage.managed() && VmaFlags.mte(k.mms.vma(mm, va))) {
+        if (k.storage.isDynamic() && VmaFlags.mte(k.mms.vma(mm, va))) {
             return Rejection.NOT_TAGGABLE;
         }
         if (!anyPresent) {
@@ -84,14 +96,14 @@ public class Collapse extends KernelPath {
     }
 
     /** The page mapped at {@code va}, or {@link Ids#NO_PFN}. */
-    private @PfnNo int source(int mm, @VpnNo int va) {
+    private @PfnNo int pageAt(int mm, @VpnNo int va) {
         long pte = k.mms.pte(mm, va);
         return PteCodec.isPresent(pte) ? PteCodec.pfn(pte) : Ids.NO_PFN;
     }
 
     /** {@code is_refcount_suitable}: whether the page has references other than mappings and the swap cache. */
     protected boolean hasExtraReference(@PfnNo int pfn, boolean busy) {
-        int cache = k.frames.cached(pfn) ? k.frames.pages(pfn) : 0;
+        int cache = k.frames.inSwapCache(pfn) ? k.frames.pages(pfn) : 0;
         return busy || k.frames.refcount(pfn) > k.pmd.mappings(pfn) + cache;
     }
 
@@ -110,7 +122,7 @@ public class Collapse extends KernelPath {
         @VpnNo int last = k.calls.last(mm);
         @PfnNo int to = k.calls.page(mm);
         for (int at = first; at <= last; at++) {
-            @PfnNo int source = source(mm, Ids.vpn(at));
+            @PfnNo int source = pageAt(mm, Ids.vpn(at));
             @PfnNo int target = Ids.pfn(to + at - first);
             if (source == Ids.NO_PFN) {
                 clearPage(target);
@@ -158,6 +170,7 @@ public class Collapse extends KernelPath {
         for (int at = first; at <= last; at++) {
             long old = k.mms.pte(mm, Ids.vpn(at));
             if (at > first) {
+                // Each PTE holds a reference. The first inherits that of the allocation.
                 k.frames.get(to);
             }
             k.mapping.mapNew(
@@ -188,13 +201,15 @@ public class Collapse extends KernelPath {
         return ResultCode.OK;
     }
 
+    /** Releases the source pages of a collapse that was aborted. */
     protected void abandonSources(int mm, @VpnNo int first, @VpnNo int last) {
         unlockSources(mm, first, last);
     }
 
+    /** Unlocks each source page that this collapse has locked, and drops the reference that it took. */
     private void unlockSources(int mm, @VpnNo int first, @VpnNo int last) {
         for (int at = first; at <= last; at++) {
-            @PfnNo int source = source(mm, Ids.vpn(at));
+            @PfnNo int source = pageAt(mm, Ids.vpn(at));
             if (source != Ids.NO_PFN && k.frames.lock(source) == FolioLock.COLLAPSE) {
                 k.frames.setLock(source, FolioLock.NONE);
                 k.release.put(source);

@@ -33,7 +33,7 @@ public class LargeReuse extends KernelPath {
             if (!reusable(mm, pfn)) {
                 return ResultCode.rejected(Rejection.SHARED);
             }
-            if (k.frames.cached(pfn)) {
+            if (k.frames.inSwapCache(pfn)) {
                 k.release.freeSwap(pfn);
             }
             k.frames.setAnonExclusive(pfn, true);
@@ -41,27 +41,33 @@ public class LargeReuse extends KernelPath {
         return cow.reuse(mm, va);
     }
 
-    /** {@code __wp_can_reuse_large_anon_folio}. */
+    /**
+     * {@code __wp_can_reuse_large_anon_folio}: whether all references to the folio are PTEs of this process, apart from
+     * those of a swap cache that the folio can leave.
+     */
     private boolean reusable(int mm, @PfnNo int pfn) {
         int mapcount = k.frames.folioMapcount(pfn);
-        int cache = k.frames.cached(pfn) ? k.frames.pages(pfn) : 0;
+        int swapCacheRefs = k.frames.inSwapCache(pfn) ? k.frames.pages(pfn) : 0;
         return mapcount > 1
-                && k.frames.refcount(pfn) == mapcount + cache
-                && (cache == 0 || k.release.canFreeSwap(pfn))
+                && k.frames.refcount(pfn) == mapcount + swapCacheRefs
+                && (swapCacheRefs == 0 || k.release.canFreeSwap(pfn))
                 && !mappedByOthers(mm, pfn);
     }
 
-    /** {@code folio_maybe_mapped_shared}. The kernel tracks the owners in each folio; this walks the process's PTEs. */
+    /**
+     * {@code folio_maybe_mapped_shared}: whether another process maps the folio. Linux records the owners in each
+     * folio. The model subtracts this process's PTEs from the mapcount instead.
+     */
     protected boolean mappedByOthers(int mm, @PfnNo int pfn) {
-        int others = k.frames.folioMapcount(pfn);
+        int otherMappings = k.frames.folioMapcount(pfn);
         @VpnNo int va = k.mms.firstWithPage(mm, 0, k.mms.lastVa());
-        while (others > 0 && va != Ids.NO_VPN) {
+        while (otherMappings > 0 && va != Ids.NO_VPN) {
             long pte = k.mms.pte(mm, va);
             if (PteCodec.isPresent(pte) && k.frames.head(PteCodec.pfn(pte)) == k.frames.head(pfn)) {
-                others--;
+                otherMappings--;
             }
             va = k.mms.firstWithPage(mm, va + 1, k.mms.lastVa());
         }
-        return others > 0;
+        return otherMappings > 0;
     }
 }

@@ -15,7 +15,14 @@ import dev.pagetwin.spec.id.SlotNo;
 import dev.pagetwin.spec.id.VpnNo;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** {@code do_swap_page} for a large folio, which is read and mapped as a unit. */
+/**
+ * {@code do_swap_page} for a large folio, which is read and mapped as a unit. The fault begins with
+ * {@code SwapIn.lookup}, which records its address and slot in {@code k.calls}. {@link #read} then reads the aligned
+ * group of slots around that slot into a new folio, and {@link #map} maps the folio.
+ *
+ * <p>With <em>swap cache bypass</em> the folio never enters the swap cache. The fault only sets {@code SWAP_HAS_CACHE}
+ * on the slots, which <em>claims</em> them, so that nobody else reads or frees them.
+ */
 public class LargeSwapIn extends KernelPath {
     private final SwapIn swapIn;
 
@@ -32,10 +39,10 @@ public class LargeSwapIn extends KernelPath {
     public long read(int mm, @PfnNo int pfn, int order, boolean bypass) {
         Rejection rejection = swapIn.needsPage(mm);
         if (rejection == null) {
-            rejection = range(mm, order);
+            rejection = rangeGuard(mm, order);
         }
         if (rejection == null) {
-            rejection = slots(mm, order, bypass);
+            rejection = slotsGuard(mm, order, bypass);
         }
         if (rejection == null) {
             rejection = k.guards.canAllocate(pfn, order, swapIn.tagged(mm));
@@ -44,8 +51,8 @@ public class LargeSwapIn extends KernelPath {
             return ResultCode.rejected(rejection);
         }
         @SlotNo int slot = k.calls.slot(mm);
-        int before = before(slot, order);
-        @SlotNo int first = Ids.slot(slot - before);
+        int indexInFolio = indexInFolio(slot, order);
+        @SlotNo int first = Ids.slot(slot - indexInFolio);
         k.pages.alloc(pfn, order, /* zero= */ false, swapIn.tagged(mm));
         if (bypass) {
             claim(first, 1 << order);
@@ -59,22 +66,26 @@ public class LargeSwapIn extends KernelPath {
                 k.arch.swapCacheRead(Ids.slot(first + i), Ids.pfn(pfn + i));
             }
         }
-        k.calls.swapIn(mm, k.calls.va(mm), slot, Ids.pfn(pfn + before), bypass);
+        k.calls.swapIn(mm, k.calls.va(mm), slot, Ids.pfn(pfn + indexInFolio), bypass);
         return ResultCode.OK;
     }
 
-    private static int before(@SlotNo int slot, int order) {
+    /** The index, within a folio of this order, of the page that is read from the slot. */
+    private static int indexInFolio(@SlotNo int slot, int order) {
         return slot & (1 << order) - 1;
     }
 
-    /** {@code thp_swapin_suitable_orders}, without its PTE checks. */
-    private @Nullable Rejection range(int mm, int order) {
+    /**
+     * {@code thp_swapin_suitable_orders}, without its PTE checks: the folio must cover an aligned range of one private
+     * VMA.
+     */
+    private @Nullable Rejection rangeGuard(int mm, int order) {
         @VpnNo int va = k.calls.va(mm);
         byte vma = k.mms.vma(mm, va);
         if (VmaFlags.shared(vma)) {
             return Rejection.FILE_BACKED;
         }
-        int first = va - before(k.calls.slot(mm), order);
+        int first = va - indexInFolio(k.calls.slot(mm), order);
         if (first < 0 || !Geometry.aligned(first, order, k.geometry.vas())) {
             return Rejection.NOT_ALIGNED;
         }
@@ -87,9 +98,9 @@ public class LargeSwapIn extends KernelPath {
     }
 
     /** {@code __swap_cache_add_check}: every slot must have a non-zero swap count and no {@code SWAP_HAS_CACHE}. */
-    private @Nullable Rejection slots(int mm, int order, boolean bypass) {
+    private @Nullable Rejection slotsGuard(int mm, int order, boolean bypass) {
         @SlotNo int slot = k.calls.slot(mm);
-        int first = slot - before(slot, order);
+        int first = slot - indexInFolio(slot, order);
         Rejection rejection = null;
         for (int i = 0; rejection == null && i < 1 << order; i++) {
             boolean exists = first + i < k.geometry.slots();
@@ -116,7 +127,11 @@ public class LargeSwapIn extends KernelPath {
         return finishFault(mm, /* writable= */ false);
     }
 
-    /** @param writable whether an exclusive page gets a writable PTE */
+    /**
+     * Ends the fault in one of four ways, which the comments below name.
+     *
+     * @param writable whether an exclusive page gets a writable PTE
+     */
     long finishFault(int mm, boolean writable) {
         Rejection rejection = mapGuard(mm);
         if (rejection != null) {
@@ -128,22 +143,26 @@ public class LargeSwapIn extends KernelPath {
         boolean bypass = k.calls.bypass(mm);
         @PfnNo int head = k.frames.head(pfn);
         int pages = k.frames.pages(pfn);
-        int before = pfn - head;
-        boolean held = bypass || k.frames.slot(pfn) == slot;
-        if (held && ptesSame(mm, va - before, slot - before, pages)) {
+        int indexInFolio = pfn - head;
+        boolean folioHoldsSlot = bypass || k.frames.slot(pfn) == slot;
+        if (folioHoldsSlot && ptesSame(mm, va - indexInFolio, slot - indexInFolio, pages)) {
+            // Nothing has changed: map the whole folio.
             k.calls.end(mm);
-            mapFolio(mm, Ids.vpn(va - before), Ids.slot(slot - before), head, bypass, writable);
+            mapFolio(mm, Ids.vpn(va - indexInFolio), Ids.slot(slot - indexInFolio), head, bypass, writable);
             return ResultCode.OK;
         }
         if (bypass) {
+            // Nobody else can find the folio: free it, and let the fault start again.
             k.calls.end(mm);
             k.release.put(pfn);
-            unclaim(Ids.slot(slot - before), pages);
+            unclaim(Ids.slot(slot - indexInFolio), pages);
             return ResultCode.failed(Errno.EAGAIN);
         }
-        if (!held || !swapIn.pteSame(mm, va, slot) || inUse(pfn)) {
+        if (!folioHoldsSlot || !swapIn.pteSame(mm, va, slot) || inUse(pfn)) {
+            // The ordinary path maps only the faulting page, or fails if that has changed too.
             return swapIn.finishFault(mm, writable);
         }
+        // The folio is unused and cannot be mapped whole: drop it, and let the fault start again.
         k.calls.end(mm);
         k.release.dropFromSwapCache(head);
         k.release.put(pfn);
@@ -219,6 +238,7 @@ public class LargeSwapIn extends KernelPath {
         k.mapping.swapRestore(slot, head);
     }
 
+    /** {@code swapcache_clear} of all slots that a bypass has claimed. */
     private void unclaim(@SlotNo int first, int slots) {
         for (int i = 0; i < slots; i++) {
             k.release.swapcacheClear(Ids.slot(first + i));

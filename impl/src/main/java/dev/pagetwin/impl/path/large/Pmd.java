@@ -16,23 +16,30 @@ import dev.pagetwin.spec.id.VpnNo;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * {@code mm/huge_memory.c}: PMD-mapped THP, using the maximum folio order. A PMD mapping is stored as one PTE value per
- * page plus a leaf bit, and holds a single reference. Zap, fork, mprotect and mremap delegate whole PMDs to this class.
+ * {@code mm/huge_memory.c}: transparent huge pages (THP) that are mapped by a PMD. A THP has the highest folio order of
+ * the geometry.
+ *
+ * <p>The model has no PMD level. It stores a PMD mapping as one PTE value for each page, and marks the range as
+ * PMD-mapped. The mapping adds 1 to the mapcount of each page, but holds only one reference to the folio.
+ *
+ * <p>The steps are {@link #fault}, {@link #split}, {@link #unmap}, {@link #remap} and {@link #reuse}. The methods of
+ * {@link PmdMappings} serve zap, fork, mprotect and mremap when they meet a PMD.
  */
 public class Pmd extends KernelPath implements PmdMappings {
     public Pmd(Core k) {
         super(k);
     }
 
-    private @Nullable Rejection begins(int mm, @VpnNo int va) {
+    /** Requires that a PMD mapping or PMD migration entry begins at the address. */
+    private @Nullable Rejection requirePmdStart(int mm, @VpnNo int va) {
         if (!k.mms.alive(mm)) {
             return Rejection.NO_SUCH_MM;
         }
-        boolean first = k.mms.leaf(mm, va) && k.mms.leafStart(va) == va;
+        boolean first = k.mms.isPmdMapped(mm, va) && k.mms.pmdStart(va) == va;
         return first ? null : Rejection.NOT_PMD_MAPPED;
     }
 
-    private int pages() {
+    private int pmdPages() {
         return 1 << k.geometry.order();
     }
 
@@ -45,8 +52,8 @@ public class Pmd extends KernelPath implements PmdMappings {
         k.mms.setPmd(mm, va, entry);
     }
 
-    /** Synchronises the tags of the page at index {@code distance} in the THP. */
-    protected void syncTags(int mm, @VpnNo int va, long pte, int distance) {
+    /** Calls the {@code set_pte_at} hook for the page at {@code index} in the THP. */
+    protected void syncTags(int mm, @VpnNo int va, long pte, int index) {
         k.mapping.syncTags(mm, va, pte);
     }
 
@@ -86,9 +93,9 @@ public class Pmd extends KernelPath implements PmdMappings {
             return ResultCode.failed(Errno.ENOMEM);
         }
         k.pages.alloc(pfn, order, /* zero= */ true, VmaFlags.mte(k.mms.vma(mm, va)), /* zeroTags= */ false);
-        setExclusive(pfn, pages(), true);
-        addRmap(pfn, pages());
-        setPmd(mm, va, pages(), PteCodec.present(pfn, Prot.RW, VmaFlags.mte(k.mms.vma(mm, va)), /* dirty= */ true));
+        setExclusive(pfn, pmdPages(), true);
+        addRmap(pfn, pmdPages());
+        setPmd(mm, va, pmdPages(), PteCodec.present(pfn, Prot.RW, VmaFlags.mte(k.mms.vma(mm, va)), /* dirty= */ true));
         return ResultCode.OK;
     }
 
@@ -100,12 +107,12 @@ public class Pmd extends KernelPath implements PmdMappings {
      * @param freeze whether to install migration entries, in preparation for a folio split
      */
     public long split(int mm, @VpnNo int va, boolean freeze) {
-        Rejection rejection = freeze ? isolated(mm, va) : begins(mm, va);
+        Rejection rejection = freeze ? requireIsolated(mm, va) : requirePmdStart(mm, va);
         if (rejection != null) {
             return ResultCode.rejected(rejection);
         }
         if (freeze && !k.mapping.staysExclusive(PteCodec.pfn(k.mms.pte(mm, va)))) {
-            setMigration(mm, va);
+            installMigrationEntry(mm, va);
         }
         splitPmd(mm, va);
         return ResultCode.OK;
@@ -113,7 +120,7 @@ public class Pmd extends KernelPath implements PmdMappings {
 
     @Override
     public void splitPmd(int mm, @VpnNo int va) {
-        @VpnNo int first = k.mms.leafStart(va);
+        @VpnNo int first = k.mms.pmdStart(va);
         int pages = k.mms.pages(mm, va);
         long pte = k.mms.pte(mm, first);
         k.mms.clearPmd(mm, first);
@@ -126,23 +133,24 @@ public class Pmd extends KernelPath implements PmdMappings {
         }
     }
 
+    /** Takes the references for the additional PTEs of a split PMD. */
     protected void getMappings(@PfnNo int pfn, int more) {
         for (int i = 0; i < more; i++) {
             k.frames.get(pfn);
         }
     }
 
-    /** The PTE at index {@code distance} after a split. It inherits the PMD's attributes. */
-    protected long pteAfterSplit(long pte, int distance) {
+    /** The PTE of the page at {@code index} after a split. It inherits the PMD's attributes. */
+    protected long pteAfterSplit(long pte, int index) {
         return pte;
     }
 
     @Override
     public void splitAcross(int mm, @VpnNo int first, @VpnNo int last) {
-        if (k.mms.leaf(mm, first) && !within(first, first, last)) {
+        if (k.mms.isPmdMapped(mm, first) && !pmdLiesWithin(first, first, last)) {
             splitPmd(mm, first);
         }
-        if (k.mms.leaf(mm, last) && !within(last, first, last)) {
+        if (k.mms.isPmdMapped(mm, last) && !pmdLiesWithin(last, first, last)) {
             splitPmd(mm, last);
         }
     }
@@ -154,14 +162,15 @@ public class Pmd extends KernelPath implements PmdMappings {
     }
 
     private void splitAtVmaBoundary(int mm, @VpnNo int va) {
-        if (k.mms.leaf(mm, va) && k.mms.vmaRunLength(mm, k.mms.leafStart(va), pages()) < pages()) {
+        if (k.mms.isPmdMapped(mm, va) && k.mms.vmaRunLength(mm, k.mms.pmdStart(va), pmdPages()) < pmdPages()) {
             splitPmd(mm, va);
         }
     }
 
-    private boolean within(@VpnNo int va, @VpnNo int first, @VpnNo int last) {
-        @VpnNo int start = k.mms.leafStart(va);
-        return start >= first && start + pages() - 1 <= last;
+    /** Whether the PMD around {@code va} lies wholly in the range from {@code first} to {@code last}. */
+    private boolean pmdLiesWithin(@VpnNo int va, @VpnNo int first, @VpnNo int last) {
+        @VpnNo int start = k.mms.pmdStart(va);
+        return start >= first && start + pmdPages() - 1 <= last;
     }
 
     // ---- whole-PMD helpers
@@ -240,14 +249,16 @@ public class Pmd extends KernelPath implements PmdMappings {
         setExclusive(pfn, pages, false);
     }
 
+    /** The PMD or migration entry that parent and child get in a fork: read-only and not exclusive. */
     protected long shared(long pte) {
         return PteCodec.isPresent(pte) ? PteCodec.wrprotect(pte) : PteCodec.migrationShared(pte);
     }
 
     // ---- migration
 
-    private @Nullable Rejection isolated(int mm, @VpnNo int va) {
-        Rejection rejection = begins(mm, va);
+    /** Requires a present PMD whose folio migration has isolated. */
+    private @Nullable Rejection requireIsolated(int mm, @VpnNo int va) {
+        Rejection rejection = requirePmdStart(mm, va);
         if (rejection != null) {
             return rejection;
         }
@@ -260,25 +271,26 @@ public class Pmd extends KernelPath implements PmdMappings {
 
     /** {@code set_pmd_migration_entry}; {@code arch_unmap_one} is not called. */
     public long unmap(int mm, @VpnNo int va) {
-        Rejection rejection = isolated(mm, va);
+        Rejection rejection = requireIsolated(mm, va);
         if (rejection != null) {
             return ResultCode.rejected(rejection);
         }
         if (k.mapping.staysExclusive(PteCodec.pfn(k.mms.pte(mm, va)))) {
             return ResultCode.failed(Errno.EBUSY);
         }
-        setMigration(mm, va);
+        installMigrationEntry(mm, va);
         return ResultCode.OK;
     }
 
-    private void setMigration(int mm, @VpnNo int va) {
+    /** Replaces the present PMD with a migration entry, and drops its mapping and its reference. */
+    private void installMigrationEntry(int mm, @VpnNo int va) {
         long pte = k.mms.pte(mm, va);
         @PfnNo int pfn = PteCodec.pfn(pte);
         int type = migrationType(pte, k.frames.anonExclusive(pfn));
         k.release.keepDirty(pte, pfn);
         k.mms.setPmd(mm, va, PteCodec.migration(pfn, type, PteCodec.isDirty(pte)));
-        setExclusive(pfn, pages(), false);
-        removeRmap(pfn, pages());
+        setExclusive(pfn, pmdPages(), false);
+        removeRmap(pfn, pmdPages());
         k.release.put(pfn);
     }
 
@@ -292,28 +304,29 @@ public class Pmd extends KernelPath implements PmdMappings {
 
     /** {@code remove_migration_pmd}; {@code arch_do_swap_page} is not called. */
     public long remap(int mm, @VpnNo int va) {
-        Rejection rejection = begins(mm, va);
+        Rejection rejection = requirePmdStart(mm, va);
         if (rejection != null) {
             return ResultCode.rejected(rejection);
         }
-        for (int i = 0; i < pages(); i++) {
-            Rejection page = ready(mm, Ids.vpn(va + i));
-            if (page != null) {
-                return ResultCode.rejected(page);
+        for (int i = 0; i < pmdPages(); i++) {
+            Rejection pageRejection = remapGuard(mm, Ids.vpn(va + i));
+            if (pageRejection != null) {
+                return ResultCode.rejected(pageRejection);
             }
         }
         long entry = k.mms.pte(mm, va);
         @PfnNo int pfn = migrationTarget(PteCodec.migrationPfn(entry));
         k.frames.get(pfn);
         if (PteCodec.migrationExclusive(entry)) {
-            setExclusive(pfn, pages(), true);
+            setExclusive(pfn, pmdPages(), true);
         }
-        addRmap(pfn, pages());
-        setPmd(mm, va, pages(), remapped(entry, pfn, k.mms.vma(mm, va)));
+        addRmap(pfn, pmdPages());
+        setPmd(mm, va, pmdPages(), remapped(entry, pfn, k.mms.vma(mm, va)));
         return ResultCode.OK;
     }
 
-    private @Nullable Rejection ready(int mm, @VpnNo int va) {
+    /** Requires that one page of a PMD migration entry can be remapped now. */
+    private @Nullable Rejection remapGuard(int mm, @VpnNo int va) {
         long entry = k.mms.pte(mm, va);
         if (!PteCodec.isMigration(entry)) {
             return Rejection.NOT_MIGRATING;
@@ -342,9 +355,10 @@ public class Pmd extends KernelPath implements PmdMappings {
 
     @Override
     public int mappings(@PfnNo int pfn) {
-        int mappingsWithoutRef = k.frames.pages(pfn) - 1;
+        int tailPages = k.frames.pages(pfn) - 1;
         int mapped = k.frames.folioMapcount(pfn);
-        return mappingsWithoutRef == 0 ? mapped : mapped - mappingsWithoutRef * k.mms.leafMappings(k.frames.head(pfn));
+        // A PMD is counted in the mapcount of every page, but holds only one reference.
+        return tailPages == 0 ? mapped : mapped - tailPages * k.mms.pmdMappingsOf(k.frames.head(pfn));
     }
 
     // ---- reuse
@@ -357,10 +371,10 @@ public class Pmd extends KernelPath implements PmdMappings {
         }
         long pte = k.mms.pte(mm, va);
         @PfnNo int pfn = PteCodec.pfn(pte);
-        if (!k.frames.anonExclusive(pfn) && k.frames.cached(pfn)) {
+        if (!k.frames.anonExclusive(pfn) && k.frames.inSwapCache(pfn)) {
             k.release.freeSwap(pfn);
         }
-        setExclusive(pfn, pages(), true);
+        setExclusive(pfn, pmdPages(), true);
         k.mms.setPmd(mm, va, PteCodec.present(pfn, Prot.RW, PteCodec.isTagged(pte), /* dirty= */ true));
         return ResultCode.OK;
     }
@@ -373,7 +387,7 @@ public class Pmd extends KernelPath implements PmdMappings {
         if (!VmaFlags.prot(k.mms.vma(mm, va)).writable()) {
             return Rejection.NOT_PERMITTED;
         }
-        if (begins(mm, va) != null) {
+        if (requirePmdStart(mm, va) != null) {
             return Rejection.NOT_PMD_MAPPED;
         }
         long pte = k.mms.pte(mm, va);
@@ -389,7 +403,7 @@ public class Pmd extends KernelPath implements PmdMappings {
 
     /** Whether the PMD mapping is the only reference, apart from removable swap cache references. */
     protected boolean hasSingleOwner(@PfnNo int pfn) {
-        boolean cached = k.frames.cached(pfn);
-        return k.frames.refcount(pfn) == 1 + (cached ? pages() : 0) && (!cached || k.release.canFreeSwap(pfn));
+        boolean cached = k.frames.inSwapCache(pfn);
+        return k.frames.refcount(pfn) == 1 + (cached ? pmdPages() : 0) && (!cached || k.release.canFreeSwap(pfn));
     }
 }

@@ -33,12 +33,13 @@ public class ReplaceFolio extends KernelPath {
         return large.fault(mm, va, order, pfn);
     }
 
+    /** Requires all that a large fault does, except that the range must be populated. */
     private @Nullable Rejection guard(int mm, @VpnNo int va, int order, @PfnNo int pfn) {
         Rejection rejection = k.guards.largeFault(mm, va, order, Ids.NO_PFN);
         if (rejection != Rejection.POPULATED) {
             return rejection == null ? Rejection.NOT_PRESENT : rejection;
         }
-        if (k.mms.leaf(mm, va)) {
+        if (k.mms.isPmdMapped(mm, va)) {
             return Rejection.PMD_MAPPED;
         }
         byte vma = k.mms.vma(mm, va);

@@ -21,7 +21,9 @@ public class Split extends KernelPath {
      * Splits the folio. Fails with EAGAIN on an extra reference.
      *
      * @param busy whether there is a transient extra reference
-     * @param into the new order; in a non-uniform split, that of the folio containing {@code page} and its buddy
+     * @param into the order of the folio that contains {@code page} afterwards
+     * @param uneven whether only the half that contains {@code page} is split again and again, instead of splitting the
+     *     whole folio into equal parts
      */
     public long split(@PfnNo int page, boolean busy, int into, boolean uneven) {
         @PfnNo int pfn = k.frames.head(page);
@@ -33,6 +35,7 @@ public class Split extends KernelPath {
             return ResultCode.failed(Errno.EAGAIN);
         }
         for (int order = uneven ? k.frames.order(pfn) - 1 : into; order >= into; order--) {
+            // A repeated split skips order 1, which Linux does not support for anonymous folios.
             if (order != 1) {
                 splitTo(k.frames.head(page), order);
             }
@@ -43,7 +46,7 @@ public class Split extends KernelPath {
     /** {@code __split_folio_to_order}: all new folios have this order. */
     private void splitTo(@PfnNo int pfn, int order) {
         int pages = k.frames.pages(pfn);
-        boolean cached = k.frames.cached(pfn);
+        boolean cached = k.frames.inSwapCache(pfn);
         @SlotNo int slot = k.frames.slot(pfn);
         k.frames.split(pfn, order);
         for (int i = 1 << order; i < pages; i += 1 << order) {
@@ -56,7 +59,7 @@ public class Split extends KernelPath {
     }
 
     private @Nullable Rejection guard(@PfnNo int pfn, int into, boolean uneven) {
-        if (k.frames.free(pfn)) {
+        if (k.frames.isFree(pfn)) {
             return Rejection.PAGE_FREE;
         }
         if (k.frames.lock(pfn) != FolioLock.MIGRATION) {
@@ -68,7 +71,7 @@ public class Split extends KernelPath {
         if (k.frames.order(pfn) <= into) {
             return Rejection.NOT_LARGE;
         }
-        if (k.frames.cached(pfn) && (into > 0 || uneven)) {
+        if (k.frames.inSwapCache(pfn) && (into > 0 || uneven)) {
             return Rejection.CACHED;
         }
         if (k.frames.folioMapcount(pfn) > 0) {
@@ -79,7 +82,7 @@ public class Split extends KernelPath {
 
     /** {@code page_ref_freeze}: whether the folio has references other than the swap cache and the isolation. */
     protected boolean hasExtraReference(@PfnNo int pfn, boolean busy) {
-        return busy || k.frames.refcount(pfn) != 1 + (k.frames.cached(pfn) ? k.frames.pages(pfn) : 0);
+        return busy || k.frames.refcount(pfn) != 1 + (k.frames.inSwapCache(pfn) ? k.frames.pages(pfn) : 0);
     }
 
     /** Copies the folio flags to a new head page, which keeps its own {@code PG_mte_tagged}. */

@@ -17,38 +17,50 @@ import dev.pagetwin.spec.id.VpnNo;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * {@code migrate_pages_batch}: unmap, copy, move the mapping, remap. As in Linux 6.12, the copy precedes the move,
- * which can still fail.
+ * {@code migrate_pages_batch}: moves a folio, the <em>source</em>, to other frames, the <em>destination</em>. Other
+ * threads may run between the steps:
+ *
+ * <ol>
+ *   <li>{@link #isolate} locks the source.
+ *   <li>{@link #unmap} replaces each of its PTEs with a migration entry.
+ *   <li>{@link #copy} allocates the destination and copies data and tags to it.
+ *   <li>{@link #move} commits: the destination takes the source's place in the swap cache or page cache. As in Linux
+ *       6.12, this can still fail after the copy. {@link #undo} then frees the destination.
+ *   <li>{@link #remap} replaces each migration entry with a PTE of the destination, or of the source if nothing was
+ *       moved.
+ *   <li>{@link #finish} unlocks both folios.
+ * </ol>
  */
 public class Migrate extends KernelPath {
     public Migrate(Core k) {
         super(k);
     }
 
-    private @Nullable Rejection isolated(@PfnNo int pfn) {
+    /** Requires a folio that migration has isolated and locked. */
+    private @Nullable Rejection requireIsolated(@PfnNo int pfn) {
         return k.guards.isolated(pfn, FolioLock.MIGRATION);
     }
 
-    /** Requires an isolated page whose destination has not replaced it. */
-    private @Nullable Rejection uncommitted(@PfnNo int pfn) {
-        Rejection rejection = isolated(pfn);
+    /** Requires an isolated folio that has a destination, and that {@link #move} has not committed. */
+    private @Nullable Rejection requireUncommittedCopy(@PfnNo int pfn) {
+        Rejection rejection = requireIsolated(pfn);
         if (rejection != null) {
             return rejection;
         }
         if (k.frames.moved(pfn)) {
             return Rejection.MOVED;
         }
-        return copyUncommitted(pfn) ? null : Rejection.NOT_COPIED;
+        return hasUncommittedDestination(pfn) ? null : Rejection.NOT_COPIED;
     }
 
-    /** Whether there is a destination that has not replaced the page. */
-    private boolean copyUncommitted(@PfnNo int pfn) {
+    /** Whether the folio has a destination, and {@link #move} has not committed it. */
+    private boolean hasUncommittedDestination(@PfnNo int pfn) {
         return k.frames.migrationTo(pfn) != Ids.NO_PFN && !k.frames.moved(pfn);
     }
 
     /** How many references the page cache and the swap cache hold. */
     private int cacheReferences(@PfnNo int pfn) {
-        return (k.frames.cached(pfn) ? k.frames.pages(pfn) : 0) + (k.cache.holds(pfn) ? 1 : 0);
+        return (k.frames.inSwapCache(pfn) ? k.frames.pages(pfn) : 0) + (k.cache.holds(pfn) ? 1 : 0);
     }
 
     // ---- isolation
@@ -66,7 +78,7 @@ public class Migrate extends KernelPath {
     }
 
     private @Nullable Rejection isolateGuard(@PfnNo int pfn) {
-        if (k.frames.free(pfn)) {
+        if (k.frames.isFree(pfn)) {
             return Rejection.PAGE_FREE;
         }
         if (k.frames.locked(pfn)) {
@@ -91,7 +103,7 @@ public class Migrate extends KernelPath {
         }
         long pte = k.mms.pte(mm, va);
         @PfnNo int pfn = PteCodec.pfn(pte);
-        rejection = isolated(pfn);
+        rejection = requireIsolated(pfn);
         if (rejection != null) {
             return ResultCode.rejected(rejection);
         }
@@ -166,7 +178,7 @@ public class Migrate extends KernelPath {
     }
 
     private @Nullable Rejection copyGuard(@PfnNo int pfn, @PfnNo int to) {
-        Rejection rejection = isolated(pfn);
+        Rejection rejection = requireIsolated(pfn);
         if (rejection != null) {
             return rejection;
         }
@@ -179,7 +191,7 @@ public class Migrate extends KernelPath {
         if (k.cache.holds(pfn) && k.frames.pincount(pfn) > 0) {
             return Rejection.PINNED;
         }
-        if (copyUncommitted(pfn)) {
+        if (hasUncommittedDestination(pfn)) {
             return k.frames.migrationTo(pfn) == to ? null : Rejection.COPIED;
         }
         return k.guards.canAllocate(to, k.frames.order(pfn), needsTaggableDestination(pfn));
@@ -190,9 +202,10 @@ public class Migrate extends KernelPath {
      * entries.
      */
     protected boolean needsTaggableDestination(@PfnNo int pfn) {
-        return k.storage.needsTaggableDestination(pfn) || (k.storage.managed() && inTaggedVma(pfn));
+        return k.storage.needsTaggableDestination(pfn) || (k.storage.isDynamic() && inTaggedVma(pfn));
     }
 
+    /** Whether any {@code VM_MTE} VMA has a PTE or migration entry for the folio. */
     private boolean inTaggedVma(@PfnNo int pfn) {
         for (int mm = 0; mm < k.geometry.mms(); mm++) {
             for (int i = 0; k.mms.alive(mm) && i < k.geometry.vas(); i++) {
@@ -235,7 +248,7 @@ public class Migrate extends KernelPath {
      */
     public long move(@PfnNo int page, boolean busy) {
         @PfnNo int pfn = k.frames.head(page);
-        Rejection rejection = uncommitted(pfn);
+        Rejection rejection = requireUncommittedCopy(pfn);
         if (rejection != null) {
             return ResultCode.rejected(rejection);
         }
@@ -249,7 +262,7 @@ public class Migrate extends KernelPath {
         moveDirty(to, pfn);
         k.frames.setLazyFree(to, k.frames.lazyFree(pfn));
         k.frames.setKsm(to, k.frames.ksm(pfn));
-        if (k.frames.cached(pfn)) {
+        if (k.frames.inSwapCache(pfn)) {
             moveSlot(to, pfn, k.frames.slot(pfn));
         }
         if (k.cache.holds(pfn)) {
@@ -290,7 +303,7 @@ public class Migrate extends KernelPath {
     /** {@code migrate_folio_undo_dst}: frees the destination, so that the source is remapped. */
     public long undo(@PfnNo int page) {
         @PfnNo int pfn = k.frames.head(page);
-        Rejection rejection = uncommitted(pfn);
+        Rejection rejection = requireUncommittedCopy(pfn);
         if (rejection != null) {
             return ResultCode.rejected(rejection);
         }
@@ -301,6 +314,7 @@ public class Migrate extends KernelPath {
         return ResultCode.OK;
     }
 
+    /** Unlocks the destination and drops its only reference, which frees it. */
     protected void putDestination(@PfnNo int to) {
         k.release.unlock(to);
     }
@@ -333,7 +347,7 @@ public class Migrate extends KernelPath {
         if (!PteCodec.isMigration(entry)) {
             return Rejection.NOT_MIGRATING;
         }
-        if (k.mms.leaf(mm, va)) {
+        if (k.mms.isPmdMapped(mm, va)) {
             return Rejection.PMD_MAPPED;
         }
         byte vma = k.mms.vma(mm, va);
@@ -341,7 +355,7 @@ public class Migrate extends KernelPath {
             return Rejection.NOT_MAPPED;
         }
         @PfnNo int pfn = PteCodec.migrationPfn(entry);
-        if (copyUncommitted(pfn)) {
+        if (hasUncommittedDestination(pfn)) {
             return Rejection.NOT_MOVED;
         }
         boolean waits = k.mapping.waitsForTags(remapped(entry, migrationTarget(pfn), vma));
@@ -359,10 +373,12 @@ public class Migrate extends KernelPath {
         return PteCodec.present(pfn, prot, needsTaggableDestination(pfn, vma), PteCodec.migrationDirty(entry));
     }
 
+    /** The highest protection that the migration entry allows. */
     protected Prot maxProt(long entry) {
         return PteCodec.migrationWritable(entry) ? Prot.RW : Prot.RO;
     }
 
+    /** Whether the remapped PTE gets the tagged memory attribute. */
     protected boolean needsTaggableDestination(@PfnNo int pfn, byte vma) {
         return VmaFlags.mte(vma);
     }
@@ -376,11 +392,11 @@ public class Migrate extends KernelPath {
     /** {@code migrate_folio_done} and {@code migrate_folio_undo_src}: no migration entry is left. */
     public long finish(@PfnNo int page) {
         @PfnNo int pfn = k.frames.head(page);
-        Rejection rejection = isolated(pfn);
+        Rejection rejection = requireIsolated(pfn);
         if (rejection != null) {
             return ResultCode.rejected(rejection);
         }
-        if (copyUncommitted(pfn)) {
+        if (hasUncommittedDestination(pfn)) {
             return ResultCode.rejected(Rejection.NOT_MOVED);
         }
         for (int i = 0; i < k.frames.pages(pfn); i++) {

@@ -29,7 +29,7 @@ public class SoftOffline extends KernelPath {
     }
 
     private @Nullable Rejection guard(@PfnNo int pfn) {
-        if (k.frames.free(pfn)) {
+        if (k.frames.isFree(pfn)) {
             return Rejection.PAGE_FREE;
         }
         if (k.frames.lock(pfn) != FolioLock.MIGRATION) {

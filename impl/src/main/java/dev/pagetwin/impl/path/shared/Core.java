@@ -14,15 +14,33 @@ import dev.pagetwin.impl.page.Frames;
 import dev.pagetwin.impl.page.PageCache;
 import dev.pagetwin.impl.swap.SwapMap;
 
-/** The kernel state, arch hooks and helpers shared by all code paths. The paths themselves are stateless. */
+/**
+ * The state of one kernel, its arch hooks, and the helpers that all code paths share. Each {@link KernelPath} refers to
+ * it as {@code k}.
+ */
 public final class Core {
+    /** The numbers of address spaces, pages, frames and slots. */
     public final Geometry geometry;
+
+    /** The kernel's configuration options. */
     public final Tuning tuning;
+
+    /** The page frames, each with its {@code struct page}, data and tags. */
     public final Frames frames;
+
+    /** The swap devices and the swap cache. */
     public final SwapMap swap;
+
+    /** The page cache of the shmem file. */
     public final PageCache cache;
+
+    /** The address spaces, with their VMAs, page tables and pins. */
     public final AddressSpaces mms;
+
+    /** The system call or page fault that is in progress in each address space. */
     public final Calls calls;
+
+    /** The architecture's hooks for tags: the design under test. */
     public final ArchHooks arch;
 
     /** Saves, loads and checks the design's state: the arch hooks, unless the checker does it for them. */
@@ -34,13 +52,31 @@ public final class Core {
     /** Kernel services for the arch hooks, with allocation failure injection. */
     public final TagAccess tagAccess;
 
+    /** Checks of preconditions. */
     public final Guards guards;
+
+    /** The page allocator. */
     public final PageAlloc pages;
+
+    /** Drops references to pages and swap slots. */
     public final Release release;
+
+    /** Installs present PTEs. */
     public final Mapping mapping;
+
+    /** Clears PTEs. */
     public final Zapper zap;
+
+    /** Handles PMD mappings. */
     public final PmdMappings pmd;
 
+    /**
+     * Creates the state and the helpers.
+     *
+     * @param paths the replacements for any of the helpers
+     * @param newZapper creates {@link #zap}, whose class is in a later chapter
+     * @param newPmdMappings creates {@link #pmd}, whose class is in a later chapter
+     */
     @SuppressWarnings({"nullness:argument", "nullness:assignment"}) // the helpers only store the reference
     public Core(Geometry geometry, Tuning tuning, ArchHooks arch, Paths paths, Function<Core, Zapper> newZapper, Function<Core, PmdMappings> newPmdMappings) {
         this.geometry = geometry;

@@ -17,6 +17,6 @@ public record FailNth(int nth, boolean lasting) {
 
     /** Whether the allocation with this number, from 1, fails. */
     boolean fails(int number) {
-        return number == nth || lasting && number > nth;
+        return number == nth || (lasting && number > nth);
     }
 }

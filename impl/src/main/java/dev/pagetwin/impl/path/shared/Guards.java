@@ -14,7 +14,10 @@ import dev.pagetwin.spec.id.SwapDeviceState;
 import dev.pagetwin.spec.id.VpnNo;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** Shared precondition checks, without side effects. Each returns the reason for rejection, or null if it holds. */
+/**
+ * The preconditions that several paths share. No check has a side effect. Each returns the reason to reject the step,
+ * or null if the precondition holds. The order of the tests matters, since the specification must give the same reason.
+ */
 public final class Guards {
     private final Core k;
 
@@ -41,7 +44,7 @@ public final class Guards {
     /** Requires a present PTE, not a PMD mapping, whose page table lock is free. */
     public @Nullable Rejection canUnmapPte(int mm, @VpnNo int va) {
         Rejection rejection = canUnmapPteOrPmd(mm, va);
-        return rejection == null && k.mms.leaf(mm, va) ? Rejection.PMD_MAPPED : rejection;
+        return rejection == null && k.mms.isPmdMapped(mm, va) ? Rejection.PMD_MAPPED : rejection;
     }
 
     /** Like {@link #canUnmapPte}, but also accepts a PMD mapping. */
@@ -57,7 +60,7 @@ public final class Guards {
 
     /** Requires a folio locked by {@code owner}. */
     public @Nullable Rejection isolated(@PfnNo int pfn, FolioLock owner) {
-        if (k.frames.free(pfn)) {
+        if (k.frames.isFree(pfn)) {
             return Rejection.PAGE_FREE;
         }
         return k.frames.lock(pfn) == owner ? null : Rejection.NOT_ISOLATED;
@@ -175,20 +178,23 @@ public final class Guards {
      * @param tagged whether the allocation is tagged, which excludes tag storage frames (no {@code ALLOC_CMA})
      */
     public @Nullable Rejection canAllocate(@PfnNo int pfn, int order, boolean tagged) {
-        if (pfn != Ids.NO_PFN && !Geometry.aligned(pfn, order, k.geometry.frames())) {
+        if (pfn == Ids.NO_PFN) {
+            return null;
+        }
+        if (!Geometry.aligned(pfn, order, k.geometry.frames())) {
             return Rejection.NOT_ALIGNED;
         }
-        for (int i = 0; pfn != Ids.NO_PFN && tagged && i < 1 << order; i++) {
+        for (int i = 0; tagged && i < 1 << order; i++) {
             if (!k.pages.allowsTaggedAlloc(Ids.pfn(pfn + i))) {
                 return Rejection.NOT_TAGGABLE;
             }
         }
-        for (int i = 0; pfn != Ids.NO_PFN && i < 1 << order; i++) {
-            if (!k.frames.free(Ids.pfn(pfn + i))) {
+        for (int i = 0; i < 1 << order; i++) {
+            if (!k.frames.isFree(Ids.pfn(pfn + i))) {
                 return Rejection.PAGE_IN_USE;
             }
         }
-        for (int i = 0; pfn != Ids.NO_PFN && i < 1 << order; i++) {
+        for (int i = 0; i < 1 << order; i++) {
             if (k.pages.unavailableForData(Ids.pfn(pfn + i))) {
                 return Rejection.HOLDS_TAGS;
             }
@@ -198,11 +204,14 @@ public final class Guards {
 
     /** Requires aligned, free slots for a folio, or {@link Ids#NO_SLOT} for an allocation failure. */
     public @Nullable Rejection slotsAreFree(@SlotNo int slot, int order) {
-        if (slot != Ids.NO_SLOT && !Geometry.aligned(slot, order, k.geometry.slots())) {
+        if (slot == Ids.NO_SLOT) {
+            return null;
+        }
+        if (!Geometry.aligned(slot, order, k.geometry.slots())) {
             return Rejection.NOT_ALIGNED;
         }
-        for (int i = 0; slot != Ids.NO_SLOT && i < 1 << order; i++) {
-            if (!k.swap.free(Ids.slot(slot + i))) {
+        for (int i = 0; i < 1 << order; i++) {
+            if (!k.swap.isFree(Ids.slot(slot + i))) {
                 return Rejection.SLOT_IN_USE;
             }
         }
@@ -214,9 +223,9 @@ public final class Guards {
      * priority.
      */
     public @Nullable Rejection canAllocSlots(@SlotNo int slot, int order) {
-        boolean on =
-                slot == Ids.NO_SLOT ? k.swap.any(SwapDeviceState.ON) : k.swap.deviceStateOf(slot) == SwapDeviceState.ON;
-        if (!on) {
+        boolean swapIsOn =
+                slot == Ids.NO_SLOT ? k.swap.anyDeviceIs(SwapDeviceState.ON) : k.swap.deviceStateOf(slot) == SwapDeviceState.ON;
+        if (!swapIsOn) {
             return Rejection.SWAP_NOT_ON;
         }
         Rejection rejection = slotsAreFree(slot, order);
@@ -228,6 +237,7 @@ public final class Guards {
                 : null;
     }
 
+    /** Whether an enabled device of higher priority than the slot's has free slots for a folio of this order. */
     private boolean higherPriorityHasRoom(@SlotNo int slot, int order) {
         int end = k.geometry.swapDeviceOf(slot);
         for (int device = 0; device < end; device++) {
@@ -251,13 +261,13 @@ public final class Guards {
 
     /** Requires an unlocked swap cache page that is not under writeback. */
     public @Nullable Rejection cachedAndIdle(@PfnNo int pfn) {
-        if (k.frames.free(pfn)) {
+        if (k.frames.isFree(pfn)) {
             return Rejection.PAGE_FREE;
         }
         if (k.frames.locked(pfn)) {
             return Rejection.FOLIO_LOCKED;
         }
-        if (!k.frames.cached(pfn)) {
+        if (!k.frames.inSwapCache(pfn)) {
             return Rejection.NOT_CACHED;
         }
         return k.frames.writeback(pfn) ? Rejection.UNDER_WRITEBACK : null;

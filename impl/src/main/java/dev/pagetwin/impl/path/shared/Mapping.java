@@ -8,7 +8,11 @@ import dev.pagetwin.spec.id.Prot;
 import dev.pagetwin.spec.id.SlotNo;
 import dev.pagetwin.spec.id.VpnNo;
 
-/** Installing a present PTE. */
+/**
+ * Installs present PTEs, for all paths. Before a PTE makes a page's tags accessible, the {@code set_pte_at} hook must
+ * initialise them. With dynamic tag storage, a PTE for a page that has no storage yet is installed as fault-on-access
+ * instead.
+ */
 public class Mapping extends KernelPath {
     public Mapping(Core k) {
         super(k);
@@ -23,15 +27,16 @@ public class Mapping extends KernelPath {
 
     /** Makes the PTE fault-on-access if it allows tag access and its page has no tag storage. */
     public long withStorageCheck(long pte) {
-        boolean exposes = PteCodec.exposesTags(pte) && !k.storage.hasStorage(PteCodec.pfn(pte));
-        return exposes ? waiting(pte) : pte;
+        boolean lacksStorage = PteCodec.exposesTags(pte) && !k.storage.hasStorage(PteCodec.pfn(pte));
+        return lacksStorage ? waiting(pte) : pte;
     }
 
-    /** {@code PAGE_FAULT_ON_ACCESS}. */
+    /** The fault-on-access form of the PTE ({@code PAGE_FAULT_ON_ACCESS}). */
     protected long waiting(long pte) {
         return PteCodec.waiting(pte);
     }
 
+    /** Calls the {@code set_pte_at} hook, which initialises the page's tags if the PTE makes them accessible. */
     public void syncTags(int mm, @VpnNo int va, long pte) {
         k.arch.setPte(mm, va, pte);
     }
@@ -124,9 +129,9 @@ public class Mapping extends KernelPath {
         k.storage.setAtomic(false);
     }
 
-    /** {@code folio_swap}: the head page's slot, given the slot of the page at index {@code distance}. */
-    protected @SlotNo int firstSlot(@SlotNo int slot, int distance) {
-        return Ids.slot(slot - distance);
+    /** {@code folio_swap}: the head page's slot, given the slot of the page at {@code index} in the folio. */
+    protected @SlotNo int firstSlot(@SlotNo int slot, int index) {
+        return Ids.slot(slot - index);
     }
 
     /** Whether {@code set_pte_at} would wait for another thread's tag initialisation ({@code PG_mte_lock}). */
@@ -135,7 +140,8 @@ public class Mapping extends KernelPath {
     }
 
     /**
-     * An unmap that fails after it has cleared the PTE: the folio gets the dirty bit, and a contpte block is unfolded.
+     * Applies the side effects of an unmap that clears the PTE, fails, and restores it: the PTE's dirty bit passes to
+     * the folio, and a contpte block is unfolded.
      */
     public void clearAndRestore(int mm, @VpnNo int va) {
         long pte = k.mms.pte(mm, va);

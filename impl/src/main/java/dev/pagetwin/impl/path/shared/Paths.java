@@ -19,38 +19,38 @@ public final class Paths {
     /** The reference implementation, without replacements. */
     public static final Paths REFERENCE = new Paths(Map.of());
 
-    private final Map<Class<?>, Function<Core, ? extends Object>> others;
+    private final Map<Class<?>, Function<Core, ? extends Object>> replacements;
 
-    private Paths(Map<Class<?>, Function<Core, ? extends Object>> others) {
-        this.others = others;
+    private Paths(Map<Class<?>, Function<Core, ? extends Object>> replacements) {
+        this.replacements = replacements;
     }
 
     /**
      * A copy with one component replaced.
      *
      * @param part a path class, {@code TagStorage} or {@code PageTables}
-     * @param other creates the replacement during kernel construction; it may store the {@link Core} but not use its
-     *     paths yet
+     * @param replacement creates the replacement during kernel construction; it may store the {@link Core} but not use
+     *     its paths yet
      */
-    public <P extends Object> Paths with(Class<P> part, Function<Core, ? extends P> other) {
-        Map<Class<?>, Function<Core, ? extends Object>> more = new HashMap<>(others);
-        more.put(part, other);
-        return new Paths(more);
+    public <P extends Object> Paths with(Class<P> part, Function<Core, ? extends P> replacement) {
+        Map<Class<?>, Function<Core, ? extends Object>> extended = new HashMap<>(replacements);
+        extended.put(part, replacement);
+        return new Paths(extended);
     }
 
     /** Creates the component of this type: its replacement if there is one, otherwise the reference. */
     public <P extends Object> P make(Class<P> part, Core k, Function<Core, ? extends P> reference) {
-        Function<Core, ? extends Object> other = others.get(part);
-        return other == null ? reference.apply(k) : part.cast(other.apply(k));
+        Function<Core, ? extends Object> replacement = replacements.get(part);
+        return replacement == null ? reference.apply(k) : part.cast(replacement.apply(k));
     }
 
     /** Whether this component is replaced. */
     public boolean replaces(Class<?> part) {
-        return others.containsKey(part);
+        return replacements.containsKey(part);
     }
 
     /** Whether no part is replaced. */
     public boolean isReference() {
-        return others.isEmpty();
+        return replacements.isEmpty();
     }
 }

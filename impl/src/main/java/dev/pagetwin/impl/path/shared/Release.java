@@ -8,7 +8,10 @@ import dev.pagetwin.spec.id.SlotNo;
 import dev.pagetwin.spec.id.SwapDeviceState;
 import dev.pagetwin.spec.id.VpnNo;
 
-/** Drops references to pages and swap slots, and frees them when unused. */
+/**
+ * Drops references to pages and swap slots, and frees them when the last is gone. Also adds folios to the swap cache
+ * and removes them, since the swap cache holds a reference on both the page and its slot.
+ */
 public class Release extends KernelPath {
     public Release(Core k) {
         super(k);
@@ -77,7 +80,7 @@ public class Release extends KernelPath {
      * running.
      */
     protected void freeSwapSlot(@SlotNo int slot) {
-        if (k.tuning.slotCache() && !k.swap.any(SwapDeviceState.IN_SWAPOFF)) {
+        if (k.tuning.slotCache() && !k.swap.anyDeviceIs(SwapDeviceState.IN_SWAPOFF)) {
             k.swap.setInSlotCache(slot);
         } else {
             swapRangeFree(slot);
@@ -114,11 +117,11 @@ public class Release extends KernelPath {
         @PfnNo int head = k.frames.head(pfn);
         @SlotNo int slot = k.frames.slot(head);
         int pages = k.frames.pages(pfn);
-        boolean together = pages > 1 && !swapped(pfn);
+        boolean skipsSlotCache = pages > 1 && !swapped(pfn);
         k.frames.setSlot(pfn, Ids.NO_SLOT);
         for (int i = 0; i < pages; i++) {
             k.swap.deleteCache(Ids.slot(slot + i), Ids.pfn(head + i));
-            if (together) {
+            if (skipsSlotCache) {
                 swapRangeFree(Ids.slot(slot + i));
             } else {
                 freeIfUnused(Ids.slot(slot + i));
@@ -142,7 +145,7 @@ public class Release extends KernelPath {
      * count 0.
      */
     public boolean canFreeSwap(@PfnNo int pfn) {
-        return k.frames.cached(pfn) && !k.frames.locked(pfn) && !k.frames.writeback(pfn) && !swapped(pfn);
+        return k.frames.inSwapCache(pfn) && !k.frames.locked(pfn) && !k.frames.writeback(pfn) && !swapped(pfn);
     }
 
     /** {@code folio_swapped}: whether any slot of a swap cache folio has a non-zero swap count. */

@@ -22,9 +22,19 @@ import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** Implements the kernel services available to the arch hooks. */
+/**
+ * The kernel services that a design's arch hooks call ({@link ArchEnv}). Besides forwarding to the kernel's state, this
+ * class does three things:
+ *
+ * <ul>
+ *   <li>It tracks the buffers that the hooks allocate for saved tags, to find leaks and double frees, and makes
+ *       allocations fail on request. A path permits allocations around a hook with {@link #beginAllocations}.
+ *   <li>It redirects the tags of a page without tag storage to a copy that {@link TagStorage} keeps by PFN.
+ *   <li>It tells {@link StaleTagFlags} when a hook locks or writes, so that a hook can be made to lose a race.
+ * </ul>
+ */
 public final class TagAccess implements ArchEnv {
-    /** What an earlier owner has left in a new buffer. */
+    /** Fills a new buffer, in place of whatever its earlier owner left there. */
     private static final byte STALE = 0x5a;
 
     private final Geometry geometry;
@@ -34,18 +44,25 @@ public final class TagAccess implements ArchEnv {
     private final PageCache cache;
     private final TagStorage storage;
     private final StaleTagFlags staleFlags = new StaleTagFlags();
-    private final Set<byte[]> taken = Collections.newSetFromMap(new IdentityHashMap<>());
-    /** The number of leaked tag buffers: counted in a snapshot, but not reallocated when it was loaded. */
+
+    /** The buffers from {@link #allocateTagStorage} that are not freed yet, by identity. */
+    private final Set<byte[]> liveBuffers = Collections.newSetFromMap(new IdentityHashMap<>());
+
+    /** The buffers that a snapshot counted, but that the design did not allocate again when it loaded that snapshot. */
     private int leakedBuffers;
 
     private boolean hasAllocated;
 
-    private final byte[] held = new byte[1];
+    /** Scratch space for the number of buffers in a snapshot. */
+    private final byte[] snapshotByte = new byte[1];
+
+    /** Tests whether the design no longer refers to one of the live buffers. Null if the checker cannot tell. */
     private @Nullable Predicate<Set<byte[]>> anyLost;
 
     /** The failing allocations of the running hook, or null if that hook must not allocate. */
-    private @Nullable FailNth failing;
+    private @Nullable FailNth injectedFailures;
 
+    /** The allocations that were tried since {@link #beginAllocations}. */
     private int allocations;
 
     TagAccess(Geometry geometry, Frames frames, SwapMap swap, AddressSpaces mms, PageCache cache, TagStorage storage) {
@@ -59,13 +76,13 @@ public final class TagAccess implements ArchEnv {
 
     /** Permits allocations until {@link #endAllocations}, and starts to count them. */
     public void beginAllocations(FailNth injected) {
-        failing = injected;
+        injectedFailures = injected;
         allocations = 0;
     }
 
     /** Forbids allocations. */
     public void endAllocations() {
-        failing = null;
+        injectedFailures = null;
     }
 
     /** The number of allocations that the last save has tried. */
@@ -167,8 +184,8 @@ public final class TagAccess implements ArchEnv {
             case DIRTY -> frames.dirty(pfn);
             case WRITEBACK -> frames.writeback(pfn);
             case SWAPBACKED -> !frames.lazyFree(pfn);
-            case SWAPCACHE -> frames.cached(pfn);
-            case ANON -> !cache.holds(pfn) && !(frames.cached(pfn) && cache.holdsSlot(frames.slot(pfn)));
+            case SWAPCACHE -> frames.inSwapCache(pfn);
+            case ANON -> !cache.holds(pfn) && !(frames.inSwapCache(pfn) && cache.holdsSlot(frames.slot(pfn)));
             case ANON_EXCLUSIVE -> frames.anonExclusive(pfn);
             case KSM -> frames.ksm(pfn);
             case MAPPED -> frames.folioMapcount(pfn) > 0;
@@ -191,7 +208,7 @@ public final class TagAccess implements ArchEnv {
     /** @throws IllegalStateException if the running hook must not sleep or cannot fail */
     @Override
     public boolean allocTagBuffer() {
-        FailNth injected = failing;
+        FailNth injected = injectedFailures;
         if (injected == null) {
             throw new IllegalStateException("allocates memory in a hook that must not sleep, or cannot fail");
         }
@@ -207,14 +224,14 @@ public final class TagAccess implements ArchEnv {
         }
         byte[] storage = new byte[geometry.tagBytes()];
         Arrays.fill(storage, STALE);
-        taken.add(storage);
+        liveBuffers.add(storage);
         return storage;
     }
 
     /** @throws IllegalStateException if the buffer was never allocated, or is already freed */
     @Override
     public void freeTagStorage(byte[] storage) {
-        if (!taken.remove(storage)) {
+        if (!liveBuffers.remove(storage)) {
             throw new IllegalStateException("frees a tag buffer that is not allocated");
         }
         // Poison, so that a use after free reads wrong tags.
@@ -224,10 +241,11 @@ public final class TagAccess implements ArchEnv {
     }
 
     /**
-     * Reports tag buffers that the design has lost. By default these are all that remain while no tags have an owner.
+     * Reports tag buffers that the design has lost. Without a test from {@link #findLostBuffersBy}, a buffer counts as
+     * lost if it is still allocated while no slot is in use and no folio is isolated.
      */
     public void leakedTags(Consumer<String> report) {
-        boolean lost = !taken.isEmpty() && (anyLost == null ? !anyNonPresent() : anyLost.test(taken));
+        boolean lost = !liveBuffers.isEmpty() && (anyLost == null ? !anyNonPresent() : anyLost.test(liveBuffers));
         if (lost || leakedBuffers > 0 && !anyNonPresent()) {
             report.accept("a tag buffer that was never freed");
         }
@@ -240,7 +258,7 @@ public final class TagAccess implements ArchEnv {
 
     /** Whether the buffer is from {@link #allocateTagStorage}, and not freed yet. */
     public boolean isAllocated(byte[] buffer) {
-        return taken.contains(buffer);
+        return liveBuffers.contains(buffer);
     }
 
     /** Whether the design has ever asked for a tag buffer. */
@@ -251,7 +269,7 @@ public final class TagAccess implements ArchEnv {
     /** Whether any frame is allocated. */
     public boolean anyResident() {
         for (int pfn = 0; pfn < geometry.frames(); pfn++) {
-            if (!frames.free(Ids.pfn(pfn))) {
+            if (!frames.isFree(Ids.pfn(pfn))) {
                 return true;
             }
         }
@@ -261,7 +279,7 @@ public final class TagAccess implements ArchEnv {
     /** Whether saved tags can have an owner: a slot is in use, or a folio is isolated. */
     public boolean anyNonPresent() {
         for (int slot = 0; slot < geometry.slots(); slot++) {
-            if (!swap.free(Ids.slot(slot))) {
+            if (!swap.isFree(Ids.slot(slot))) {
                 return true;
             }
         }
@@ -275,20 +293,20 @@ public final class TagAccess implements ArchEnv {
 
     /** Saves the number of outstanding tag buffers, capped at 127. The arch hooks save their contents. */
     public void save(Snapshot.Writer out) {
-        held[0] = (byte) Math.min(taken.size() + leakedBuffers, Byte.MAX_VALUE);
-        out.put(held);
+        snapshotByte[0] = (byte) Math.min(liveBuffers.size() + leakedBuffers, Byte.MAX_VALUE);
+        out.put(snapshotByte);
     }
 
     /** Loads the state of the arch hooks, which reallocate their tag buffers. */
     public void restore(DesignHooks design, Snapshot.Reader in) {
-        in.get(held);
-        if (!taken.isEmpty()) {
-            taken.clear();
+        in.get(snapshotByte);
+        if (!liveBuffers.isEmpty()) {
+            liveBuffers.clear();
         }
         beginAllocations(FailNth.NEVER);
         design.load(in.rest());
         endAllocations();
-        leakedBuffers = Math.max(held[0] - taken.size(), 0);
+        leakedBuffers = Math.max(snapshotByte[0] - liveBuffers.size(), 0);
     }
 
     /** Whether the page has tag storage. If not, its tags are saved by PFN until it does. */
@@ -308,7 +326,7 @@ public final class TagAccess implements ArchEnv {
 
     @Override
     public boolean slotFree(@SlotNo int slot) {
-        return swap.free(slot);
+        return swap.isFree(slot);
     }
 
     @Override

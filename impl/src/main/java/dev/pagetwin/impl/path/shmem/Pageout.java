@@ -16,8 +16,9 @@ import dev.pagetwin.spec.id.VpnNo;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * {@code shrink_folio_list} for shmem: unmaps the page and moves it to the swap cache in {@code shmem_writepage}.
- * {@link Reclaim} then takes over the locked page.
+ * {@code shrink_folio_list} for shmem. {@link #isolate} locks a page of the page cache, and {@link #unmap} clears each
+ * of its PTEs. A page that was never written is freed by {@link #drop}. Any other moves to the swap cache in
+ * {@link #writepage}, where {@link Reclaim} takes over the locked page. {@link #putback} gives up at any point.
  */
 public class Pageout extends KernelPath {
     /** The references of an unmapped page that only the page cache and reclaim hold. */
@@ -27,7 +28,7 @@ public class Pageout extends KernelPath {
         super(k);
     }
 
-    private @Nullable Rejection isolated(@PfnNo int pfn) {
+    private @Nullable Rejection requireIsolated(@PfnNo int pfn) {
         return k.guards.isolated(pfn, FolioLock.PAGEOUT);
     }
 
@@ -43,7 +44,7 @@ public class Pageout extends KernelPath {
     }
 
     private @Nullable Rejection isolateGuard(@PfnNo int pfn) {
-        if (k.frames.free(pfn)) {
+        if (k.frames.isFree(pfn)) {
             return Rejection.PAGE_FREE;
         }
         if (k.frames.locked(pfn)) {
@@ -60,7 +61,7 @@ public class Pageout extends KernelPath {
         }
         long pte = k.mms.pte(mm, va);
         @PfnNo int pfn = PteCodec.pfn(pte);
-        rejection = isolated(pfn);
+        rejection = requireIsolated(pfn);
         if (rejection == null) {
             rejection = k.guards.notMlocked(mm, va, 1);
         }
@@ -75,7 +76,7 @@ public class Pageout extends KernelPath {
 
     /** {@code __remove_mapping} of a page that was never written. Fails with EBUSY if it has an extra reference. */
     public long drop(@PfnNo int pfn) {
-        Rejection rejection = isolated(pfn);
+        Rejection rejection = requireIsolated(pfn);
         if (rejection != null) {
             return ResultCode.rejected(rejection);
         }
@@ -124,7 +125,7 @@ public class Pageout extends KernelPath {
     }
 
     private @Nullable Rejection writepageGuard(@PfnNo int pfn, @SlotNo int slot, FailNth tagalloc) {
-        Rejection rejection = isolated(pfn);
+        Rejection rejection = requireIsolated(pfn);
         if (rejection != null) {
             return rejection;
         }
@@ -138,8 +139,8 @@ public class Pageout extends KernelPath {
         if (rejection != null) {
             return rejection;
         }
-        boolean saves = slot != Ids.NO_SLOT && k.arch.savesAtUnmap() && k.storage.tagged(pfn);
-        return tagalloc.injects() && !saves ? Rejection.CANNOT_FAIL : null;
+        boolean savesTags = slot != Ids.NO_SLOT && k.arch.savesAtUnmap() && k.storage.tagged(pfn);
+        return tagalloc.injects() && !savesTags ? Rejection.CANNOT_FAIL : null;
     }
 
     protected @Nullable Rejection canAllocSlot(@SlotNo int slot) {
@@ -165,7 +166,7 @@ public class Pageout extends KernelPath {
 
     /** {@code putback_lru_folios}: reclaim gives up on the page. */
     public long putback(@PfnNo int pfn) {
-        Rejection rejection = isolated(pfn);
+        Rejection rejection = requireIsolated(pfn);
         if (rejection != null) {
             return ResultCode.rejected(rejection);
         }

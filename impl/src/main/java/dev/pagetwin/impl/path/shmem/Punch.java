@@ -35,6 +35,7 @@ public class Punch extends KernelPath {
         return ResultCode.OK;
     }
 
+    /** Requires that neither the page nor any PTE that maps it is locked. */
     private @Nullable Rejection guard(@PfnNo int pfn) {
         if (k.frames.locked(pfn)) {
             return Rejection.FOLIO_LOCKED;

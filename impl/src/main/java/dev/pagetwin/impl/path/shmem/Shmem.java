@@ -16,7 +16,14 @@ import dev.pagetwin.spec.id.SwapDeviceState;
 import dev.pagetwin.spec.id.VpnNo;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** {@code mm/shmem.c}: shared VMAs, their faults, and swap-in to the page cache. File offsets are in pages. */
+/**
+ * {@code mm/shmem.c}: the model's one shared memory file, and the VMAs that map it. File offsets are in pages. At each
+ * offset the page cache holds a hole, a page or a swap entry.
+ *
+ * <p>{@link #fault} maps only a page that is in the page cache. Before that, {@link #add} fills a hole, or a swap entry
+ * is replaced: {@link #lookup} searches the swap cache, {@code SwapIn.read} reads the slot if needed, and
+ * {@link #swapIn} moves the page to the page cache.
+ */
 public class Shmem extends KernelPath {
     public Shmem(Core k) {
         super(k);
@@ -110,6 +117,7 @@ public class Shmem extends KernelPath {
         return k.mapping.waitsForTags(entry(mm, va, pfn, write)) ? Rejection.TAGS_LOCKED : null;
     }
 
+    /** The PTE that a fault installs: with the VMA's full protection, and dirty for a write. */
     protected long entry(int mm, @VpnNo int va, @PfnNo int pfn, boolean write) {
         byte vma = k.mms.vma(mm, va);
         return PteCodec.present(pfn, VmaFlags.prot(vma), VmaFlags.mte(vma), write);
@@ -163,10 +171,11 @@ public class Shmem extends KernelPath {
         if (!k.calls.is(mm, CallKind.SWAPPING_IN) || k.mms.offset(mm, k.calls.va(mm)) < 0) {
             return Rejection.NO_SUCH_CALL;
         }
-        return takes(k.calls.page(mm));
+        return requireIdlePage(k.calls.page(mm));
     }
 
-    private @Nullable Rejection takes(@PfnNo int pfn) {
+    /** Requires a page that is neither locked nor under writeback. */
+    private @Nullable Rejection requireIdlePage(@PfnNo int pfn) {
         if (pfn == Ids.NO_PFN) {
             return Rejection.NOT_CACHED;
         }
@@ -189,6 +198,7 @@ public class Shmem extends KernelPath {
         k.release.freeSwap(pfn);
     }
 
+    /** Calls the hooks that restore the page's tags. */
     protected void restore(int off, @SlotNo int slot, @PfnNo int pfn) {
         k.arch.swapRestore(slot, pfn);
         k.arch.shmemSwapIn(off, slot, pfn);
@@ -206,14 +216,14 @@ public class Shmem extends KernelPath {
     public long unuse(int off) {
         @SlotNo int slot = k.cache.slot(off);
         boolean onOtherDevice = slot != Ids.NO_SLOT && k.swap.deviceStateOf(slot) != SwapDeviceState.IN_SWAPOFF;
-        if (!k.swap.any(SwapDeviceState.IN_SWAPOFF) || onOtherDevice) {
+        if (!k.swap.anyDeviceIs(SwapDeviceState.IN_SWAPOFF) || onOtherDevice) {
             return ResultCode.rejected(Rejection.NO_SWAPOFF_RUNNING);
         }
         if (slot == Ids.NO_SLOT) {
             return ResultCode.rejected(Rejection.NOT_SWAPPED);
         }
         @PfnNo int pfn = k.swap.cachedAt(slot);
-        Rejection rejection = takes(pfn);
+        Rejection rejection = requireIdlePage(pfn);
         if (rejection != null) {
             return ResultCode.rejected(rejection);
         }

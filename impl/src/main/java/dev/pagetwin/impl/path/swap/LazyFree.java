@@ -12,7 +12,11 @@ import dev.pagetwin.spec.id.SlotNo;
 import dev.pagetwin.spec.id.VpnNo;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** {@code MADV_FREE}: marks pages lazyfree, and discards them in reclaim unless they were redirtied. */
+/**
+ * {@code MADV_FREE}, with which a process gives up the content of its pages. {@link #mark} makes a page clean and
+ * <em>lazyfree</em>. Reclaim may later {@link #discard} it without writing it to swap, unless a store has dirtied it
+ * again.
+ */
 public class LazyFree extends KernelPath {
     public LazyFree(Core k) {
         super(k);
@@ -20,7 +24,10 @@ public class LazyFree extends KernelPath {
 
     // ---- mark
 
-    /** {@code madvise_free_pte_range}, for one page. */
+    /**
+     * {@code madvise_free_pte_range}, for one page. A swap entry is freed at once. A page that cannot be marked is
+     * skipped.
+     */
     public long mark(int mm, @VpnNo int va) {
         Rejection rejection = k.guards.canBeginPrivateFault(mm, va);
         if (rejection == null) {
@@ -29,7 +36,7 @@ public class LazyFree extends KernelPath {
         if (rejection != null) {
             return ResultCode.rejected(rejection);
         }
-        if (k.mms.leaf(mm, va)) {
+        if (k.mms.isPmdMapped(mm, va)) {
             return ResultCode.rejected(Rejection.PMD_MAPPED);
         }
         long pte = k.mms.pte(mm, va);
@@ -37,7 +44,7 @@ public class LazyFree extends KernelPath {
             k.arch.zapPte(mm, va, pte);
             k.mms.setPte(mm, va, PteCodec.NONE);
             freeSwapAndCache(k.swap.slot(pte));
-        } else if (PteCodec.isPresent(pte) && markable(mm, PteCodec.pfn(pte))) {
+        } else if (PteCodec.isPresent(pte) && canMark(mm, PteCodec.pfn(pte))) {
             markPage(mm, va, PteCodec.pfn(pte));
         }
         return ResultCode.OK;
@@ -48,8 +55,9 @@ public class LazyFree extends KernelPath {
         k.zap.freeSwapAndCache(slot);
     }
 
-    private boolean markable(int mm, @PfnNo int pfn) {
-        boolean cached = k.frames.cached(pfn);
+    /** Whether the page is order-0, no other process needs it, and it can be locked and leave the swap cache. */
+    private boolean canMark(int mm, @PfnNo int pfn) {
+        boolean cached = k.frames.inSwapCache(pfn);
         boolean needsLock = cached || k.frames.dirty(pfn);
         return !k.frames.large(pfn)
                 && !isKsm(pfn)
@@ -68,9 +76,13 @@ public class LazyFree extends KernelPath {
         return k.frames.mapcount(pfn) == 1;
     }
 
-    /** Whether a shared folio is clean, and each other process has either a dirty PTE or has given up the content. */
+    /**
+     * Whether discarding a shared folio loses nothing that another process needs. The folio must be clean, unlocked and
+     * outside the swap cache. Unless it is lazyfree already, all PTEs of other processes must be dirty, since reclaim
+     * keeps a folio with a dirty PTE.
+     */
     public boolean sparesOtherProcesses(int mm, @PfnNo int pfn) {
-        if (k.frames.dirty(pfn) || k.frames.cached(pfn) || k.frames.locked(pfn)) {
+        if (k.frames.dirty(pfn) || k.frames.inSwapCache(pfn) || k.frames.locked(pfn)) {
             return false;
         }
         for (int other = 0; other < k.geometry.mms() && !k.frames.lazyFree(pfn); other++) {
@@ -81,6 +93,7 @@ public class LazyFree extends KernelPath {
         return true;
     }
 
+    /** Whether the address space maps any page of the folio with a clean PTE. */
     private boolean hasCleanPte(int mm, @PfnNo int head) {
         @VpnNo int va = k.mms.firstWithPage(mm, 0, k.mms.lastVa());
         while (va != Ids.NO_VPN) {
@@ -94,7 +107,7 @@ public class LazyFree extends KernelPath {
     }
 
     private void markPage(int mm, @VpnNo int va, @PfnNo int pfn) {
-        if (k.frames.cached(pfn)) {
+        if (k.frames.inSwapCache(pfn)) {
             k.release.deleteFromSwapCache(pfn);
         }
         k.frames.setDirty(pfn, false);
@@ -111,7 +124,7 @@ public class LazyFree extends KernelPath {
      */
     public long discard(int mm, @VpnNo int va, boolean busy) {
         Rejection rejection = canDiscard(mm, va);
-        if (rejection == null && k.mms.leaf(mm, va)) {
+        if (rejection == null && k.mms.isPmdMapped(mm, va)) {
             rejection = Rejection.PMD_MAPPED;
         }
         if (rejection != null) {
@@ -122,7 +135,7 @@ public class LazyFree extends KernelPath {
         k.release.keepDirty(pte, pfn);
         if (hasExtraReference(pfn, busy) || isRedirtied(pfn)) {
             if (k.frames.large(pfn)) {
-                // Linux clears the PTE before it looks, and then puts it back. That unfolds a contpte block.
+                // Linux clears the PTE before these tests, and then restores it. That unfolds a contpte block.
                 k.mms.setPte(mm, va, k.mms.clearPte(mm, va));
             }
             k.frames.setLazyFree(pfn, false);

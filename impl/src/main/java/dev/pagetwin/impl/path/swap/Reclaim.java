@@ -15,15 +15,26 @@ import dev.pagetwin.spec.id.VpnNo;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * {@code shrink_folio_list}: allocate a slot, unmap, write back, free. An isolated folio is locked and has an extra
- * reference.
+ * {@code shrink_folio_list}: swaps out an anonymous folio. Other threads may run between the steps:
+ *
+ * <ol>
+ *   <li>{@link #addToSwap} allocates slots, adds the folio to the swap cache and <em>isolates</em> it: the folio is
+ *       then locked and has an extra reference. {@link #isolate} does that for a folio that is in the swap cache
+ *       already.
+ *   <li>{@link #unmap} replaces each of its PTEs with a swap entry.
+ *   <li>{@link #writeback} writes the data. On an asynchronous device this unlocks the folio, which must be isolated
+ *       again after {@link #endWriteback}.
+ *   <li>{@link #drop} frees the folio.
+ * </ol>
+ *
+ * <p>{@link #putback} gives up at any point. The arch hooks save the tags either at unmap or at writeback.
  */
 public class Reclaim extends KernelPath {
     public Reclaim(Core k) {
         super(k);
     }
 
-    private @Nullable Rejection isolated(@PfnNo int pfn) {
+    private @Nullable Rejection requireIsolated(@PfnNo int pfn) {
         return k.guards.isolated(pfn, FolioLock.RECLAIM);
     }
 
@@ -51,13 +62,13 @@ public class Reclaim extends KernelPath {
     }
 
     private @Nullable Rejection addToSwapGuard(@PfnNo int pfn, @SlotNo int slot) {
-        if (k.frames.free(pfn)) {
+        if (k.frames.isFree(pfn)) {
             return Rejection.PAGE_FREE;
         }
         if (k.frames.locked(pfn)) {
             return Rejection.FOLIO_LOCKED;
         }
-        if (k.frames.cached(pfn)) {
+        if (k.frames.inSwapCache(pfn)) {
             return Rejection.CACHED;
         }
         if (k.frames.lazyFree(pfn)) {
@@ -94,7 +105,7 @@ public class Reclaim extends KernelPath {
     /** {@code putback_lru_folios}: reclaim gives up on the page. */
     public long putback(@PfnNo int page) {
         @PfnNo int pfn = k.frames.head(page);
-        Rejection rejection = isolated(pfn);
+        Rejection rejection = requireIsolated(pfn);
         if (rejection != null) {
             return ResultCode.rejected(rejection);
         }
@@ -122,9 +133,9 @@ public class Reclaim extends KernelPath {
             return ResultCode.failed(Errno.ENOMEM);
         }
         boolean exclusive = k.frames.anonExclusive(pfn);
-        Errno failed = saveAndShare(mm, va, pte, pfn, slot, tagalloc);
-        if (failed != null) {
-            return ResultCode.failed(failed);
+        Errno error = saveAndShare(mm, va, pte, pfn, slot, tagalloc);
+        if (error != null) {
+            return ResultCode.failed(error);
         }
         unmapPte(mm, va, pfn, k.swap.entry(slot, exclusive));
         return ResultCode.OK;
@@ -149,6 +160,7 @@ public class Reclaim extends KernelPath {
         return null;
     }
 
+    /** Calls {@code arch_unmap_one}, with the given allocation failures. Returns false if saving the tags failed. */
     protected boolean save(int mm, @VpnNo int va, long pte, @PfnNo int pfn, @SlotNo int slot, FailNth tagalloc) {
         k.tagAccess.beginAllocations(tagalloc);
         boolean saved = k.arch.unmapOne(mm, va, pte, pfn, slot);
@@ -168,15 +180,16 @@ public class Reclaim extends KernelPath {
         }
         long pte = k.mms.pte(mm, va);
         @PfnNo int pfn = PteCodec.pfn(pte);
-        rejection = isolated(pfn);
+        rejection = requireIsolated(pfn);
         if (rejection == null) {
             rejection = notMlocked(mm, va);
         }
         if (rejection != null) {
             return rejection;
         }
-        boolean saves = k.arch.savesAtUnmap() && k.storage.tagged(pfn) && k.arch.savesForPte(pte, pfn) && !dupFails;
-        return tagalloc.injects() && !saves ? Rejection.CANNOT_FAIL : null;
+        boolean savesTags = k.arch.savesAtUnmap() && k.storage.tagged(pfn) && k.arch.savesForPte(pte, pfn) && !dupFails;
+        // An allocation failure can be injected only into a step that allocates.
+        return tagalloc.injects() && !savesTags ? Rejection.CANNOT_FAIL : null;
     }
 
     /** Requires a VMA without {@code VM_LOCKED}. */
@@ -194,6 +207,7 @@ public class Reclaim extends KernelPath {
         k.release.swapFree(slot);
     }
 
+    /** Replaces the PTE with the swap entry {@code nonPresent}, and drops its mapping and its reference. */
     protected void unmapPte(int mm, @VpnNo int va, @PfnNo int pfn, long nonPresent) {
         keepDirty(k.mms.clearPte(mm, va), pfn);
         k.mms.setPte(mm, va, nonPresent);
@@ -258,7 +272,7 @@ public class Reclaim extends KernelPath {
     }
 
     private @Nullable Rejection writebackGuard(@PfnNo int pfn, FailNth tagalloc) {
-        Rejection rejection = isolated(pfn);
+        Rejection rejection = requireIsolated(pfn);
         if (rejection != null) {
             return rejection;
         }
@@ -268,8 +282,9 @@ public class Reclaim extends KernelPath {
         if (!k.frames.dirty(pfn)) {
             return Rejection.CLEAN;
         }
-        boolean saves = !k.arch.savesAtUnmap() && anyTagged(pfn) && !hasNoSwapEntries(pfn);
-        return tagalloc.injects() && !saves ? Rejection.CANNOT_FAIL : null;
+        boolean savesTags = !k.arch.savesAtUnmap() && anyTagged(pfn) && !hasNoSwapEntries(pfn);
+        // An allocation failure can be injected only into a step that allocates.
+        return tagalloc.injects() && !savesTags ? Rejection.CANNOT_FAIL : null;
     }
 
     private boolean anyTagged(@PfnNo int pfn) {
@@ -283,13 +298,13 @@ public class Reclaim extends KernelPath {
 
     /** Whether no swap entry refers to a slot of the folio any more. */
     protected boolean hasNoSwapEntries(@PfnNo int pfn) {
-        return k.frames.cached(pfn) && !k.release.swapped(pfn);
+        return k.frames.inSwapCache(pfn) && !k.release.swapped(pfn);
     }
 
     /** {@code folio_end_writeback}. A folio redirtied meanwhile stays dirty. */
     public long endWriteback(@PfnNo int page) {
         @PfnNo int pfn = k.frames.head(page);
-        if (k.frames.free(pfn)) {
+        if (k.frames.isFree(pfn)) {
             return ResultCode.rejected(Rejection.PAGE_FREE);
         }
         if (!k.frames.writeback(pfn)) {
@@ -299,6 +314,7 @@ public class Reclaim extends KernelPath {
         return ResultCode.OK;
     }
 
+    /** Clears {@code PG_writeback}. */
     protected void written(@PfnNo int pfn) {
         k.frames.setWriteback(pfn, false);
     }
@@ -312,7 +328,7 @@ public class Reclaim extends KernelPath {
      */
     public long drop(@PfnNo int page, boolean busy) {
         @PfnNo int pfn = k.frames.head(page);
-        Rejection rejection = isolated(pfn);
+        Rejection rejection = requireIsolated(pfn);
         if (rejection != null) {
             return ResultCode.rejected(rejection);
         }
@@ -336,7 +352,7 @@ public class Reclaim extends KernelPath {
 
     /** Whether the page has references other than the swap cache and the isolation. */
     protected boolean hasExtraReference(@PfnNo int pfn, boolean busy) {
-        return busy || !k.frames.cached(pfn) || k.frames.refcount(pfn) != 1 + k.frames.pages(pfn);
+        return busy || !k.frames.inSwapCache(pfn) || k.frames.refcount(pfn) != 1 + k.frames.pages(pfn);
     }
 
     /** Removes the folio from the swap cache, leaving its only copy in swap. */

@@ -14,7 +14,20 @@ import dev.pagetwin.spec.id.SlotNo;
 import dev.pagetwin.spec.id.VpnNo;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** {@code do_swap_page}: look the page up, read it if need be, map it. */
+/**
+ * {@code do_swap_page}: a page fault on a swap entry. Other threads may run between the steps, and {@code k.calls}
+ * holds the fault's address, slot and page meanwhile:
+ *
+ * <ol>
+ *   <li>{@link #lookup} searches the swap cache.
+ *   <li>On a miss, {@link #read} reads the slot into a new page, or {@link #retry} gives up because another thread was
+ *       faster.
+ *   <li>{@link #map} restores the tags and installs the PTE, unless the PTE or the page has changed.
+ * </ol>
+ *
+ * <p>With <em>swap cache bypass</em> the page never enters the swap cache. The fault only <em>claims</em> the slot, by
+ * setting {@code SWAP_HAS_CACHE}.
+ */
 public class SwapIn extends KernelPath {
     public SwapIn(Core k) {
         super(k);
@@ -141,7 +154,11 @@ public class SwapIn extends KernelPath {
         return finishFault(mm, /* writable= */ false);
     }
 
-    /** @param writable whether an exclusive page gets a writable PTE */
+    /**
+     * Does the work of {@link #map}.
+     *
+     * @param writable whether an exclusive page gets a writable PTE
+     */
     public long finishFault(int mm, boolean writable) {
         Rejection rejection = canMap(mm);
         if (rejection != null) {
@@ -211,6 +228,7 @@ public class SwapIn extends KernelPath {
         return k.frames.anonExclusive(pfn);
     }
 
+    /** Replaces the swap entry with a PTE for the page, and calls {@code arch_do_swap_page}. */
     public void install(int mm, @VpnNo int va, @SlotNo int slot, @PfnNo int pfn, boolean writable) {
         long pte = k.mapping.swappedIn(mm, va, pfn);
         if (writable && mayWrite(pfn)) {
@@ -224,6 +242,7 @@ public class SwapIn extends KernelPath {
         k.release.swapFree(slot);
     }
 
+    /** {@code swapcache_clear}: releases the slot that a bypass has claimed. */
     protected void unclaim(@SlotNo int slot) {
         k.release.swapcacheClear(slot);
     }

@@ -11,7 +11,10 @@ import dev.pagetwin.spec.id.SlotNo;
 import dev.pagetwin.spec.id.VpnNo;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** The end of {@code do_swap_page} when it frees the slot before installing the PTE. */
+/**
+ * The end of {@code do_swap_page} when it frees the slot before it installs the PTE. This takes two steps,
+ * {@link #slot} and {@link #setPte}, so that another thread can reuse the slot in between.
+ */
 public class SwapInFree extends KernelPath {
     private final SwapIn swapIn;
 
@@ -20,7 +23,10 @@ public class SwapInFree extends KernelPath {
         this.swapIn = swapIn;
     }
 
-    /** {@code arch_swap_restore}, {@code swap_free}, {@code folio_free_swap}. */
+    /**
+     * Restores the tags, frees the slot and removes the page from the swap cache ({@code arch_swap_restore},
+     * {@code swap_free}, {@code folio_free_swap}).
+     */
     public long slot(int mm) {
         Rejection rejection = slotGuard(mm);
         if (rejection != null) {
@@ -65,7 +71,11 @@ public class SwapInFree extends KernelPath {
         return finishFault(mm, /* writable= */ false);
     }
 
-    /** @param writable whether an exclusive page gets a writable PTE */
+    /**
+     * Does the work of {@link #setPte}.
+     *
+     * @param writable whether an exclusive page gets a writable PTE
+     */
     public long finishFault(int mm, boolean writable) {
         Rejection rejection = k.guards.inCall(mm, CallKind.INSTALLING);
         if (rejection != null) {
@@ -75,6 +85,7 @@ public class SwapInFree extends KernelPath {
         @SlotNo int slot = k.calls.slot(mm);
         @PfnNo int pfn = k.calls.page(mm);
         k.calls.end(mm);
+        // Put back the stale swap entry that the first step hid, since the hooks see it in Linux.
         k.mms.setPte(mm, va, k.swap.entry(slot, /* exclusive= */ true));
         k.mapping.prepareRemap(pfn, /* exclusive= */ true);
         swapIn.install(mm, va, slot, pfn, writable);

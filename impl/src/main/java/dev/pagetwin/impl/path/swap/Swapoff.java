@@ -22,7 +22,7 @@ public class Swapoff extends KernelPath {
         if (k.swap.deviceState(device) != SwapDeviceState.ON) {
             return ResultCode.rejected(Rejection.SWAP_NOT_ON);
         }
-        if (k.swap.any(SwapDeviceState.IN_SWAPOFF)) {
+        if (k.swap.anyDeviceIs(SwapDeviceState.IN_SWAPOFF)) {
             return ResultCode.rejected(Rejection.SWAPOFF_RUNNING);
         }
         k.swap.setDeviceState(device, SwapDeviceState.IN_SWAPOFF);

@@ -29,7 +29,7 @@ public class Unuse extends KernelPath {
     }
 
     private @Nullable Rejection guard(int mm, @VpnNo int va) {
-        if (!k.swap.any(SwapDeviceState.IN_SWAPOFF)) {
+        if (!k.swap.anyDeviceIs(SwapDeviceState.IN_SWAPOFF)) {
             return Rejection.NO_SWAPOFF_RUNNING;
         }
         if (!k.mms.alive(mm)) {

@@ -16,7 +16,20 @@ import dev.pagetwin.spec.id.Rejection;
 import dev.pagetwin.spec.id.VpnNo;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** {@code arch_do_page_fault_on_access} and {@code reserve_tag_storage}: faults on pages that lack tag storage. */
+/**
+ * {@code arch_do_page_fault_on_access} and {@code reserve_tag_storage}. With dynamic tag storage, the <em>blocks</em>
+ * of memory that hold tags may hold ordinary data instead. A tagged page whose blocks are not reserved gets a
+ * fault-on-access PTE, and this class handles the fault:
+ *
+ * <ol>
+ *   <li>{@link #reserve} takes the tag storage mutex, and keeps new data out of the folio's blocks.
+ *   <li>{@link #claim} takes one block after the other, once its data has migrated away. {@link #fail} is an attempt
+ *       that fails.
+ *   <li>{@link #map} makes the PTE accessible.
+ * </ol>
+ *
+ * <p>A page that can never get tag storage is migrated instead, by {@link #evacuate}.
+ */
 public class Storage extends KernelPath {
     /** Reservation failure: the tag storage block contains an unmovable page. */
     public static final int BUSY = 0;
@@ -38,7 +51,8 @@ public class Storage extends KernelPath {
         pin = new Pin(k);
     }
 
-    private @Nullable Rejection waits(int mm, @VpnNo int va) {
+    /** Requires a fault-on-access PTE that is not part of a PMD mapping. */
+    private @Nullable Rejection requireFaultOnAccess(int mm, @VpnNo int va) {
         Rejection rejection = k.guards.canBeginFault(mm, va);
         if (rejection != null) {
             return rejection;
@@ -46,14 +60,14 @@ public class Storage extends KernelPath {
         if (!PteCodec.isWaiting(k.mms.pte(mm, va))) {
             return Rejection.NOT_WAITING;
         }
-        return k.mms.leaf(mm, va) ? Rejection.PMD_MAPPED : null;
+        return k.mms.isPmdMapped(mm, va) ? Rejection.PMD_MAPPED : null;
     }
 
     // ---- map
 
     /** Restores the VMA's protection to the PTE once its page has tag storage. */
     public long map(int mm, @VpnNo int va) {
-        Rejection rejection = waits(mm, va);
+        Rejection rejection = requireFaultOnAccess(mm, va);
         if (rejection != null) {
             return ResultCode.rejected(rejection);
         }
@@ -99,7 +113,7 @@ public class Storage extends KernelPath {
         if (!PteCodec.isTagged(pte)) {
             return Rejection.NOT_TAGGED;
         }
-        if (k.mms.leaf(mm, va)) {
+        if (k.mms.isPmdMapped(mm, va)) {
             return Rejection.PMD_MAPPED;
         }
         @PfnNo int pfn = PteCodec.pfn(pte);
@@ -140,6 +154,7 @@ public class Storage extends KernelPath {
         }
         k.storage.finish(pfn);
         if (k.calls.allocating(mm)) {
+            // TaggedAlloc began this reservation, for a folio that is not mapped yet.
             k.mapping.mapNewFolio(mm, k.calls.va(mm), pfn, /* mte= */ true);
         } else {
             k.release.put(pfn);
@@ -151,7 +166,9 @@ public class Storage extends KernelPath {
     // ---- fail
 
     /**
-     * Fails an attempt to reserve a tag storage block.
+     * Fails an attempt to reserve a tag storage block. A busy block is tried again, up to {@link Calls#MAX_TRIES}
+     * times. After that, or for any other cause, the reservation is rolled back. A new folio is then freed, and a
+     * mapped folio with a busy block is isolated, so that it can migrate to a frame with tag storage.
      *
      * @param why {@link #BUSY}, {@link #SIGNAL} or {@link #NOMEM}
      */
@@ -176,12 +193,12 @@ public class Storage extends KernelPath {
             freeNewFolio(pfn);
             return ResultCode.failed(why == SIGNAL ? Errno.EINTR : Errno.ENOMEM);
         }
-        boolean alive = k.frames.refcount(pfn) > 1;
+        boolean hasOtherReferences = k.frames.refcount(pfn) > 1;
         k.release.put(pfn);
         if (why != BUSY) {
             return ResultCode.failed(why == SIGNAL ? Errno.EINTR : Errno.ENOMEM);
         }
-        return alive ? isolateForMigration(pfn) : ResultCode.failed(Errno.EAGAIN);
+        return hasOtherReferences ? isolateForMigration(pfn) : ResultCode.failed(Errno.EAGAIN);
     }
 
     /** Gives back the folio of a tagged allocation that has failed. */
@@ -218,7 +235,7 @@ public class Storage extends KernelPath {
 
     /** Starts migrating a page that cannot be tagged: it is tag storage, or outside all tag regions. */
     public long evacuate(int mm, @VpnNo int va) {
-        Rejection rejection = waits(mm, va);
+        Rejection rejection = requireFaultOnAccess(mm, va);
         if (rejection != null) {
             return ResultCode.rejected(rejection);
         }

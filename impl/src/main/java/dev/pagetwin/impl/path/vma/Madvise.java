@@ -9,7 +9,10 @@ import dev.pagetwin.spec.id.Rejection;
 import dev.pagetwin.spec.id.VpnNo;
 import dev.pagetwin.spec.id.ZapReason;
 
-/** {@code do_madvise}. */
+/**
+ * {@code do_madvise}. {@code MADV_DONTNEED} starts to zap the range. {@code MADV_PAGEOUT} changes nothing here, since
+ * the steps of reclaim do its work.
+ */
 public class Madvise extends KernelPath {
     public Madvise(Core k) {
         super(k);

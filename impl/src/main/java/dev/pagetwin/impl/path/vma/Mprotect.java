@@ -14,30 +14,36 @@ import dev.pagetwin.spec.id.VpnNo;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * {@code mprotect_fixup} and {@code change_pte_range}: changes the VMAs atomically, then one PTE per step, skipping
- * swap entries. Tag initialisation takes two steps, because no lock stops another address space from racing with it.
+ * {@code mprotect_fixup} and {@code change_pte_range}. The step {@link #mprotect} changes all VMAs of the range at
+ * once. Each {@link #changePte} then changes one PTE, and {@code k.calls} remembers the next. Swap entries are skipped.
+ *
+ * <p>If the new PTE makes the tags of an untagged page accessible, they must be initialised first. That takes two
+ * steps, because no lock keeps another address space that shares the page from doing the same: {@link #clearTags}
+ * zeroes the tags, and {@link #changePte} marks them valid.
  */
 public class Mprotect extends KernelPath {
     public Mprotect(Core k) {
         super(k);
     }
 
+    /** Gives the VMAs of the range their new protection, and starts to change the PTEs. */
     public long mprotect(int mm, @VpnNo int va, int len, Prot prot, boolean mte) {
         Rejection rejection = k.guards.canBeginRangeCall(mm, va, len);
         if (rejection != null) {
             return ResultCode.rejected(rejection);
         }
         k.pmd.splitAcross(mm, va, Ids.vpn(va + len - 1));
-        for (int i = va, n; i < va + len; i += n) {
-            n = changeVmas(mm, Ids.vpn(i), va + len - i, prot, mte);
+        int next = va;
+        while (next < va + len) {
+            next += changeVmaRun(mm, Ids.vpn(next), va + len - next, prot, mte);
         }
         proceed(mm, va, Ids.vpn(va + len - 1));
         return ResultCode.OK;
     }
 
     /** Updates consecutive pages with equal VMA flags. Returns their number. */
-    private int changeVmas(int mm, @VpnNo int va, int most, Prot prot, boolean mte) {
-        int n = k.mms.vmaRunLength(mm, va, most);
+    private int changeVmaRun(int mm, @VpnNo int va, int maxPages, Prot prot, boolean mte) {
+        int n = k.mms.vmaRunLength(mm, va, maxPages);
         k.mms.setVmas(mm, va, n, changed(k.mms.vma(mm, va), prot, mte));
         return n;
     }
@@ -118,7 +124,7 @@ public class Mprotect extends KernelPath {
         if (target == PteCodec.NONE) {
             return Rejection.NOT_PRESENT;
         }
-        if (k.mms.leaf(mm, k.calls.va(mm))) {
+        if (k.mms.isPmdMapped(mm, k.calls.va(mm))) {
             return Rejection.PMD_MAPPED;
         }
         if (k.calls.clearing(mm) || !needsTagInit(target)) {
@@ -127,6 +133,7 @@ public class Mprotect extends KernelPath {
         return k.mapping.waitsForTags(target) ? Rejection.TAGS_LOCKED : null;
     }
 
+    /** The first half of tag initialisation for the next page. */
     public long clearTags(int mm) {
         Rejection rejection = canClearTags(mm);
         if (rejection != null) {
@@ -155,17 +162,18 @@ public class Mprotect extends KernelPath {
             }
         }
         long target = newPte(mm);
-        boolean first = pages == 1 && target != PteCodec.NONE && needsTagInit(target);
-        return first ? Rejection.TAGS_NOT_CLEARED : null;
+        boolean mustClearTagsFirst = pages == 1 && target != PteCodec.NONE && needsTagInit(target);
+        return mustClearTagsFirst ? Rejection.TAGS_NOT_CLEARED : null;
     }
 
+    /** Gives the next PTE, PMD or migration entry the VMA's protection, and advances the call. */
     public long changePte(int mm) {
         Rejection rejection = canChangePte(mm);
         if (rejection != null) {
             return ResultCode.rejected(rejection);
         }
         @VpnNo int va = k.calls.va(mm);
-        if (k.mms.leaf(mm, va)) {
+        if (k.mms.isPmdMapped(mm, va)) {
             changeHugePmd(mm, va);
             return ResultCode.OK;
         }
@@ -189,7 +197,10 @@ public class Mprotect extends KernelPath {
         return ResultCode.OK;
     }
 
-    /** Another task has initialised the tags since this one saw the page untagged. Only a lock tells the hooks so. */
+    /**
+     * Finishes a tag initialisation that lost a race: this task saw the page untagged (see {@link TagInit}), and
+     * another task has tagged it since. The hooks still see the page as untagged until they take a lock.
+     */
     private void resumeTagInit(int mm, @VpnNo int va, long old, long pte) {
         @PfnNo int pfn = PteCodec.pfn(pte);
         k.tagAccess.staleFlags().resume(pfn, () -> k.arch.clearTags(pfn), () -> commit(mm, va, old, pte));

@@ -14,8 +14,19 @@ import dev.pagetwin.spec.id.ZapReason;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * {@code mremap} and {@code move_page_tables}: resizes a VMA in place or moves it. A move first zaps the destination,
- * then moves one PTE or swap entry per step. A partial move is rolled back on failure.
+ * {@code mremap} and {@code move_page_tables}: resizes a VMA in place, or moves it. Throughout, {@code len} is the old
+ * length and {@code size} the new one, in pages. If the VMA shrinks, the pages beyond {@code size} are its
+ * <em>truncated tail</em>.
+ *
+ * <p>A move takes several steps, between which {@code k.calls} holds its arguments:
+ *
+ * <ol>
+ *   <li>{@link #mremap} removes the VMAs of the destination and of the truncated tail.
+ *   <li>Each {@link #clear} zaps one of their PTEs. After the last, the VMA is created at the destination.
+ *   <li>Each {@link #movePte} moves one PTE or swap entry. After the last, the old VMA is removed.
+ * </ol>
+ *
+ * <p>If a page table cannot be allocated, the call rolls back: it moves the PTEs back in the same way.
  */
 public class Mremap extends KernelPath {
     public Mremap(Core k) {
@@ -52,27 +63,29 @@ public class Mremap extends KernelPath {
         if (rejection != null) {
             return rejection;
         }
-        boolean stays = to == Ids.NO_VPN;
-        if (!k.guards.inRange(stays ? va : to, size)) {
+        boolean inPlace = to == Ids.NO_VPN;
+        if (!k.guards.inRange(inPlace ? va : to, size)) {
             return Rejection.OUT_OF_RANGE;
         }
-        if (!stays && to < va + len && va < to + size) {
+        if (!inPlace && to < va + len && va < to + size) {
             return Rejection.OVERLAPS;
         }
-        if (stays && size <= len) {
+        if (inPlace && size <= len) {
+            // Shrinking in place is a munmap, which may span several VMAs.
             return null;
         }
-        int off = k.mms.offset(mm, va);
-        if (off >= 0 && !k.guards.inFile(off, size)) {
+        int fileOffset = k.mms.offset(mm, va);
+        if (fileOffset >= 0 && !k.guards.inFile(fileOffset, size)) {
             return Rejection.OUT_OF_RANGE;
         }
-        int first = off < 0 ? k.mms.vmaRunLength(mm, va, Math.min(len, size)) : 1;
+        // The pages that are kept must be one VMA. A private VMA (offset -1) can be compared a run at a time.
+        int first = fileOffset < 0 ? k.mms.vmaRunLength(mm, va, Math.min(len, size)) : 1;
         for (int i = va + first; i < va + Math.min(len, size); i++) {
-            if (!continues(mm, va, Ids.vpn(i))) {
+            if (!inSameVma(mm, va, Ids.vpn(i))) {
                 return Rejection.SPANS_VMAS;
             }
         }
-        for (int i = va + len; stays && i < va + size; i++) {
+        for (int i = va + len; inPlace && i < va + size; i++) {
             if (VmaFlags.mapped(k.mms.vma(mm, Ids.vpn(i)))) {
                 return Rejection.ALREADY_MAPPED;
             }
@@ -81,9 +94,9 @@ public class Mremap extends KernelPath {
     }
 
     /** Whether {@code page} is in the same VMA as the earlier page {@code va}. */
-    private boolean continues(int mm, @VpnNo int va, @VpnNo int page) {
-        int off = k.mms.offset(mm, va);
-        return k.mms.vma(mm, page) == k.mms.vma(mm, va) && (off < 0 || k.mms.offset(mm, page) == off + page - va);
+    private boolean inSameVma(int mm, @VpnNo int va, @VpnNo int page) {
+        int fileOffset = k.mms.offset(mm, va);
+        return k.mms.vma(mm, page) == k.mms.vma(mm, va) && (fileOffset < 0 || k.mms.offset(mm, page) == fileOffset + page - va);
     }
 
     /** Splits PMD mappings that cross a range boundary or would be misaligned at the destination. */
@@ -92,8 +105,10 @@ public class Mremap extends KernelPath {
         k.pmd.splitAcross(mm, to, Ids.vpn(to + size - 1));
         k.pmd.splitAcross(mm, va, Ids.vpn(va + len - 1));
         k.pmd.splitAcross(mm, va, last);
-        for (int at = va; at <= last && (to - va & (1 << k.geometry.order()) - 1) != 0; at++) {
-            if (k.mms.leaf(mm, at)) {
+        int pmdPages = 1 << k.geometry.order();
+        boolean misaligned = ((to - va) & (pmdPages - 1)) != 0;
+        for (int at = va; at <= last && misaligned; at++) {
+            if (k.mms.isPmdMapped(mm, at)) {
                 k.pmd.splitPmd(mm, Ids.vpn(at));
             }
         }
@@ -108,13 +123,13 @@ public class Mremap extends KernelPath {
      * that page's.
      */
     private void addVmas(int mm, int first, int count, @VpnNo int template, int distance) {
-        int off = k.mms.offset(mm, template);
+        int fileOffset = k.mms.offset(mm, template);
         byte flags = k.mms.vma(mm, template);
         if (count > 0) {
             k.mms.setVmas(mm, Ids.vpn(first), count, flags);
         }
-        for (int i = first; i < first + count && off >= 0; i++) {
-            k.mms.setOffset(mm, Ids.vpn(i), off + distance + i - first);
+        for (int i = first; i < first + count && fileOffset >= 0; i++) {
+            k.mms.setOffset(mm, Ids.vpn(i), fileOffset + distance + i - first);
         }
     }
 
@@ -147,6 +162,7 @@ public class Mremap extends KernelPath {
         return tailFirst ? tail : at;
     }
 
+    /** Creates the destination's VMA and starts to move PTEs, once nothing is left to zap. */
     public void startIfClear(int mm) {
         if (firstPopulatedToClear(mm) == Ids.NO_VPN) {
             @VpnNo int from = k.calls.va(mm);
@@ -169,7 +185,7 @@ public class Mremap extends KernelPath {
         if (!k.calls.is(mm, CallKind.MOVING) || k.calls.next(mm) == Ids.NO_VPN) {
             return ResultCode.rejected(Rejection.NO_SUCH_CALL);
         }
-        if (tableFails && k.calls.back(mm)) {
+        if (tableFails && k.calls.rollingBack(mm)) {
             return ResultCode.rejected(Rejection.CANNOT_FAIL);
         }
         if (tableFails) {
@@ -189,7 +205,7 @@ public class Mremap extends KernelPath {
     }
 
     protected void moveOnePte(int mm, @VpnNo int from, @VpnNo int to) {
-        // Core mm knows nothing of PTE_CONT, and may pass on any bit that it has read.
+        // Core mm does not know PTE_CONT, so it may copy that bit to the new address. The arch code must strip it.
         boolean cont = PteCodec.isCont(k.mms.pte(mm, from));
         long cleared = k.mms.clearPte(mm, from);
         long pte = cont ? PteCodec.withCont(cleared) : cleared;
@@ -198,7 +214,7 @@ public class Mremap extends KernelPath {
         k.arch.movePte(mm, from, to, pte);
     }
 
-    /** Starts rolling back a partial move. */
+    /** Starts to roll back a partial move, as a move in which source and destination have changed places. */
     protected void rollBack(int mm) {
         @VpnNo int from = k.calls.to(mm);
         k.calls.move(mm, from, k.calls.size(mm), k.calls.va(mm), k.calls.len(mm), from, /* back= */ true);
@@ -215,7 +231,7 @@ public class Mremap extends KernelPath {
             removeVmas(mm, from, len);
             k.calls.end(mm);
         } else {
-            k.calls.move(mm, from, len, k.calls.to(mm), size, next, k.calls.back(mm));
+            k.calls.move(mm, from, len, k.calls.to(mm), size, next, k.calls.rollingBack(mm));
         }
     }
 

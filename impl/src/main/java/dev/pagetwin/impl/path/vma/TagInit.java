@@ -7,7 +7,8 @@ import dev.pagetwin.impl.ResultCode;
 import dev.pagetwin.spec.id.Rejection;
 
 /**
- * The entry to {@code mte_sync_tags} from mprotect. The hooks run later, and see the page as it is now: see
+ * The step in which mprotect enters {@code mte_sync_tags} and finds its next page untagged. It only records that. The
+ * hooks run in a later step, and still see the page as untagged even if another task has tagged it meanwhile: see
  * {@link StaleTagFlags}.
  */
 public class TagInit extends KernelPath {

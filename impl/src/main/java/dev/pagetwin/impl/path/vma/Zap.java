@@ -13,7 +13,10 @@ import dev.pagetwin.spec.id.SlotNo;
 import dev.pagetwin.spec.id.VpnNo;
 import dev.pagetwin.spec.id.ZapReason;
 
-/** {@code zap_pte_range}: clears one PTE per step until the range is empty. */
+/**
+ * {@code zap_pte_range}, the second half of munmap, exit and {@code MADV_DONTNEED}. {@link #begin} records the range in
+ * {@code k.calls}. Each {@link #zap} then clears one PTE and releases its page or slot, until the range is empty.
+ */
 public class Zap extends KernelPath implements Zapper {
     public Zap(Core k) {
         super(k);
@@ -35,7 +38,7 @@ public class Zap extends KernelPath implements Zapper {
 
     @Override
     public void zapPteOrPmd(int mm, @VpnNo int va, ZapReason reason) {
-        if (k.mms.leaf(mm, va)) {
+        if (k.mms.isPmdMapped(mm, va)) {
             k.pmd.zap(mm, va);
         } else {
             zapOnePte(mm, va, reason);
@@ -74,6 +77,7 @@ public class Zap extends KernelPath implements Zapper {
         }
     }
 
+    /** Clears one PTE of any kind, and releases what it referred to. */
     protected void zapOnePte(int mm, @VpnNo int va, ZapReason reason) {
         k.arch.zapPte(mm, va, k.mms.pte(mm, va));
         long pte = clear(mm, va, reason);

@@ -101,7 +101,7 @@ class TagStorageTest {
         private boolean empty(int block) {
             return IntStream.range(0, geometry.frames())
                     .filter(i -> blockStart(i) == block)
-                    .allMatch(i -> frames.free(Ids.pfn(i)));
+                    .allMatch(i -> frames.isFree(Ids.pfn(i)));
         }
 
         private IntStream pages(int head) {
@@ -124,7 +124,7 @@ class TagStorageTest {
             int end = head + (1 << order);
             if (end > geometry.frames()
                     || IntStream.range(head, end)
-                            .anyMatch(i -> !frames.free(Ids.pfn(i))
+                            .anyMatch(i -> !frames.isFree(Ids.pfn(i))
                                     || storage.unavailableForData(Ids.pfn(i), /* anyTaggedVma= */ false)
                                     || tagged && block(i) < 0)) {
                 return;
@@ -142,7 +142,7 @@ class TagStorageTest {
 
         private void free(int pfn) {
             int head = frames.head(Ids.pfn(pfn));
-            if (frames.free(Ids.pfn(pfn)) || head == claiming) {
+            if (frames.isFree(Ids.pfn(pfn)) || head == claiming) {
                 return;
             }
             int[] pages = pages(head).toArray();
@@ -155,7 +155,7 @@ class TagStorageTest {
 
         private void split(int pfn) {
             int head = frames.head(Ids.pfn(pfn));
-            if (!frames.free(Ids.pfn(pfn)) && frames.large(Ids.pfn(head)) && head != claiming) {
+            if (!frames.isFree(Ids.pfn(pfn)) && frames.large(Ids.pfn(head)) && head != claiming) {
                 frames.split(Ids.pfn(head), 0);
             }
         }
@@ -163,7 +163,7 @@ class TagStorageTest {
         private void claim(int pfn) {
             int head = frames.head(Ids.pfn(pfn));
             boolean wants = claiming < 0
-                    && !frames.free(Ids.pfn(pfn))
+                    && !frames.isFree(Ids.pfn(pfn))
                     && !reserved.contains(pfn)
                     && pages(head).allMatch(page -> block(page) >= 0);
             assertThat(storage.folioTaggable(Ids.pfn(pfn)))
@@ -351,7 +351,7 @@ class TagStorageTest {
     void withoutRegionsEveryPageHasStorage() {
         Geometry withoutRegions = geometry(8);
         TagStorage storage = storage(withoutRegions, Claim.ON_DEMAND, new Frames(withoutRegions));
-        assertThat(storage.managed()).as("tag storage is dynamic").isFalse();
+        assertThat(storage.isDynamic()).as("tag storage is dynamic").isFalse();
         assertThat(storage.hasStorage(Ids.pfn(3)))
                 .as("the page has tag storage")
                 .isTrue();

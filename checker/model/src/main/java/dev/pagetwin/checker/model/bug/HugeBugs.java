@@ -32,7 +32,7 @@ final class HugeBugs {
                     .in(Pmd.class, k -> new Pmd(k) {
                         @Override
                         protected boolean hasSingleOwner(int pfn) {
-                            return k.frames.refcount(pfn) == 1 + (k.frames.cached(pfn) ? 1 << k.geometry.order() : 0);
+                            return k.frames.refcount(pfn) == 1 + (k.frames.inSwapCache(pfn) ? 1 << k.geometry.order() : 0);
                         }
                     }),
             bug("large", "pmd-fault-tags-head-only", "mprotect+thp", "ExposedTagsAreValid")
@@ -87,7 +87,7 @@ final class HugeBugs {
                 @Override
                 protected void clearOld(int mm, int from) {
                     super.clearOld(mm, from);
-                    k.mms.setLeaf(mm, from, true);
+                    k.mms.setPmdMapped(mm, from, true);
                 }
             }),
             bug("large", "pmd-move-splits-aligned", "mremap+thp", "PmdIsSplitOnlyIfNeeded")
@@ -95,7 +95,7 @@ final class HugeBugs {
                         @Override
                         protected void splitHuge(int mm, int va, int len, int size, int to) {
                             super.splitHuge(mm, va, len, size, to);
-                            if (k.mms.leaf(mm, va)) {
+                            if (k.mms.isPmdMapped(mm, va)) {
                                 k.pmd.splitPmd(mm, va);
                             }
                         }

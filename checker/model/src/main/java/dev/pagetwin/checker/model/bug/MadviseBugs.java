@@ -72,7 +72,7 @@ final class MadviseBugs {
                     .in(LazyFree.class, k -> new LazyFree(k) {
                         @Override
                         protected boolean mappedOnce(int pfn) {
-                            boolean needsLock = k.frames.cached(pfn) || k.frames.dirty(pfn);
+                            boolean needsLock = k.frames.inSwapCache(pfn) || k.frames.dirty(pfn);
                             return !needsLock || super.mappedOnce(pfn);
                         }
                     }),
@@ -80,7 +80,7 @@ final class MadviseBugs {
                     .in(LazyFree.class, k -> new LazyFree(k) {
                         @Override
                         protected boolean mappedOnce(int pfn) {
-                            return !k.frames.cached(pfn) && super.mappedOnce(pfn);
+                            return !k.frames.inSwapCache(pfn) && super.mappedOnce(pfn);
                         }
                     }),
             bug("swap", "willneed-frees-saved-tags", "swap+fork", "NoLostTags")

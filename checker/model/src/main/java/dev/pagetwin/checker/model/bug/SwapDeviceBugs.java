@@ -44,7 +44,7 @@ final class SwapDeviceBugs {
                         @Override
                         protected @Nullable Rejection canAllocSlots(int slot, int order) {
                             boolean inSwapoff = slot != Ids.NO_SLOT
-                                    && k.swap.any(SwapDeviceState.ON)
+                                    && k.swap.anyDeviceIs(SwapDeviceState.ON)
                                     && k.swap.deviceStateOf(slot) == SwapDeviceState.IN_SWAPOFF;
                             return inSwapoff ? k.guards.slotsAreFree(slot, order) : super.canAllocSlots(slot, order);
                         }

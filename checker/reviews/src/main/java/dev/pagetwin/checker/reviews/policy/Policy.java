@@ -121,7 +121,7 @@ abstract class Policy {
             cma = new FreeList(frames);
             storage = new FreeList(frames);
             for (int i = 0; i < frames; i++) {
-                if (k.frames.free(Ids.pfn(i))) {
+                if (k.frames.isFree(Ids.pfn(i))) {
                     begin(Ids.pfn(i));
                 }
             }
@@ -259,7 +259,7 @@ abstract class Policy {
 
     /** Whether the frame is free. */
     protected final boolean free(@PfnNo int frame) {
-        return k().frames.free(frame);
+        return k().frames.isFree(frame);
     }
 
     /** How many frames there are. */

@@ -511,7 +511,7 @@ public final class Abstraction {
                         Va.of(calls.to(mm)),
                         calls.size(mm),
                         calls.next(mm) < 0 ? null : Va.of(calls.next(mm)),
-                        calls.back(mm));
+                        calls.rollingBack(mm));
             case COPYING -> new Call.Copying(va, Pfn.of(calls.from(mm)), Pfn.of(calls.page(mm)), calls.unshare(mm));
             case COLLAPSING ->
                 new Call.Collapsing(va, view.order(calls.page(mm)), Pfn.of(calls.page(mm)), calls.copied(mm));
