@@ -1,8 +1,11 @@
 package dev.pagetwin.checker.cli;
 
+import java.util.stream.Collectors;
+import java.util.Map;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAPackage;
 import static com.tngtech.archunit.core.domain.properties.HasName.Predicates.name;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
+import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.pagetwin.checker.model.verdict.ModelVerdicts;
@@ -16,6 +19,8 @@ import org.junit.jupiter.api.Test;
 
 /** The dependencies between the packages of the first program. Maven enforces those between modules. */
 class ArchitectureTest extends ArchitectureRules {
+    private static final long MAX_CLASSES_PER_PACKAGE = 35;
+
     @Override
     protected List<Class<?>> verdictTables() {
         return List.of(ModelVerdicts.class);
@@ -23,7 +28,7 @@ class ArchitectureTest extends ArchitectureRules {
 
     @Override
     protected List<String> frontEnds() {
-        return List.of("dev.pagetwin.checker.model..", "dev.pagetwin.checker.cli..");
+        return List.of("dev.pagetwin.checker.model..", "dev.pagetwin.checker.design..", "dev.pagetwin.checker.cli..");
     }
 
     @Test
@@ -107,8 +112,38 @@ class ArchitectureTest extends ArchitectureRules {
     @Test
     void eachGroupOfTheModelUsesOnlyEarlierGroups() {
         assertLayered(
-                "model", "twin", "design", "cex", "bug", "explore", "random", "script", "explain", "verdict", "report",
-                "check");
+                "model", "guard", "code", "twin", "design", "cex", "bug", "explore", "random", "script", "explain",
+                "verdict", "report", "check");
+    }
+
+    /** So {@code model} cannot ask whether a design is a user's: it does not know the class of such a design. */
+    @Test
+    void modelDoesNotKnowTheModuleThatLoadsAUsersClass() {
+        assertOrdered(List.of("dev.pagetwin.checker.model..", "dev.pagetwin.checker.design.."));
+    }
+
+    @Test
+    void modelNeitherCompilesNorLoadsNorInspectsClasses() {
+        noClasses()
+                .that()
+                .resideInAPackage("dev.pagetwin.checker.model..")
+                .should()
+                .dependOnClassesThat()
+                .resideInAnyPackage("javax.tools..", "org.objectweb.asm.tree..", "org.jacoco..", "com.esotericsoftware..")
+                .orShould()
+                .beAssignableTo(ClassLoader.class)
+                .check(CLASSES);
+    }
+
+    @Test
+    void noPackageOfTheLockstepOrOfTheDesignModuleIsCrowded() throws IOException {
+        Map<Path, Long> classesByDirectory = sources(List.of("model", "design")).stream()
+                .filter(file -> file.toString().matches(".*/src/main/.*/checker/(model/twin|design)/.*"))
+                .collect(Collectors.groupingBy(Path::getParent, Collectors.counting()));
+        assertThat(classesByDirectory)
+                .isNotEmpty()
+                .allSatisfy((directory, count) ->
+                        assertThat(count).as(directory.toString()).isLessThanOrEqualTo(MAX_CLASSES_PER_PACKAGE));
     }
 
     @Test
