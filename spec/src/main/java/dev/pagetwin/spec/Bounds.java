@@ -54,6 +54,12 @@ public record Bounds(
     /** The swap type has five bits, and Linux reserves some values for other entries ({@code MAX_SWAPFILES}). */
     public static final int MAX_DEVICES = 29;
 
+    /** Tags have four bits, and data values are written as one hexadecimal digit too. */
+    private static final int MAX_VALUES = 16;
+
+    private static final int MAX_OFFSETS = 1024;
+    private static final int MAX_CONT = 1024;
+
     /**
      * @throws IllegalArgumentException if a bound is out of range, the devices do not divide the slots, {@code cont} is
      *     neither 0 nor a power of two, or the regions fail {@link Region#requireApart}
@@ -64,10 +70,10 @@ public record Bounds(
         check("pages", pages, Pfn.MAX);
         check("slots", slots, SlotId.MAX);
         check("granules", granules, Tags.MAX_GRANULES);
-        check("tags", tags, 16);
-        check("data", data, 16);
+        check("tags", tags, MAX_VALUES);
+        check("data", data, MAX_VALUES);
         if (offsets != 0) {
-            check("offsets", offsets, 1024);
+            check("offsets", offsets, MAX_OFFSETS);
         }
         if (order < 0 || order > MAX_ORDER || 1 << order > pages) {
             throw new IllegalArgumentException("order=" + order + " is not 0 to " + MAX_ORDER + ", or exceeds pages");
@@ -77,7 +83,7 @@ public record Bounds(
             throw new IllegalArgumentException("devices=" + devices + " do not divide slots=" + slots
                     + " evenly, each with room for whole folios of order=" + order);
         }
-        if (cont < 0 || cont > 1024 || Integer.bitCount(cont) > 1) {
+        if (cont < 0 || cont > MAX_CONT || Integer.bitCount(cont) > 1) {
             throw new IllegalArgumentException("cont=" + cont + " is not a power of two up to 1024, or 0");
         }
         regions = List.copyOf(regions);
@@ -137,7 +143,8 @@ public record Bounds(
 
     /** Whether the 2^order ids from {@code first} are naturally aligned and below {@code count}. */
     public static boolean aligned(int first, int order, int count) {
-        return (first & (1 << order) - 1) == 0 && first + (1 << order) <= count;
+        int size = 1 << order;
+        return (first & (size - 1)) == 0 && first + size <= count;
     }
 
     public Bounds withProfile(Profile value) {

@@ -18,7 +18,11 @@ import java.util.function.Predicate;
 import org.apiguardian.api.API;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** Queries on the state in {@link Machine}: PTEs, folios and the shmem file. */
+/**
+ * The facts that are derived from a {@link Machine}'s state instead of being stored in it: folio membership, map
+ * counts, reference counts and swap counts. Since they are computed from the PTEs and calls each time, they cannot get
+ * out of step. {@code Machine} is the only implementation; the interface keeps these queries in a file of their own.
+ */
 @API(status = API.Status.EXPERIMENTAL, since = "2.1")
 public interface Derived extends CallQueries, TagStorageQueries, SwapDeviceQueries {
     /** The shmem file. */
@@ -33,7 +37,8 @@ public interface Derived extends CallQueries, TagStorageQueries, SwapDeviceQueri
     /** The head page of the page's folio ({@code folio_page}); a free page is its own head. */
     default Pfn head(Pfn page) {
         for (int order = 1; order <= bounds().order(); order++) {
-            Pfn head = Pfn.of(page.index() >> order << order);
+            // A folio is naturally aligned, so its head is the page rounded down to the folio's size.
+            Pfn head = Pfn.of((page.index() >> order) << order);
             Folio folio = folios().get(head);
             if (folio != null && folio.order() >= order) {
                 return head;
@@ -88,7 +93,7 @@ public interface Derived extends CallQueries, TagStorageQueries, SwapDeviceQueri
 
     /** How many PTEs map the page: what {@code _mapcount} counts. */
     default int mappings(Pfn page) {
-        return mms().sum(mm -> mm.mappings(page, 0));
+        return mms().sum(mm -> mm.mappings(page, /* order= */ 0));
     }
 
     /** How many PTEs map a page of the page's folio. */
@@ -137,7 +142,10 @@ public interface Derived extends CallQueries, TagStorageQueries, SwapDeviceQueri
         return held;
     }
 
-    /** Page mappings that hold no reference, because a PMD mapping takes one for the whole folio. */
+    /**
+     * How many of the folio's page mappings hold no reference. A PMD mapping is stored as one PTE for each page, but
+     * holds a single reference, so all its PTEs but one count here.
+     */
     default int mappingsWithoutRef(Pfn page) {
         Pfn head = head(page);
         return mms().sum(mm -> mm.leaves().isEmpty()
@@ -151,8 +159,10 @@ public interface Derived extends CallQueries, TagStorageQueries, SwapDeviceQueri
     /** References held by the page cache, the swap cache (one per page) and LRU isolation. */
     default int kept(Pfn page) {
         Folio folio = free(page) ? null : folio(page);
-        int own = folio == null ? 0 : (folio.cached() ? folio.pages() : 0) + (folio.locked() ? 1 : 0);
-        return own + (file().holds(page) ? 1 : 0);
+        int bySwapCache = folio != null && folio.cached() ? folio.pages() : 0;
+        int byIsolation = folio != null && folio.locked() ? 1 : 0;
+        int byPageCache = file().holds(page) ? 1 : 0;
+        return bySwapCache + byIsolation + byPageCache;
     }
 
     /** The page that is in the swap cache at this slot, or null. */
@@ -164,15 +174,14 @@ public interface Derived extends CallQueries, TagStorageQueries, SwapDeviceQueri
 
     /** Whether a swap cache bypass read has claimed the slot. */
     default boolean claimed(SlotId slot) {
-        return mms().any(mm -> mm.call() instanceof Call.SwappingIn s && s.bypass() && claimed(slot, s));
+        return mms().any(mm -> mm.call() instanceof Call.SwappingIn fault && fault.bypass() && readsSlot(fault, slot));
     }
 
-    private boolean claimed(SlotId slot, Call.SwappingIn by) {
-        Pfn page = by.page();
-        return page != null
-                && pagesOf(page).stream()
-                        .anyMatch(subpage -> subpage.index() - page.index()
-                                == slot.index() - by.slot().index());
+    /** Whether the slot belongs to one of the pages of the folio that the fault has read. */
+    private boolean readsSlot(Call.SwappingIn fault, SlotId slot) {
+    Pfn page = fault.page();
+    int distance = slot.index() - fault.slot().index();
+    return page != null && pagesOf(page).stream().anyMatch(subpage -> subpage.index() - page.index() == distance);
     }
 
     /** The shmem offset mapped at the address, or null: from the VMA or, if that is gone, from the page. */

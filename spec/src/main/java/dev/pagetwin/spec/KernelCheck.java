@@ -1,8 +1,10 @@
 package dev.pagetwin.spec;
 
 /**
- * How a property is checked on a real kernel, or why it is not.
+ * How an invariant or a monitor is checked on a real kernel, or why it is not. Each declaration names one of these, so
+ * that a report can say which properties a run on a kernel has covered.
  *
+ * @param basis the evidence that the check needs from the kernel
  * @param text the way in which the property is checked, or the reason why it is not
  */
 public record KernelCheck(Basis basis, String text) {

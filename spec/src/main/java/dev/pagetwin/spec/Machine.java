@@ -22,8 +22,8 @@ import org.apiguardian.api.API;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The whole state, an immutable value: equal states are equal objects. Sets (the users of a slot, the mappings of a
- * page, the references to a folio) are derived from the PTEs and calls, never stored beside them.
+ * The whole state of the modelled kernel, as an immutable value. Each {@code with} method returns a changed copy.
+ * Reference counts, map counts and swap counts are not stored: {@link Derived} computes them from the PTEs and calls.
  *
  * @param bounds the size
  * @param mms the address spaces that exist
@@ -152,7 +152,9 @@ public record Machine(
         return new Machine(bounds, mms, value, folios, pages, slots, tagStore, devices);
     }
 
-    /** Updates the expected content (ghost state) of one page. */
+    /**
+     * Updates the expected content (the <em>ghost</em>) of the page at an address: what the process must read there.
+     */
     public Machine withGhost(MmId id, Va va, UnaryOperator<Content> change) {
         Offset offset = offset(id, va);
         Content stored = change.apply(stored(id, va));

@@ -4,8 +4,8 @@ import dev.pagetwin.spec.id.Cpu;
 import org.apiguardian.api.API;
 
 /**
- * The options in which correct designs and configurations may differ. A profile enables or disables operations; the
- * invariants stay the same.
+ * The options in which correct kernels may differ, by their configuration or by their design for keeping tags. A
+ * profile enables or disables operations; the invariants stay the same.
  *
  * @param save where a design saves tags, and so where saving can fail
  * @param slotCache whether freed slots wait in the per-CPU swap slot cache

@@ -141,13 +141,14 @@ public interface TagStorageQueries {
     /** Whether a frame cannot be allocated though it is free: it holds tags, or is about to. */
     default boolean unavailableForData(Pfn frame) {
         Pfn block = blockAround(frame);
-        return block != null
-                && switch (bounds().profile().claim()) {
-                    case ALWAYS -> true;
-                    case WHEN_TAGGED ->
-                        anyTaggedVma() || claimed(block) || !users(block).isEmpty();
-                    case ON_DEMAND -> claimed(block) || !users(block).isEmpty();
-                };
+        if (block == null) {
+        return false;
+        }
+        return switch (bounds().profile().claim()) {
+        case ALWAYS -> true;
+        case WHEN_TAGGED -> anyTaggedVma() || claimed(block) || !users(block).isEmpty();
+        case ON_DEMAND -> claimed(block) || !users(block).isEmpty();
+        };
     }
 
     /** Whether any process has a tagged VMA. */

@@ -17,10 +17,12 @@ import org.apiguardian.api.API;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * One atomic step. Every choice that the kernel makes is a record component, so a step is deterministic in both
+ * One atomic step of the kernel or of a program. Each operation is a record with two methods: {@link #guard} says
+ * whether the step can be taken in a state, and {@link #step} gives its result and the next state. Every choice that
+ * the kernel makes, such as which frame it allocates, is a component of the record. So a step is deterministic, in both
  * specification and implementation.
  *
- * <p>This is the only type that names every chapter. Searches try the operations in the order of its list.
+ * <p>Searches try the operations in the order of the {@code permits} clause.
  */
 @API(status = API.Status.EXPERIMENTAL, since = "1.0")
 public sealed interface Op

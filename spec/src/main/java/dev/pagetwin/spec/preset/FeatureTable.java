@@ -18,33 +18,53 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** Reads {@code features.txt}, whose first comment describes the format, and generates presets from it. */
+/**
+ * Parses {@code features.txt}, and generates a {@link Preset} for any combination of its features. The first comment of
+ * that file describes the format.
+ *
+ * <p>The file has a section for each <em>feature</em>, such as swap, and for each <em>part</em>, a piece that several
+ * features share. A line such as {@code off mmap len!=1 if !LARGE} is a {@link Rule} with a key, items and conditions.
+ * To generate a preset, this class finds the features and parts that are <em>present</em>, and applies the rules whose
+ * conditions hold for them.
+ */
 final class FeatureTable {
     static final String FILE = "features.txt";
 
+    /** The part that is always present. */
     private static final String BASE = "BASE";
+    /** A part without lines, which is present if a preset has three or more features. */
     private static final String MANY = "MANY";
     private static final Pattern SPACES = Pattern.compile(" +");
     private static final Set<String> OPTIONS = Set.of("async", "slot-cache", "save-at-unmap", "scrub");
     private static final Set<String> SIZES =
             Set.of("mms", "vas", "pages", "slots", "tags", "data", "offsets", "order", "cont", "tag-pages");
 
-    /** A line of the table. It applies if all its conditions hold, of which the first is its own feature or part. */
+    /**
+     * A line of the table. It applies if all its conditions hold. The first condition is the line's own section; the
+     * others have the form {@code A} (present), {@code !A} (absent) or {@code A|B} (either present).
+     */
     private record Rule(String key, List<String> items, List<String> conditions) {
         boolean appliesTo(Set<String> present) {
-            return conditions.stream()
-                    .allMatch(condition -> condition.startsWith("!")
-                            ? !present.contains(condition.substring(1))
-                            : Stream.of(condition.split("\\|")).anyMatch(present::contains));
+            return conditions.stream().allMatch(condition -> holds(condition, present));
+            }
+
+            private static boolean holds(String condition, Set<String> present) {
+            if (condition.startsWith("!")) {
+            return !present.contains(condition.substring(1));
+            }
+            return Stream.of(condition.split("\\|")).anyMatch(present::contains);
         }
     }
 
     private final Map<String, Feature> features = new LinkedHashMap<>();
     private final List<Rule> rules = new ArrayList<>();
+    /** For each pair of features that cannot be combined, the reason. */
     private final Map<Set<String>, String> conflicts = new HashMap<>();
     private final Set<String> defined = new HashSet<>(Set.of(MANY));
+    /** The names that lines refer to. Each must also be defined by a section. */
     private final Set<String> mentioned = new TreeSet<>();
     private final List<List<String>> triples = new ArrayList<>();
+    /** The feature or part whose lines are being parsed. */
     private String section = BASE;
 
     private FeatureTable() {}
@@ -71,10 +91,10 @@ final class FeatureTable {
                     triples.add(names);
                 }
             }
-            case "part" -> begin(words[1]);
+            case "part" -> beginSection(words[1]);
             case "feature" -> {
                 String[] nameAndAbout = SPACES.split(words[1], 2);
-                begin(nameAndAbout[0]);
+                beginSection(nameAndAbout[0]);
                 features.put(section, new Feature(section, nameAndAbout[1], ""));
             }
             case "needs" -> features.computeIfPresent(section, (name, old) -> new Feature(name, old.about(), words[1]));
@@ -89,7 +109,7 @@ final class FeatureTable {
         }
     }
 
-    private void begin(String name) {
+    private void beginSection(String name) {
         section = name;
         defined.add(name);
     }
@@ -148,10 +168,11 @@ final class FeatureTable {
                 .map(name -> TableText.operation(name).path())
                 .filter(Preset.MORE::contains)
                 .collect(Collectors.toUnmodifiableSet());
-        Preset whole = new Preset(String.join("+", names), String.join(" with ", names), bounds, paths, Set.of());
+        Preset unrestricted = new Preset(String.join("+", names), String.join(" with ", names), bounds, paths, Set.of());
+        // A kernel path is switched on as a whole, so its unwanted operations must be disabled one by one.
         Set<String> frozen = new HashSet<>();
         for (OpKind kind : Ops.KINDS) {
-            if (whole.isOn(kind.path()) && !enabled.contains(kind.name())) {
+            if (unrestricted.isOn(kind.path()) && !enabled.contains(kind.name())) {
                 frozen.add(kind.name());
             }
         }
@@ -160,10 +181,10 @@ final class FeatureTable {
                 frozen.addAll(TableText.disabled(item, bounds));
             }
         }
-        return new Preset(whole.name(), whole.theme(), bounds, paths, Set.copyOf(frozen));
+        return new Preset(unrestricted.name(), unrestricted.theme(), bounds, paths, Set.copyOf(frozen));
     }
 
-    /** The features and all that they use. A {@code uses} line with conditions sees the parts of those without. */
+    /** The features and all parts that they use. Unconditional {@code uses} lines are applied first. */
     private Set<String> withParts(List<String> names) {
         Set<String> present = new HashSet<>(names);
         present.add(BASE);
@@ -208,14 +229,12 @@ final class FeatureTable {
                 size.getOrDefault("mms", 1),
                 size.getOrDefault("vas", 1),
                 pages + tagPages,
-                size.getOrDefault("slots", 1),
-                1,
+                size.getOrDefault("slots", 1), /* granules= */ 1,
                 size.getOrDefault("tags", 1),
                 size.getOrDefault("data", 1),
                 profile,
                 size.getOrDefault("offsets", 0),
-                size.getOrDefault("order", 0),
-                1,
+                size.getOrDefault("order", 0), /* devices= */ 1,
                 size.getOrDefault("cont", 0),
                 regions);
     }

@@ -8,7 +8,9 @@ import java.util.function.Predicate;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The features of {@code features.txt} and their combinations. A combination is a preset named like {@code swap+fork}.
+ * The features of {@code features.txt}, such as swap and fork, and their combinations. Each combination is a generated
+ * {@link Preset} with a name like {@code swap+fork}: a small model in which those features can act on the same page, or
+ * <em>meet</em>. Some pairs of features never can, and have no preset.
  */
 public final class Features {
     private static final FeatureTable TABLE = FeatureTable.parse(TableText.read(FeatureTable.FILE));
@@ -19,7 +21,7 @@ public final class Features {
     /** The names of {@link #ALL}. */
     public static final List<String> NAMES = ALL.stream().map(Feature::name).toList();
 
-    /** The features that designs implement. */
+    /** The features for which a user can write a design, that is, an own mechanism to be checked. */
     public static final List<String> SUBJECTS = List.of("swap", "tag-storage", "contpte");
 
     /** The features that copy, move, change or remove the PTEs of any of the {@link #SUBJECTS}. */
@@ -56,7 +58,10 @@ public final class Features {
         return null;
     }
 
-    /** The features in the name of a preset or of its wider twin; empty if that is not a list of features. */
+    /**
+     * Returns the features in a preset's name, ignoring a {@link Widening} prefix and suffixes such as {@code @bbml3}.
+     * The list is empty if the name is not a combination of features.
+     */
     public static List<String> in(String presetName) {
         String combination = Widening.originalName(presetName).replaceFirst("@.*", "");
         List<String> names = List.of(combination.split("\\+", -1));

@@ -11,8 +11,11 @@ import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The swap and large folio operations that a Linux release lacks. The specification allows the behaviour of all
- * releases; {@code tiny-large-swap-in@linux-7.3} restricts a preset to one.
+ * The swap and large folio operations that each Linux release lacks. The specification allows the behaviour of all
+ * releases. A suffix in a preset's name, as in {@code tiny-large-swap-in@linux-7.3}, restricts it to one.
+ *
+ * <p>Each constant has its name, and then what it lacks: whole operations ({@code large-reuse}), or one value of an
+ * argument ({@code split into=2}).
  */
 public enum LinuxRelease {
     /**
@@ -41,8 +44,10 @@ public enum LinuxRelease {
             "split uneven=yes"),
     /** The first release with MTE. It lacks what 6.1 lacks, and a fault sets the PTE before it frees the slot. */
     LINUX_5_10("linux-5.10", LINUX_6_1, "swap-in-free.slot", "swap-in-free.set-pte"),
-    /** Large folio swap-in only with swap cache bypass. No reuse of large folios, no uneven splits, and no
-     * PTE batches in mremap and mprotect. */
+    /**
+     * Large folios are swapped in only with swap cache bypass. No reuse of large folios, no uneven splits, and no PTE
+     * batches in mremap and mprotect.
+     */
     LINUX_6_12(
             "linux-6.12",
             "large-swap-in.read bypass=no",
@@ -60,20 +65,20 @@ public enum LinuxRelease {
             "swap-in-free.set-pte");
 
     private final String text;
-    private final Set<String> never;
+    private final Set<String> lacking;
 
-    /** The names of the operations in {@link #never}, which spare most steps a look at their arguments. */
-    private final Set<String> restricted;
+    /** The names of the operations in {@link #lacking}. Other steps need no look at their arguments. */
+    private final Set<String> restrictedOperations;
 
-    /** @param never the disabled operations, in the format of {@link Preset#frozen} */
-    LinuxRelease(String text, String... never) {
+    /** @param lacking the disabled operations, in the format of {@link Preset#frozen} */
+    LinuxRelease(String text, String... lacking) {
         this.text = text;
-        this.never = Set.of(never);
-        this.restricted = Stream.of(never).map(row -> row.split(" ")[0]).collect(Collectors.toSet());
+        this.lacking = Set.of(lacking);
+        this.restrictedOperations = Stream.of(lacking).map(row -> row.split(" ")[0]).collect(Collectors.toSet());
     }
 
-    LinuxRelease(String text, LinuxRelease later, String... alsoNever) {
-        this(text, Stream.concat(later.never.stream(), Stream.of(alsoNever)).toArray(String[]::new));
+    LinuxRelease(String text, LinuxRelease later, String... alsoLacking) {
+        this(text, Stream.concat(later.lacking.stream(), Stream.of(alsoLacking)).toArray(String[]::new));
     }
 
     /** The name in a preset's suffix, such as {@code linux-6.12}. */
@@ -97,30 +102,30 @@ public enum LinuxRelease {
     /** Whether this release has the operation. */
     public boolean takes(Op op) {
         OpKind kind = Ops.kindOf(op);
-        if (!restricted.contains(kind.name())) {
+        if (!restrictedOperations.contains(kind.name())) {
             return true;
         }
-        return !never.contains(kind.name())
-                && kind.args().stream().noneMatch(arg -> never.contains(Preset.text(kind, arg, op)));
+        return !lacking.contains(kind.name())
+                && kind.args().stream().noneMatch(arg -> lacking.contains(Preset.text(kind, arg, op)));
     }
 
     /** The preset restricted to the named release, or null if the release is unknown. */
-    static @Nullable Preset held(Preset preset, String text) {
+    static @Nullable Preset restrict(Preset preset, String text) {
         LinuxRelease release = named(text);
-        return release == null ? null : release.held(preset);
+        return release == null ? null : release.restrict(preset);
     }
 
-    private Preset held(Preset preset) {
+    private Preset restrict(Preset preset) {
         Profile generic = preset.bounds().profile();
-        boolean waits = generic.slotCache() && !never.contains("flush-slot");
-        Profile own =
-                new Profile(generic.save(), waits, generic.device(), generic.scrub(), generic.claim(), generic.cpu());
+        boolean hasSlotCache = generic.slotCache() && !lacking.contains("flush-slot");
+        Profile releaseProfile =
+                new Profile(generic.save(), hasSlotCache, generic.device(), generic.scrub(), generic.claim(), generic.cpu());
         Set<String> frozen = new HashSet<>(preset.frozen());
-        frozen.addAll(never);
+        frozen.addAll(lacking);
         return new Preset(
                 preset.name() + "@" + text,
                 preset.theme(),
-                preset.bounds().withProfile(own),
+                preset.bounds().withProfile(releaseProfile),
                 preset.paths(),
                 Set.copyOf(frozen));
     }

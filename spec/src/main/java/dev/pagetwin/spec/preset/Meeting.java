@@ -12,11 +12,17 @@ import java.util.Set;
 import java.util.function.Predicate;
 
 /**
- * Decides whether the features of a generated preset meet: in one state, all are at work on one page of one process.
- * Two calls of a process exclude each other, so the lasting effect of a call counts too, such as a page's new address.
+ * Decides whether the features of a generated preset <em>meet</em> in a state: all of them are at work on the same page
+ * of one process. A search of {@code swap+fork} that never reaches such a state has not tested the combination.
+ *
+ * <p>Each feature has a <em>sign</em>, a predicate on a {@link UserPage}. A process runs only one call at a time, so
+ * the lasting effect of a call counts as a sign too, such as a page's new address after mremap.
  */
 public final class Meeting {
-    /** The features that need no folio, and so must meet the zero page itself. The others may meet its copy. */
+    /**
+     * The features that can act on a PTE without a folio. If a preset has only these, they must meet where the zero
+     * page is mapped. Other features may meet the page that has replaced it.
+     */
     private static final Set<String> WITHOUT_FOLIO = Set.of("zero-page", "fork", "mremap", "mprotect", "zap", "mlock");
 
     private final List<Predicate<UserPage>> signs;

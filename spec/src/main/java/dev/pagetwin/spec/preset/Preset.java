@@ -17,13 +17,18 @@ import java.util.stream.Collectors;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Bounds plus a set of enabled operations. With all operations, even tiny bounds are too large for exhaustive search.
+ * A named configuration of the model: its size, and the operations that are enabled. With all operations, even tiny
+ * bounds are too large for an exhaustive search, so each preset picks a few.
+ *
+ * <p>Operations are enabled by kernel <em>path</em>, the part of an operation's name before the dot: the path
+ * {@code reclaim} has {@code reclaim.unmap}, {@code reclaim.drop} and others. Single operations or argument values are
+ * then disabled again, or <em>frozen</em>.
  *
  * @param name such as {@code tiny-swap}; the part before the dash is the family
  * @param theme a one-line description
  * @param bounds the size
- * @param paths the paths beyond {@link #CORE} that are on, by the part of an operation's name before the dot
- * @param frozen the disabled operations: the name of an operation, or {@code operation argument=value}
+ * @param paths the enabled paths beyond {@link #CORE}
+ * @param frozen the disabled operations, such as {@code munmap}, and argument values, such as {@code mmap len=2}
  */
 public record Preset(String name, String theme, Bounds bounds, Set<String> paths, Set<String> frozen) {
     /** The kernel paths that are enabled by default: private memory, swap, fork. */
@@ -91,12 +96,15 @@ public record Preset(String name, String theme, Bounds bounds, Set<String> paths
         return bounds.cont() > 1 && !frozen.contains(Raced.ARGUMENT);
     }
 
-    /** Whether the CPU matters, and the name leaves it open. */
+    /** Whether the preset has contpte, for which CPUs differ, and its name does not choose a CPU. */
     public boolean runsOnAnyCpu() {
         return bounds.cont() > 1 && !name.contains("@" + bounds.profile().cpu().text());
     }
 
-    /** The enabled operations by kind; empty for a disabled kind. */
+    /**
+     * All steps that a search of this preset may try. There is one list for each of {@link Ops#KINDS}, with every
+     * enabled combination of arguments. The list of a disabled kind is empty.
+     */
     public List<List<Op>> alphabet() {
         List<List<Op>> kinds = new ArrayList<>();
         for (OpKind kind : Ops.KINDS) {
@@ -111,8 +119,8 @@ public record Preset(String name, String theme, Bounds bounds, Set<String> paths
     }
 
     /**
-     * The step of an {@link #alphabet} that stands for this one: without its race, and with all allocations failing in
-     * place of some.
+     * Returns the member of an {@link #alphabet} that represents a step. An alphabet has no races, and injects only the
+     * failure of all tag allocations, so the race is removed and any injected failure is replaced by that one.
      */
     public static Op letterOf(Op step) {
         Op alone = Raced.without(step);
@@ -157,7 +165,9 @@ public record Preset(String name, String theme, Bounds bounds, Set<String> paths
         return kind.name() + " " + arg.name() + "=" + text(value);
     }
 
-    /** A value: yes and no, the rest in lower case. */
+    /**
+     * Formats an argument's value for {@link #frozen}: a boolean as yes or no, null as none, the rest in lower case.
+     */
     static String text(@Nullable Object value) {
         if (value instanceof Boolean b) {
             return b ? "yes" : "no";
@@ -176,7 +186,7 @@ public record Preset(String name, String theme, Bounds bounds, Set<String> paths
         return Features.in(name);
     }
 
-    /** The rule that made this preset a wider twin of another, or null if it is none. */
+    /** The rule by which this preset was derived from a smaller one, or null if it was not. */
     public @Nullable Widening widening() {
         return Widening.in(name);
     }

@@ -16,7 +16,12 @@ import java.util.Map;
 import java.util.Set;
 import java.util.regex.Pattern;
 
-/** Reads {@code presets.txt}, whose first comment describes the format. */
+/**
+ * Parses {@code presets.txt}, which has the hand-written presets. Its first comment describes the format. A preset is a
+ * row with its name and bounds, followed by indented {@code about}, {@code on} and {@code off} lines. Other lines
+ * define a {@code group} (a name for a list of operations), an {@code alias} (an old name of a preset), or
+ * {@code twins} (presets derived by {@link Widening}).
+ */
 final class PresetTable {
     private static final String FILE = "presets.txt";
 
@@ -31,6 +36,8 @@ final class PresetTable {
 
     /** Data pages per page of tag storage, scaled down from {@link Region#RATIO}. */
     static final int RATIO = 4;
+
+    private static final int PROFILE_COLUMN = 8;
 
     private static final Pattern SPACES = Pattern.compile(" +");
 
@@ -80,47 +87,54 @@ final class PresetTable {
             }
         } else if (line.startsWith(" ")) {
             String[] words = SPACES.split(line.strip(), 2);
-            presets.add(with(presets.remove(presets.size() - 1), words[0], words[1]));
+            Preset current = presets.remove(presets.size() - 1);
+            presets.add(withProperty(current, words[0], words[1]));
         } else {
             String[] row = SPACES.split(line);
             presets.add(new Preset(row[0], "", bounds(row), Set.of()));
         }
     }
 
-    private Preset with(Preset p, String key, String value) {
+    /** Applies an indented line to the preset above it. */
+    private Preset withProperty(Preset preset, String key, String value) {
         return switch (key) {
-            case "about" -> new Preset(p.name(), value, p.bounds(), p.paths(), p.frozen());
-            case "on" -> new Preset(p.name(), p.theme(), p.bounds(), paths(value), p.frozen());
-            case "off" -> new Preset(p.name(), p.theme(), p.bounds(), p.paths(), disabled(value, p.bounds()));
+            case "about" -> new Preset(preset.name(), value, preset.bounds(), preset.paths(), preset.frozen());
+            case "on" -> new Preset(preset.name(), preset.theme(), preset.bounds(), paths(value), preset.frozen());
+            case "off" -> new Preset(preset.name(), preset.theme(), preset.bounds(), preset.paths(), disabled(value, preset.bounds()));
             default -> throw new IllegalArgumentException("found " + key + ", expected about, on or off");
         };
     }
 
+    /** Parses a row: the name, seven sizes, the swap profile, and any number of further bounds as {@code key=value}. */
     private static Bounds bounds(String[] row) {
-        int[] n = new int[7];
-        for (int i = 0; i < n.length; i++) {
-            n[i] = Integer.parseInt(row[i + 1]);
-        }
-        Profile profile = TableText.require(PROFILES.get(row[8]), "unknown swap profile " + row[8]);
-        Bounds bounds = new Bounds(n[0], n[1], n[2], n[3], n[4], n[5], n[6], profile);
-        for (int i = 9; i < row.length; i++) {
-            String[] pair = row[i].split("=");
-            bounds = with(bounds, pair[0], pair[1]);
+        int mms = Integer.parseInt(row[1]);
+        int vas = Integer.parseInt(row[2]);
+        int pages = Integer.parseInt(row[3]);
+        int slots = Integer.parseInt(row[4]);
+        int granules = Integer.parseInt(row[5]);
+        int tags = Integer.parseInt(row[6]);
+        int data = Integer.parseInt(row[7]);
+        String profileName = row[PROFILE_COLUMN];
+        Profile profile = TableText.require(PROFILES.get(profileName), "unknown swap profile " + profileName);
+        Bounds bounds = new Bounds(mms, vas, pages, slots, granules, tags, data, profile);
+        for (int i = PROFILE_COLUMN + 1; i < row.length; i++) {
+        String[] keyAndValue = row[i].split("=");
+        bounds = withOptionalBound(bounds, keyAndValue[0], keyAndValue[1]);
         }
         return bounds;
     }
 
-    private static Bounds with(Bounds b, String key, String value) {
+    private static Bounds withOptionalBound(Bounds bounds, String key, String value) {
         return switch (key) {
-            case "offsets" -> b.withOffsets(Integer.parseInt(value));
-            case "order" -> b.withOrder(Integer.parseInt(value));
-            case "devices" -> b.withDevices(Integer.parseInt(value));
-            case "cont" -> b.withCont(Integer.parseInt(value));
+            case "offsets" -> bounds.withOffsets(Integer.parseInt(value));
+            case "order" -> bounds.withOrder(Integer.parseInt(value));
+            case "devices" -> bounds.withDevices(Integer.parseInt(value));
+            case "cont" -> bounds.withCont(Integer.parseInt(value));
             case "regions" ->
-                b.withRegions(TableText.require(RegionText.parse(value, RATIO, b.pages()), "malformed regions"));
+                bounds.withRegions(TableText.require(RegionText.parse(value, RATIO, bounds.pages()), "malformed regions"));
             case "claim" -> {
                 Claim claim = Claim.valueOf(value.toUpperCase(Locale.ROOT).replace('-', '_'));
-                yield b.withProfile(b.profile().withClaim(claim));
+                yield bounds.withProfile(bounds.profile().withClaim(claim));
             }
             default -> throw new IllegalArgumentException("unknown bound " + key);
         };

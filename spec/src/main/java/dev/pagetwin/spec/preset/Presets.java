@@ -8,8 +8,16 @@ import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Presets by name: those generated from {@link Features}, their twins by {@link Widening}, and hand-written ones. In a
- * counterexample the preset name is informational; the bounds beside it are authoritative.
+ * Finds presets by name. There are three sorts:
+ *
+ * <ul>
+ *   <li>generated from {@link Features}, such as {@code swap+fork};
+ *   <li>derived from those by {@link Widening}, such as {@code wide-3mms-swap+fork};
+ *   <li>written by hand in {@code presets.txt}, such as {@code tiny-swap}.
+ * </ul>
+ *
+ * <p>A <em>family</em> is a named group of presets, such as {@code pairs} or {@code tiny}. In a counterexample file the
+ * preset's name is only information; the bounds beside it are authoritative.
  */
 public final class Presets {
     private static final PresetTable TABLE = PresetTable.read();
@@ -17,7 +25,7 @@ public final class Presets {
     /** The presets of {@code presets.txt}, in its order. */
     public static final List<Preset> HAND_WRITTEN = TABLE.presets();
 
-    /** A class of its own, so that a search of one preset does not generate these. */
+    /** A holder class, so that these presets are generated only when they are needed. */
     private static final class ForRandomTests {
         static final List<Preset> PRESETS = Stream.of(
                         HAND_WRITTEN,
@@ -41,7 +49,7 @@ public final class Presets {
         return !Collections.disjoint(features, Features.SUBJECTS);
     }
 
-    /** The presets that are exhausted by default: the families pairs, triples and tiny. */
+    /** The presets that are searched exhaustively by default: the families pairs, triples and tiny. */
     public static List<Preset> exhaustible() {
         return Stream.of("pairs", "triples", "tiny")
                 .flatMap(family -> members(family).stream())
@@ -66,22 +74,22 @@ public final class Presets {
      * The preset with this name, or null. Suffixes choose a release ({@code @linux-6.12}) and a CPU ({@code @bbml3}).
      */
     public static @Nullable Preset named(String name) {
-        int at = name.lastIndexOf('@');
-        if (at < 0) {
-            return withoutRelease(TABLE.resolve(name));
+        int suffixStart = name.lastIndexOf('@');
+        if (suffixStart < 0) {
+            return withoutSuffix(TABLE.resolve(name));
         }
-        Preset generic = named(name.substring(0, at));
+        Preset generic = named(name.substring(0, suffixStart));
         if (generic == null) {
             return null;
         }
-        Cpu cpu = Cpu.named(name.substring(at + 1));
+        Cpu cpu = Cpu.named(name.substring(suffixStart + 1));
         if (cpu != null) {
             return generic.runsOnAnyCpu() ? generic.onlyOn(cpu) : null;
         }
-        return generic.name().contains("@linux") ? null : LinuxRelease.held(generic, name.substring(at + 1));
+        return generic.name().contains("@linux") ? null : LinuxRelease.restrict(generic, name.substring(suffixStart + 1));
     }
 
-    private static @Nullable Preset withoutRelease(String name) {
+    private static @Nullable Preset withoutSuffix(String name) {
         List<String> features = Features.in(name);
         if (!features.isEmpty()) {
             if (Features.conflict(features) != null) {
@@ -113,12 +121,13 @@ public final class Presets {
     /** The presets that a name means: itself, or all members of a family. */
     public static List<Preset> family(String name) {
         Preset exact = named(name);
+        if (exact != null) {
+        return List.of(exact);
+        }
+        // A suffix such as @linux-6.12 is applied to each member. Members that cannot have it are left out.
         String family = name.replaceFirst("@.*", "");
-        return exact != null
-                ? List.of(exact)
-                : members(family).stream()
-                        .flatMap(p -> Stream.ofNullable(named(p.name() + name.substring(family.length()))))
-                        .toList();
+        String suffix = name.substring(family.length());
+        return members(family).stream().flatMap(member -> Stream.ofNullable(named(member.name() + suffix))).toList();
     }
 
     /** The members of a family, even if one of them has the name of the family; empty for an unknown name. */

@@ -14,6 +14,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** The syntax that {@code presets.txt} and {@code features.txt} share. */
 final class TableText {
+    /** Splits an item such as {@code mmap len!=1|2} into operation, argument and values. */
     private static final Pattern SEPARATOR = Pattern.compile(" |!?=");
 
     private TableText() {}

@@ -27,7 +27,14 @@ import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** A virtual page of a process in a generated preset, and the signs by which {@link Meeting} knows the features. */
+/**
+ * One virtual page of one process in a state, with the predicates by which {@link Meeting} sees that a feature is at
+ * work on it.
+ *
+ * <p>A state has no history. So some predicates infer an earlier step from the way in which {@code features.txt}
+ * restricts the feature's presets. Others ask whether a step could be taken now, which is so if its {@code guard}
+ * returns null.
+ */
 record UserPage(Machine m, MmId mm, Va va) {
     Mm space() {
         return m.mm(mm);
@@ -94,7 +101,7 @@ record UserPage(Machine m, MmId mm, Va va) {
     boolean usesTagStorage() {
         Pfn frame = frame();
         boolean waits = pte() instanceof Pte.Present entry && entry.waits();
-        return waits || frame != null && (m.page(frame).reserved() || m.blockAround(frame) != null);
+        return waits || (frame != null && (m.page(frame).reserved() || m.blockAround(frame) != null));
     }
 
     /** The PTEs of the page's aligned block map one folio in order and alike, so that they can be folded. */
@@ -126,21 +133,25 @@ record UserPage(Machine m, MmId mm, Va va) {
     }
 
     private boolean sharesWith(UserPage other) {
-        return frame() != null && Objects.equals(frame(), other.frame())
-                || slot() != null && Objects.equals(slot(), other.slot())
-                || mapsZeroPage() && other.mapsZeroPage();
+        boolean sharesFrame = frame() != null && Objects.equals(frame(), other.frame());
+        boolean sharesSlot = slot() != null && Objects.equals(slot(), other.slot());
+        return sharesFrame || sharesSlot || (mapsZeroPage() && other.mapsZeroPage());
     }
 
-    /** mremap moves the PTE next, or has moved the VMA: with this feature, mmap maps only the first folio's range. */
+    /**
+     * Whether mremap moves the PTE next, or has moved it. In presets with mremap, mmap covers only the addresses of the
+     * first folio, so a page at any higher address was moved there.
+     */
     boolean isMoved() {
-        return space().call() instanceof Call.Moving call && Objects.equals(va, call.next())
-                || va.index() >= 1 << m.bounds().order();
+        boolean movesNext = space().call() instanceof Call.Moving call && Objects.equals(va, call.next());
+        int pagesPerFolio = 1 << m.bounds().order();
+        return movesNext || va.index() >= pagesPerFolio;
     }
 
-    /** mprotect changes the PTE next, or has changed the VMA: mmap only maps read-write. */
+    /** Whether mprotect changes the PTE next, or has changed the VMA, which mmap always makes read-write. */
     boolean isProtected() {
-        return space().call() instanceof Call.Protecting call && call.next().equals(va)
-                || vmaIs(vma -> vma.prot() != Prot.RW);
+        boolean changesNext = space().call() instanceof Call.Protecting call && call.next().equals(va);
+        return changesNext || vmaIs(vma -> vma.prot() != Prot.RW);
     }
 
     /**
@@ -149,9 +160,8 @@ record UserPage(Machine m, MmId mm, Va va) {
      */
     boolean isZappedNext() {
         Offset offset = offset();
-        return space().call() instanceof Call.Zapping call && call.first().equals(va) && !space().exiting()
-                || offset != null && new Punch(offset).guard(m) == null
-                || vmaIs(Vma::locked) && !m.mmapLocked(mm);
+        boolean zapsNext = space().call() instanceof Call.Zapping call && call.first().equals(va) && !space().exiting();
+        return zapsNext || (offset != null && new Punch(offset).guard(m) == null) || (vmaIs(Vma::locked) && !m.mmapLocked(mm));
     }
 
     boolean isInSwapoff() {
@@ -159,7 +169,10 @@ record UserPage(Machine m, MmId mm, Va va) {
         return slot != null && m.deviceStateOf(slot) == SwapDeviceState.IN_SWAPOFF;
     }
 
-    /** The frames of a large folio are isolated and not copied, as they are just before and after a split. */
+    /**
+     * Whether the frame and its buddy are isolated without a migration destination, as they are just before and just
+     * after a split.
+     */
     boolean isIsolatedForSplit() {
         Pfn frame = frame();
         return frame != null && isIsolated(frame) && isIsolated(Pfn.of(frame.index() ^ 1));
@@ -174,12 +187,13 @@ record UserPage(Machine m, MmId mm, Va va) {
 
     /** The page is a KSM page, or KSM tries it next and must notice its pin. */
     boolean isMerged() {
-        return folioIs(Folio::ksm) || isPinned() && new Ksm.Protect(mm, va, /* busy= */ false).guard(m) == null;
+        return folioIs(Folio::ksm) || (isPinned() && new Ksm.Protect(mm, va, /* busy= */ false).guard(m) == null);
     }
 
-    /** khugepaged has locked the page, or has collapsed it: with this feature, anonymous faults map small folios. */
+    /** Whether khugepaged has locked the page, or has collapsed it. In its presets, nothing else makes large folios. */
     boolean isCollapsed() {
-        return space().call() instanceof Call.Collapsing call && call.ptesLocked(va) || folioIs(Folio::large);
+        boolean isLocked = space().call() instanceof Call.Collapsing call && call.ptesLocked(va);
+        return isLocked || folioIs(Folio::large);
     }
 
     boolean mapsZeroPage() {
@@ -187,8 +201,8 @@ record UserPage(Machine m, MmId mm, Va va) {
     }
 
     /**
-     * The PTE maps the zero page, can do so next, or did: without large folios, this feature has no other anonymous
-     * fault.
+     * Whether the PTE maps the zero page, can do so next, or once did. In its presets without large folios, every
+     * anonymous page begins as the zero page.
      */
     boolean usesZeroPage() {
         return mapsZeroPage()
@@ -209,7 +223,8 @@ record UserPage(Machine m, MmId mm, Va va) {
     }
 
     /**
-     * The tracer can read the tags in the next step, or has written one: with this feature, the process writes none.
+     * Whether a tracer can read the tags next, or has written one. In presets with ptrace, the process itself writes no
+     * tags.
      */
     boolean isTraced() {
         return new Ptrace.Peek(mm, va, 0).guard(m) == null

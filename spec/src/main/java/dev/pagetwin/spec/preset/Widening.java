@@ -15,7 +15,10 @@ import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The rules that derive a wider twin from a preset. A twin can do all that its preset can, and its name has a prefix.
+ * The rules that derive a slightly larger preset, called a <em>twin</em>, from a generated one. Most presets have one
+ * swap slot and at most two processes, and so cannot show a bug that needs more. A twin can do all that its original
+ * can, and has the original's name with a prefix, as in {@code wide-3mms-swap+fork}. Each rule has a goal: a state that
+ * only the twin can reach, and that its search must find.
  */
 public enum Widening {
     /** A second swap slot for a preset that swaps to one, and a second page to fill it. */
@@ -24,7 +27,7 @@ public enum Widening {
     /** A third process for a preset that forks once. */
     THREE_MMS("wide-3mms-", "three live processes");
 
-    /** The family of the twins that are exhausted. */
+    /** The name of the group of twins that are searched exhaustively. */
     public static final String FAMILY = "wide";
 
     /**
@@ -95,7 +98,10 @@ public enum Widening {
         return bounds.offsets() == 1 ? wider.withOffsets(2) : wider;
     }
 
-    /** The ranges that span both addresses, and the operations that keep to the first one. */
+    /**
+     * The argument values to disable when a twin gains a second address, {@code v1}: ranges that span both addresses,
+     * and that address itself for all operations that are not needed there.
+     */
     private static List<String> disabledAtSecondAddress(Preset original) {
         List<String> disabled = new ArrayList<>();
         for (OpKind kind : Ops.KINDS) {
@@ -115,9 +121,9 @@ public enum Widening {
     }
 
     private static boolean worksOnSecondPage(OpKind kind, Preset original) {
+        // If mmap cannot make a tagged VMA, the second page needs mprotect to get one.
         boolean onlyMprotectTags = original.frozen().contains("mmap mte=yes");
-        return PATHS_OF_SECOND_PAGE.contains(kind.path())
-                || onlyMprotectTags && kind.path().equals("mprotect");
+        return PATHS_OF_SECOND_PAGE.contains(kind.path()) || (onlyMprotectTags && kind.path().equals("mprotect"));
     }
 
     /** Whether a state has reached the {@link #goal}. */

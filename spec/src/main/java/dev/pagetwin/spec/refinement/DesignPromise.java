@@ -1,6 +1,9 @@
 package dev.pagetwin.spec.refinement;
 
-/** What every step of a design must promise, besides the invariants and the monitors. */
+/**
+ * The properties that every step of a <em>design</em> must have, besides the invariants and the monitors. A design is a
+ * user's own mechanism for tags or contpte, which core mm calls through hooks.
+ */
 public enum DesignPromise {
     RESULTS(
             "StepsHaveTheirResults",

@@ -31,14 +31,15 @@ import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The ways in which a design may differ from the operations, which describe arm64's mechanism. A design chooses:
+ * The ways in which a <em>design</em>, a user's own mechanism for tags or contpte, may differ from the operations,
+ * which describe arm64's mechanism. The checker takes each step in both, and asks here whether a difference is allowed.
+ * A design chooses:
  *
  * <ol>
  *   <li>how often saving tags allocates, and whether its store can be full ({@link #outcome});
- *   <li>when a page gets its tags, {@code PG_mte_tagged} and tag storage, and which tags are worth saving
- *       ({@code adopt});
+ *   <li>when a page gets its tags, {@code PG_mte_tagged} and tag storage, and which tags to save ({@code adopt});
  *   <li>what free frames hold ({@link #withoutFreeTags});
- *   <li>where the tags of a page are while it is in transit, and which lock guards them ({@link #permits});
+ *   <li>where the tags of a page are while it is swapped or migrated, and which lock guards them ({@link #permits});
  *   <li>which PTEs of a contpte block get the dirty bit of a racing store ({@link SpreadDirtyBit}).
  * </ol>
  *
@@ -62,10 +63,10 @@ public final class Refinement {
         if (specified.result() instanceof Result.Rejected || specified.result().equals(designResult)) {
             return specified;
         }
-        Op alone = Raced.without(op);
-        boolean isInjected = alone instanceof SavesTags save && (save.tagalloc().injects() || Raced.hasLockRace(op));
-        boolean mayChoose = !designResult.equals(NO_MEMORY) || isInjected || storeMayBeFull(alone, before);
-        return mayChoose ? chosen(op, designResult).step(before) : specified;
+        Op withoutRace = Raced.without(op);
+        boolean isInjected = withoutRace instanceof SavesTags save && (save.tagalloc().injects() || Raced.hasLockRace(op));
+        boolean isAllowed = !designResult.equals(NO_MEMORY) || isInjected || storeMayBeFull(withoutRace, before);
+        return isAllowed ? chosen(op, designResult).step(before) : specified;
     }
 
     /**
@@ -84,11 +85,17 @@ public final class Refinement {
         return designResult.equals(NO_MEMORY) ? DesignPromise.SAVES : DesignPromise.RESULTS;
     }
 
-    /** Whether another slot, or another swap entry of this slot, may have saved tags. */
+    /**
+     * Whether the design's store may already hold other tags: those of another slot, or of another swap entry for this
+     * slot. Only then may it refuse a save without an injected failure.
+     */
     private static boolean storeMayBeFull(Op op, Machine m) {
+        // A shmem page gets its slot in this step. Any other page has one already.
         int ownSlots = op instanceof Pageout.Writepage ? 0 : 1;
-        return m.slots().count(slot -> slot.state() != SlotState.FREE) > ownSlots
-                || op instanceof Reclaim.Unmap && m.bounds().slotIds().stream().anyMatch(slot -> m.users(slot) > 0);
+        if (m.slots().count(slot -> slot.state() != SlotState.FREE) > ownSlots) {
+        return true;
+        }
+        return op instanceof Reclaim.Unmap && m.bounds().slotIds().stream().anyMatch(slot -> m.users(slot) > 0);
     }
 
     // ---- initialising, saving and restoring
@@ -107,7 +114,7 @@ public final class Refinement {
         return ptesDiffer ? DesignPromise.PAGE_TABLES : DesignPromise.CORE_MM;
     }
 
-    /** The specification's state with the design's choices. */
+    /** Returns the specification's state with the design's tags, tag flags, tag storage and saved tags. */
     private static Machine adopt(Machine specified, Machine design) {
         IdMap<Pfn, Page> pages = IdMap.of(
                 specified.bounds().pfns(),
@@ -126,7 +133,7 @@ public final class Refinement {
             for (Va va : specified.mm(mm).ptes().keys()) {
                 Pte.Present entry = specified.mm(mm).present(va);
                 Pte.Present chosen = design.alive(mm) ? design.mm(mm).present(va) : null;
-                // A PTE waits for the tag storage that a design reserves later.
+                // A design may reserve tag storage later than arm64. Until then its PTE is PROT_NONE.
                 if (entry != null
                         && chosen != null
                         && chosen.waits()
@@ -180,7 +187,10 @@ public final class Refinement {
         };
     }
 
-    /** A design may have written the tags in an earlier step. If they are wrong, the invariants say so. */
+    /**
+     * Whether the step sets {@code PG_mte_tagged} on a page and then writes its tags. Setting the flag without any
+     * write is allowed, since a design may have written the tags in an earlier step.
+     */
     private static boolean writesTagsAfterFlag(List<HardwareEvent> events) {
         return events.stream()
                 .anyMatch(event -> event instanceof HardwareEvent.FlagSet flag
@@ -207,7 +217,7 @@ public final class Refinement {
             }
             for (Va va : m.mm(mm).ptes().keys()) {
                 Pte pte = m.mm(mm).ptes().at(va);
-                if (pte instanceof Pte.Migration || pte instanceof Pte.Swap swap && inTransit(m, swap.slot())) {
+                if (pte instanceof Pte.Migration || (pte instanceof Pte.Swap swap && inTransit(m, swap.slot()))) {
                     out = out.withMm(mm, out.mm(mm).withoutPte(va));
                 }
             }

@@ -12,12 +12,18 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 
 /**
- * A store races with a step that unfolds its block, and hits a PTE that has just lost {@code PTE_CONT}. The design
- * cannot tell that dirty bit from one that hardware set while the block was folded, and may give it to any PTE of the
- * block. An extra dirty bit within a folio harms nobody. A lost one still fails, and so does one that the step had to
- * clear.
+ * Allows a design some extra dirty bits after this race:
  *
- * <p>The young bit needs no such rule. Once one PTE of a folio is young, the specification leaves the others' open.
+ * <ol>
+ *   <li>A step begins to unfold a contpte block, and clears {@code PTE_CONT} in one PTE.
+ *   <li>Another CPU stores through that PTE, and hardware makes it dirty.
+ *   <li>The design cannot tell this dirty bit from one that was set while the block was folded, which stands for the
+ *       whole block. So it may spread the bit to other PTEs of the block.
+ * </ol>
+ *
+ * <p>An extra dirty bit within a folio is harmless. A lost one is still a failure, and so is one that the step had to
+ * clear. The young bit needs no such rule: once one PTE of a folio is young, the specification allows either age for
+ * the others.
  *
  * @param store the racing store, to a block that was folded when the step began
  * @param before the state before the step
@@ -31,8 +37,8 @@ public record SpreadDirtyBit(PteRace store, Machine before, Machine design) {
      */
     public List<Outcome> outcomes(Function<Machine, Outcome> step) {
         List<Outcome> outcomes = new ArrayList<>();
-        // The store came first. Where the step has removed or cleaned a PTE, the design's state no longer shows the
-        // bit.
+        // The store came first. The design's state shows where the bit went, except at PTEs that the step has removed
+        // or cleaned. So try the pages that are dirty there, then also the unmapped ones, and then all.
         Machine stored = store.accessed(before, /* contiguous= */ false);
         outcomes.add(step.apply(spread(stored, this::isDirtyInDesign)));
         outcomes.add(step.apply(spread(stored, page -> isDirtyInDesign(page) || !isMappedIn(design, page))));
@@ -66,7 +72,7 @@ public record SpreadDirtyBit(PteRace store, Machine before, Machine design) {
         return isDirtyIn(design, page);
     }
 
-    /** Asks by page, since the step may have moved the PTE. */
+    /** Whether a dirty PTE maps the page. The search is by page, since the step may have moved the PTE. */
     private boolean isDirtyIn(Machine m, Pfn page) {
         return hasPte(m, pte -> pte.page().equals(page) && pte.dirty());
     }

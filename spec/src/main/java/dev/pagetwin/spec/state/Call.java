@@ -109,8 +109,8 @@ public sealed interface Call
         /** Whether this page must be unmapped before the move starts. */
         public boolean clears(Va page) {
             int index = page.index();
-            boolean tail = index >= from.index() + size && index < from.index() + len;
-            return tail || (index >= to.index() && index < to.index() + size);
+            boolean isInTruncatedTail = index >= from.index() + size && index < from.index() + len;
+            return isInTruncatedTail || page.isIn(to, size);
         }
 
         /** The last page whose PTE moves. */

@@ -11,8 +11,9 @@ import org.apiguardian.api.API;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * An immutable map from a fixed, small universe of ids to values. Equal contents are equal objects, iteration is in
- * id order, and a change copies one array of references.
+ * An immutable map whose keys come from a small, fixed list of ids, its <em>universe</em>, such as all page frames of
+ * the model. It is an array indexed by {@link Id#index}, with null for an absent key. Maps with the same contents are
+ * equal, iteration is in id order, and a change copies the array.
  */
 @API(status = API.Status.EXPERIMENTAL, since = "2.1")
 public final class IdMap<K extends Id, V> {
@@ -123,30 +124,30 @@ public final class IdMap<K extends Id, V> {
 
     /** How many values match the predicate. */
     public int count(Predicate<V> test) {
-        int n = 0;
+        int total = 0;
         for (int i = 0; size > 0 && i < values.length; i++) {
             V value = values[i];
-            n += value != null && test.test(value) ? 1 : 0;
+            total += value != null && test.test(value) ? 1 : 0;
         }
-        return n;
+        return total;
     }
 
     /** How many values are of this final class, and match the predicate. */
     public <T> int count(Class<T> kind, Predicate<T> test) {
-        int n = 0;
+        int total = 0;
         for (V value : values) {
-            n += value != null && value.getClass() == kind && test.test(kind.cast(value)) ? 1 : 0;
+            total += value != null && value.getClass() == kind && test.test(kind.cast(value)) ? 1 : 0;
         }
-        return n;
+        return total;
     }
 
     /** The sum of a function over all values. */
     public int sum(ToIntFunction<V> number) {
-        int n = 0;
+        int total = 0;
         for (V value : values) {
-            n += value == null ? 0 : number.applyAsInt(value);
+            total += value == null ? 0 : number.applyAsInt(value);
         }
-        return n;
+        return total;
     }
 
     /** Whether some value matches the predicate. */

@@ -6,15 +6,16 @@ import org.apiguardian.api.API;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * One address space.
+ * One address space, as an immutable value.
  *
- * @param vmas the VMAs, page by page
+ * @param vmas the VMA attributes of each mapped page
  * @param ptes the PTEs that are not none
- * @param ghost the expected content of each page in a private VMA or still to be zapped; for shmem see
- *     {@link SharedFile}
+ * @param ghost the <em>expected content</em>: the data and tags that the process last stored, and so must read back. A
+ *     kernel has no such state; the invariants compare memory with it. It covers each page that is in a private VMA or
+ *     still to be zapped. For shmem see {@link SharedFile}
  * @param call the system call or fault in progress, or null
- * @param pins its pinned pages, by address at pin time
- * @param leaves the PMD mappings, by first page
+ * @param pins the pinned pages, by their address when they were pinned
+ * @param leaves the PMD mappings, by first page. Each of their pages also has an entry in {@code ptes}
  */
 @API(status = API.Status.EXPERIMENTAL, since = "2.1")
 public record Mm(
@@ -133,7 +134,9 @@ public record Mm(
     public int mappings(Pfn page, int order) {
         int count = 0;
         for (Object pte : ptes.byIndex()) {
-            count += pte instanceof Pte.Present p && p.page().index() >> order == page.index() >> order ? 1 : 0;
+            if (pte instanceof Pte.Present entry && (entry.page().index() >> order) == (page.index() >> order)) {
+            count++;
+            }
         }
         return count;
     }
@@ -142,7 +145,9 @@ public record Mm(
     public int users(SlotId slot) {
         int count = 0;
         for (Object pte : ptes.byIndex()) {
-            count += pte instanceof Pte.Swap entry && entry.slot().equals(slot) ? 1 : 0;
+            if (pte instanceof Pte.Swap entry && entry.slot().equals(slot)) {
+            count++;
+            }
         }
         return count;
     }

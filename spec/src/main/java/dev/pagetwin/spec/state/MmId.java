@@ -7,7 +7,10 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 /** An address space ({@code struct mm_struct}). */
 @API(status = API.Status.EXPERIMENTAL, since = "2.1")
 public record MmId(int index) implements Id {
-    private static final Universe<MmId> ALL = new Universe<>(26, MmId::new);
+    /** Address spaces are named A to Z. */
+    private static final int MAX = 26;
+
+    private static final Universe<MmId> ALL = new Universe<>(MAX, MmId::new);
 
     /** The id with this number. */
     public static MmId of(int index) {

@@ -6,7 +6,10 @@ import org.apiguardian.api.API;
 /** A page of the shmem file ({@code pgoff}). */
 @API(status = API.Status.EXPERIMENTAL, since = "2.1")
 public record Offset(int index) implements Id {
-    private static final Universe<Offset> ALL = new Universe<>(1024, Offset::new);
+    /** The most pages of the file. */
+    private static final int MAX = 1024;
+
+    private static final Universe<Offset> ALL = new Universe<>(MAX, Offset::new);
 
     /** The id with this number. */
     public static Offset of(int index) {

@@ -33,8 +33,7 @@ public record Pfn(int index) implements Id {
     }
 
     /**
-     * Written out, because scans of page tables call it for each PTE, and a record's own is slow until it is fully
-     * compiled.
+     * Page table scans call this for each PTE, and a record's generated method is slow until the JIT has compiled it.
      */
     @Override
     public boolean equals(@Nullable Object other) {

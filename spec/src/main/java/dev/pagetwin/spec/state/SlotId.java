@@ -32,10 +32,7 @@ public record SlotId(int index) implements Id {
         return "s" + index;
     }
 
-    /**
-     * Written out, because scans of page tables call it for each PTE, and a record's own is slow until it is fully
-     * compiled.
-     */
+    /** Written out for the same reason as {@link Pfn#equals}. */
     @Override
     public boolean equals(@Nullable Object other) {
         return other instanceof SlotId id && id.index == index;

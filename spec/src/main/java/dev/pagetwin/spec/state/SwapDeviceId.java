@@ -6,7 +6,10 @@ import org.apiguardian.api.API;
 /** A swap device: the type in a swap entry. The lower the number, the higher its priority. */
 @API(status = API.Status.EXPERIMENTAL, since = "2.1")
 public record SwapDeviceId(int index) implements Id {
-    private static final Universe<SwapDeviceId> ALL = new Universe<>(29, SwapDeviceId::new);
+    /** Linux's {@code MAX_SWAPFILES}. */
+    private static final int MAX = 29;
+
+    private static final Universe<SwapDeviceId> ALL = new Universe<>(MAX, SwapDeviceId::new);
 
     /** The swap device with the highest priority. */
     public static final SwapDeviceId FIRST = of(0);

@@ -5,7 +5,10 @@ import java.util.concurrent.atomic.AtomicReferenceArray;
 import java.util.function.IntFunction;
 import java.util.stream.IntStream;
 
-/** The ids of one type. The low ones are interned, since nearly all models are small. */
+/**
+ * Creates and caches the ids of one type, such as all {@link Pfn}s. Only the low ids are cached, since nearly all
+ * models are small.
+ */
 final class Universe<K extends Id> {
     private static final int INTERNED = 4096;
 

@@ -67,8 +67,8 @@ public record Vma(
     }
 
     /**
-     * The maximum permissions of a reinstalled PTE, given its previous ones. Shared mappings have no COW, so only the
-     * VMA limits them.
+     * The permissions of a PTE that is installed again in this VMA. A private PTE gets no more than it had before,
+     * since its page may need COW. A shared one gets those of the VMA.
      */
     public Prot pteProt(Prot before) {
         return shared() ? prot : prot.min(before);

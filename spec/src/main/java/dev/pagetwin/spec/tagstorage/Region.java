@@ -5,8 +5,9 @@ import java.util.Locale;
 import org.apiguardian.api.API;
 
 /**
- * Data pages, and the pages that hold their tags ({@code struct tag_region}). The constructor rejects a region with too
- * little tag storage.
+ * A range of data pages, and the range of pages that holds their memory tags ({@code struct tag_region}). Each page of
+ * tag storage serves {@code ratio} consecutive data pages. Tag storage is reserved in blocks of {@code blockPages}
+ * pages.
  *
  * @param memStart the first data page
  * @param memPages how many data pages
@@ -59,10 +60,8 @@ public record Region(int memStart, int memPages, int tagStart, int tagPages, int
             int end = Math.max(region.memStart + region.memPages, region.tagStart + region.tagPages);
             require(end <= pages, "ends at page %d, expected none above %d", end, pages);
             for (Region other : regions) {
-                boolean apart = region == other
-                        || (outside(region, other.tagStart, other.tagPages)
-                                && (region.memStart + region.memPages <= other.memStart
-                                        || other.memStart + other.memPages <= region.memStart));
+                boolean dataIsApart = region.memStart + region.memPages <= other.memStart || other.memStart + other.memPages <= region.memStart;
+                boolean apart = region == other || (dataIsApart && outside(region, other.tagStart, other.tagPages));
                 require(apart, "overlaps the one from page %d on, expected none that does", other.memStart);
                 require(
                         region.ratio == other.ratio,
@@ -80,14 +79,14 @@ public record Region(int memStart, int memPages, int tagStart, int tagPages, int
                 && (end <= region.tagStart || first >= region.tagStart + region.tagPages);
     }
 
-    private static void require(boolean holds, String wrong, Object... values) {
+    private static void require(boolean holds, String format, Object... values) {
         if (!holds) {
-            throw wrong(wrong, values);
+            throw invalidRegion(format, values);
         }
     }
 
-    private static IllegalArgumentException wrong(String wrong, Object... values) {
-        return new IllegalArgumentException("region: " + String.format(Locale.ROOT, wrong, values));
+    private static IllegalArgumentException invalidRegion(String format, Object... values) {
+        return new IllegalArgumentException("region: " + String.format(Locale.ROOT, format, values));
     }
 
     /** Whether all these pages are data pages of this region. */
@@ -102,7 +101,7 @@ public record Region(int memStart, int memPages, int tagStart, int tagPages, int
      */
     public int tagPage(int page) {
         if (!holds(page, 1)) {
-            throw wrong("does not hold page %d", page);
+            throw invalidRegion("does not hold page %d", page);
         }
         return tagStart + (page - memStart) / ratio;
     }
@@ -119,7 +118,7 @@ public record Region(int memStart, int memPages, int tagStart, int tagPages, int
      */
     public int block(int tagPage) {
         if (tagPage < tagStart || tagPage >= tagStart + tagPages) {
-            throw wrong("has no tags in page %d", tagPage);
+            throw invalidRegion("has no tags in page %d", tagPage);
         }
         return tagPage - (tagPage - tagStart) % blockPages;
     }

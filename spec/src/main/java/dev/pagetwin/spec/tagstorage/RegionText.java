@@ -15,6 +15,7 @@ public final class RegionText {
     public static final String EXPECTED =
             "regions such as 0+8:8+2/1: first page + pages, first page + pages of tag storage / pages of a block";
 
+    /** One region. The five groups are the first five components of {@link Region}, in order. */
     private static final Pattern REGION = Pattern.compile("(\\d{1,4})\\+(\\d{1,4}):(\\d{1,4})\\+(\\d{1,4})/(\\d{1,4})");
 
     private RegionText() {}
@@ -38,14 +39,15 @@ public final class RegionText {
             if (!found.matches()) {
                 return null;
             }
-            int[] n = new int[5];
-            for (int i = 0; i < n.length; i++) {
-                String digits = found.group(i + 1);
-                n[i] = digits == null ? 0 : Integer.parseInt(digits);
-            }
-            regions.add(new Region(n[0], n[1], n[2], n[3], n[4], ratio));
+            regions.add(new Region(number(found, 1), number(found, 2), number(found, 3), number(found, 4), number(found, 5), ratio));
         }
         Region.requireApart(regions, pages);
+        // Only the canonical form is accepted, without leading zeros.
         return print(regions).equals(text) ? regions : null;
+        }
+
+        private static int number(Matcher found, int group) {
+        String digits = found.group(group);
+        return digits == null ? 0 : Integer.parseInt(digits);
     }
 }

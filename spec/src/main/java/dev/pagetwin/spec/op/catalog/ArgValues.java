@@ -13,16 +13,20 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.stream.IntStream;
 
-/** The values of an operation's argument within some bounds, by its type and name. */
+/**
+ * Lists the values that an argument of an operation can take within some bounds. An operation is a record, and an
+ * argument is one of its components. The type of the component decides, and for an {@code int} its name.
+ */
 final class ArgValues {
     private ArgValues() {}
 
-    static List<? extends Object> of(Class<?> type, String name, Bounds b) {
+    static List<? extends Object> of(Class<?> type, String name, Bounds bounds) {
         if (Id.class.isAssignableFrom(type)) {
-            return ids(type, name, b);
+            return ids(type, name, bounds);
         }
         if (type == boolean.class) {
-            return name.equals("uneven") && b.order() < 3 ? List.of(false) : List.of(false, true);
+            // Below order 3, an uneven split gives the same folios as an even one.
+            return name.equals("uneven") && bounds.order() < 3 ? List.of(false) : List.of(false, true);
         }
         if (type == Op.Alloc.class) {
             // How many allocations a step makes depends on the design. A search that counts them tries each.
@@ -33,39 +37,40 @@ final class ArgValues {
             return Arrays.asList(constants);
         }
         return switch (name) {
-            case "len", "size" -> IntStream.rangeClosed(1, b.vas()).boxed().toList();
-            case "order" -> IntStream.rangeClosed(1, b.order()).boxed().toList();
+            case "len", "size" -> IntStream.rangeClosed(1, bounds.vas()).boxed().toList();
+            case "order" -> IntStream.rangeClosed(1, bounds.order()).boxed().toList();
+            // The order after a split. Anonymous folios of order 1 do not exist.
             case "into" ->
-                IntStream.range(0, Math.max(1, b.order()))
+                IntStream.range(0, Math.max(1, bounds.order()))
                         .filter(order -> order != 1)
                         .boxed()
                         .toList();
-            case "granule" -> IntStream.range(0, b.granules()).boxed().toList();
-            case "objects" -> IntStream.rangeClosed(1, b.granules()).boxed().toList();
-            case "tag" -> IntStream.range(0, b.tags()).boxed().toList();
-            case "data" -> IntStream.range(0, b.data()).boxed().toList();
+            case "granule" -> IntStream.range(0, bounds.granules()).boxed().toList();
+            case "objects" -> IntStream.rangeClosed(1, bounds.granules()).boxed().toList();
+            case "tag" -> IntStream.range(0, bounds.tags()).boxed().toList();
+            case "data" -> IntStream.range(0, bounds.data()).boxed().toList();
             default -> throw new IllegalStateException("no domain for " + name);
         };
     }
 
-    private static List<? extends Id> ids(Class<?> type, String name, Bounds b) {
+    private static List<? extends Id> ids(Class<?> type, String name, Bounds bounds) {
         if (type == MmId.class) {
-            return b.mmIds();
+            return bounds.mmIds();
         }
         if (type == Va.class) {
-            return b.vaIds();
+            return bounds.vaIds();
         }
         if (type == Pfn.class) {
-            return b.pfns();
+            return bounds.pfns();
         }
         if (type == SlotId.class) {
-            return b.slotIds();
+            return bounds.slotIds();
         }
         if (type == Offset.class) {
-            return b.offsetIds();
+            return bounds.offsetIds();
         }
         if (type == SwapDeviceId.class) {
-            return b.deviceIds();
+            return bounds.deviceIds();
         }
         throw new IllegalStateException("no ids for " + name);
     }

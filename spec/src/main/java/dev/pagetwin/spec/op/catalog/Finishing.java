@@ -27,13 +27,16 @@ import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The steps by which the kernel finishes what has been started. A new call is none of them, and neither is a signal or
- * an injected failure: these would end an endless retry too.
+ * Defines the steps by which the kernel finishes what has been started. The progress check requires that these steps
+ * alone lead from every state to an idle one, in which no call, reclaim, migration or swapoff is in progress.
+ *
+ * <p>New system calls, signals and injected failures are not such steps. They could end an endless retry, and so would
+ * hide it.
  */
 public final class Finishing {
     /**
-     * The steps that end nothing themselves, but by which swapoff empties its device and a reservation its tag storage
-     * block.
+     * Steps that finish nothing themselves, but that swapoff needs to empty its device, or a reservation to empty its
+     * block of tag storage.
      */
     private static final Set<Class<? extends Op>> EMPTYING = Set.of(
             Readahead.class,
@@ -62,6 +65,10 @@ public final class Finishing {
         return continuesWork(kind) && kind.args().stream().noneMatch(arg -> isInjected(arg.of(op)));
     }
 
+    /**
+     * Whether the kernel takes such steps to end some work, or to continue a call. A step continues a call if it is
+     * rejected without one.
+     */
     private static boolean continuesWork(OpKind kind) {
         if (kind.actor() != Actor.KERNEL) {
             return false;
@@ -72,29 +79,29 @@ public final class Finishing {
     }
 
     private static boolean isInjected(@Nullable Object argument) {
-        return argument instanceof Op.Alloc alloc && alloc.injects()
+        return (argument instanceof Op.Alloc alloc && alloc.injects())
                 || argument == Storage.Why.SIGNAL
                 || argument == Storage.Why.NOMEM;
     }
 
     /**
-     * Whether one of the {@link #steps} counts in this state. A call that needs a page may give up, but only if none is
-     * free, as Linux then returns ENOMEM. So the few frames of a small model cause no deadlock.
+     * Whether one of the {@link #steps} counts as finishing in this state. Readahead counts only for a swapoff, and
+     * migration only for a reservation of tag storage. A call that needs a page may give up only if no frame is free,
+     * as Linux then returns ENOMEM. That keeps the few frames of a small model from looking like a deadlock.
      */
     public static boolean counts(Op step, Machine m) {
         if (step instanceof Readahead read) {
             return m.deviceStateOf(read.slot()) == SwapDeviceState.IN_SWAPOFF;
         }
         if (step instanceof Migrate.Isolate isolate) {
-            Call.Reserving claim = m.claim();
-            return claim != null && Objects.equals(claim.next(), m.blockAround(isolate.page()));
+            Call.Reserving reservation = m.claim();
+            return reservation != null && Objects.equals(reservation.next(), m.blockAround(isolate.page()));
         }
         if (step instanceof Migrate.Unmap || step instanceof Migrate.Copy) {
             return m.claim() != null;
         }
         boolean givesUp = step instanceof Swapoff.Interrupt
-                || step instanceof SwapIn.Read read && read.page() == null
-                || step instanceof ForkCopy copy && copy.page() == null;
+                || (step instanceof SwapIn.Read read && read.page() == null) || (step instanceof ForkCopy copy && copy.page() == null);
         return !givesUp || isOutOfMemory(m);
     }
 

@@ -20,16 +20,21 @@ import java.util.function.BiPredicate;
 import java.util.regex.Pattern;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** Name, argument domains and rejections of an operation type, read from its record to print, parse and list it. */
+/**
+ * Describes one type of operation, so that the checker can print, parse and enumerate its steps. All is read by
+ * reflection from the operation's record. For example, {@code record AddToSwap(Pfn page, SlotId slot)} in class
+ * {@code Reclaim} has the name {@code reclaim.add-to-swap} and the arguments {@code page} and {@code slot}.
+ */
 public final class OpKind {
-    private static final Pattern HUMP = Pattern.compile("(?<=[a-z])(?=[A-Z])");
+    /** The place between a lower-case and an upper-case letter. */
+    private static final Pattern WORD_BOUNDARY = Pattern.compile("(?<=[a-z])(?=[A-Z])");
 
     private final Class<? extends Op> type;
     private final String name;
     private final String path;
     private final List<Arg> args;
 
-    // Loaded lazily: show needs only a few kinds, and start-up dominates its run time.
+    // These are loaded on first use, since reflection on all kinds would slow the start of short commands.
     private @Nullable Operation annotation;
     private @Nullable Ends ends;
     private volatile @Nullable Constructor<? extends Op> constructor;
@@ -44,7 +49,7 @@ public final class OpKind {
 
     /** Converts a Java name to kebab case. */
     public static String kebab(String name) {
-        return HUMP.matcher(name).replaceAll("-").toLowerCase(Locale.ROOT);
+        return WORD_BOUNDARY.matcher(name).replaceAll("-").toLowerCase(Locale.ROOT);
     }
 
     /** The name in counterexample files, such as {@code reclaim.add-to-swap}. */
@@ -68,15 +73,15 @@ public final class OpKind {
     }
 
     private Operation annotation() {
-        Operation known = annotation;
-        if (known == null) {
-            known = type.getAnnotation(Operation.class);
-            if (known == null) {
+        Operation cached = annotation;
+        if (cached == null) {
+            cached = type.getAnnotation(Operation.class);
+            if (cached == null) {
                 throw new IllegalStateException(type.getName() + " has no @Operation");
             }
-            annotation = known;
+            annotation = cached;
         }
-        return known;
+        return cached;
     }
 
     /** The kernel function that the operation models, such as {@code unuse_pte}; empty for a hardware access. */
@@ -95,12 +100,12 @@ public final class OpKind {
 
     /** The kind of activity that the operation may complete. */
     public Ends ends() {
-        Ends known = ends;
-        if (known == null) {
-            known = annotation().ends();
-            ends = known;
+        Ends cached = ends;
+        if (cached == null) {
+            cached = annotation().ends();
+            ends = cached;
         }
-        return known;
+        return cached;
     }
 
     public List<Arg> args() {
@@ -120,22 +125,22 @@ public final class OpKind {
      */
     public Op make(List<? extends @Nullable Object> values) {
         try {
-            Constructor<? extends Op> known = constructor;
-            if (known == null) {
-                known = type.getDeclaredConstructor(args.stream().map(Arg::type).toArray(Class<?>[]::new));
+            Constructor<? extends Op> cached = constructor;
+            if (cached == null) {
+                cached = type.getDeclaredConstructor(args.stream().map(Arg::type).toArray(Class<?>[]::new));
                 // Otherwise each call walks the stack to find its caller.
-                known.setAccessible(true);
-                constructor = known;
+                cached.setAccessible(true);
+                constructor = cached;
             }
             @SuppressWarnings("nullness:argument") // a record's constructor takes null where its component is nullable
-            Op op = known.newInstance(values.toArray());
+            Op op = cached.newInstance(values.toArray());
             return op;
         } catch (ReflectiveOperationException e) {
             throw new IllegalStateException(name, e);
         }
     }
 
-    /** Every operation of this kind within the bounds, arguments in order, the last one fastest. */
+    /** Every operation of this kind within the bounds. The last argument varies fastest. */
     public List<Op> all(Bounds bounds) {
         return all(bounds, (arg, value) -> true);
     }
@@ -149,21 +154,22 @@ public final class OpKind {
 
     /** The operations whose arguments all match the predicate. */
     public List<Op> all(Bounds bounds, BiPredicate<Arg, @Nullable Object> test) {
-        List<List<@Nullable Object>> rows = List.of(List.of());
+        // Builds the Cartesian product of the arguments' values, one argument at a time.
+        List<List<@Nullable Object>> combinations = List.of(List.of());
         for (Arg arg : args) {
             List<@Nullable Object> values = new ArrayList<>(arg.domain(bounds));
             values.removeIf(value -> !test.test(arg, value));
             List<List<@Nullable Object>> longer = new ArrayList<>();
-            for (List<@Nullable Object> row : rows) {
+            for (List<@Nullable Object> prefix : combinations) {
                 for (@Nullable Object value : values) {
-                    List<@Nullable Object> next = new ArrayList<>(row);
+                    List<@Nullable Object> next = new ArrayList<>(prefix);
                     next.add(value);
                     longer.add(next);
                 }
             }
-            rows = longer;
+            combinations = longer;
         }
-        return rows.stream().map(this::make).toList();
+        return combinations.stream().map(this::make).toList();
     }
 
     @Override
@@ -188,14 +194,14 @@ public final class OpKind {
             return component.getType();
         }
 
-        /** Whether {@code none} is a value. */
+        /** Whether the argument may be null, which files write as {@code none}. */
         public boolean nullable() {
-            Boolean known = nullable;
-            if (known == null) {
-                known = component.getAnnotatedType().isAnnotationPresent(Nullable.class);
-                nullable = known;
+            Boolean cached = nullable;
+            if (cached == null) {
+                cached = component.getAnnotatedType().isAnnotationPresent(Nullable.class);
+                nullable = cached;
             }
-            return known;
+            return cached;
         }
 
         /**
@@ -221,7 +227,7 @@ public final class OpKind {
             };
         }
 
-        /** Every value within the bounds, in order; none, where it is a value, is last. */
+        /** Every value within the bounds, in order. For a nullable argument, null comes last. */
         public List<@Nullable Object> domain(Bounds bounds) {
             List<@Nullable Object> values = new ArrayList<>(ArgValues.of(type(), name(), bounds));
             if (nullable()) {

@@ -14,11 +14,16 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** The registry of operation types. */
 public final class Ops {
-    /** The chapters, in reading order. Each uses only the shared rules and earlier chapters. */
+    /**
+     * The packages of the operations, called chapters, in reading order. Each uses only {@code shared} and earlier
+     * ones.
+     */
     public static final List<String> CHAPTERS =
             List.of("access", "vma", "swap", "fork", "migrate", "large", "shmem", "tagstorage");
 
-    /** In the order in which {@link Op} permits them, in which they are listed and tried. */
+    /**
+     * All operation types, in the order of the {@code permits} clause of {@link Op}. Searches try them in this order.
+     */
     public static final List<OpKind> KINDS = Arrays.stream(Op.class.getPermittedSubclasses())
             .filter(type -> type != Raced.class && type != Bulk.class)
             .map(type -> new OpKind(type.asSubclass(Op.class)))

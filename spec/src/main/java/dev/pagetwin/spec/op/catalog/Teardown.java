@@ -20,7 +20,11 @@ import java.util.ArrayList;
 import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** The steps by which an idle machine gives back all memory. The last process cannot exit, so it unmaps its VMAs. */
+/**
+ * Chooses the steps by which an idle machine gives back all its memory: unpin, exit, unmap, punch out the shmem file,
+ * and empty the swap cache and the swap slot cache. Whatever is still allocated afterwards has leaked. The last process
+ * cannot exit, so it unmaps its VMAs.
+ */
 public final class Teardown {
     private Teardown() {}
 

@@ -18,8 +18,9 @@ import dev.pagetwin.spec.state.Va;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The implementation's optimised entry points, as steps. Each stands for a sequence of operations with nothing in
- * between, and so adds no behaviour. No preset or exhaustive search has them, and they are not among {@code Ops.KINDS}.
+ * Steps that do a whole call on many pages at once. The implementation has optimised entry points for them, and these
+ * records say what those must do. Each stands for a sequence of ordinary operations with nothing in between, and so
+ * adds no behaviour. Presets and exhaustive searches do not use them, and they are not among {@code Ops.KINDS}.
  *
  * <p>Unless a record says otherwise, the first operation that fails or is rejected ends the sequence, and gives its
  * result. The earlier ones keep their effect.
@@ -81,10 +82,8 @@ public sealed interface Bulk extends Op {
     record Populate(MmId mm, Va va, int len, Pfn page, int data) implements Bulk {
         @Override
         public @Nullable Rejection guard(Machine m) {
-            return m.bounds().inRange(va, len)
-                            && page.index() + len <= m.bounds().pages()
-                    ? null
-                    : Rejection.OUT_OF_RANGE;
+            boolean framesExist = page.index() + len <= m.bounds().pages();
+            return m.bounds().inRange(va, len) && framesExist ? null : Rejection.OUT_OF_RANGE;
         }
 
         @Override
@@ -107,8 +106,8 @@ public sealed interface Bulk extends Op {
         }
 
         /**
-         * The tags of a page of the range, counted from 0: those of {@link TagHeap}, raised by that number so that
-         * neighbours differ.
+         * Returns the tags for one page of the range. They are those of {@link TagHeap}, each increased by the page's
+         * number in the range and wrapped after the highest tag, so that neighbouring pages differ.
          */
         public byte[] tagsOf(int page, int granules) {
             byte[] tags = HeapTags.of(granules, objects, tag);

@@ -20,7 +20,10 @@ import dev.pagetwin.spec.state.Pfn;
 import dev.pagetwin.spec.state.Tags;
 import dev.pagetwin.spec.state.Va;
 
-/** Takes the operations that one {@link Bulk} call stands for. {@link BulkSwap} has those of swap. */
+/**
+ * Runs the sequence of ordinary operations that one {@link Bulk} call stands for. An instance serves one call, and
+ * holds the state reached so far. The subclass {@link BulkSwap} has the calls that swap.
+ */
 class BulkSteps {
     private Outcome last;
 
@@ -37,7 +40,7 @@ class BulkSteps {
         return last;
     }
 
-    /** Returns whether the operation has succeeded. */
+    /** Applies the operation to the current state, and returns whether it has succeeded. */
     final boolean take(Op op) {
         last = op.apply(machine());
         return last.result().equals(Result.OK);
@@ -63,6 +66,7 @@ class BulkSteps {
         return complete(call.mm(), new Mremap(call.mm(), call.va(), call.len(), call.size(), call.to()));
     }
 
+    /** Takes the step that begins a call, and then its further steps until it ends or one fails. */
     private Outcome complete(MmId mm, Op first) {
         Op op = first;
         while (take(op) && machine().alive(mm) && machine().mm(mm).call() != null) {
@@ -71,6 +75,7 @@ class BulkSteps {
         return last;
     }
 
+    /** The step that continues the call in progress. */
     private Op nextStep(MmId mm) {
         Call call = machine().mm(mm).call();
         if (call instanceof Call.Forking) {
@@ -98,12 +103,12 @@ class BulkSteps {
     }
 
     /**
-     * Only the first {@code stg} of a page can fail. One step for each of the others would copy the state up to 4,096
-     * times.
+     * Takes one real {@code stg} for each page, which checks the permissions and dirties the PTE, and then sets all its
+     * tags directly. A step for each granule would copy the state up to 4,096 times, and could not fail.
      */
     Outcome setTags(Bulk.SetTags call) {
         MmId mm = call.mm();
-        for (int i = 0; i < call.len() && take(new Stg(mm, call.va().plus(i), 0, 0)); i++) {
+        for (int i = 0; i < call.len() && take(new Stg(mm, call.va().plus(i), /* granule= */ 0, /* tag= */ 0)); i++) {
             Machine m = machine();
             Va va = call.va().plus(i);
             Pfn page = m.mm(mm).presentAt(va).page();

@@ -23,7 +23,10 @@ import java.util.List;
 import java.util.function.Predicate;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** The operations of the {@link Bulk} calls that swap. Their search for a free slot or frame never goes back. */
+/**
+ * Runs the operations of the {@link Bulk} calls that swap. Free slots and frames are taken in ascending order from the
+ * one that the call names. One that is freed behind that position is not used again.
+ */
 final class BulkSwap extends BulkSteps {
     /** The index of the next slot or frame to try. */
     private int cursor;
@@ -38,20 +41,24 @@ final class BulkSwap extends BulkSteps {
             Va va = call.va().plus(i);
             if (pte(call.mm(), va) instanceof Pte.Present entry
                     && !machine().folio(entry.page()).large()) {
-                Pfn page = entry.page();
-                if (take(
-                        machine().folio(page).cached()
-                                ? new Reclaim.Isolate(page)
-                                : new Reclaim.AddToSwap(page, freeSlot()))) {
-                    take(
-                            unmapAndWrite(call.mm(), va, page)
-                                    ? new Reclaim.Drop(page, /* busy= */ false)
-                                    : new Reclaim.Putback(page));
+                swapOutPage(call.mm(), va, entry.page());
                 }
-            }
-        }
-        return Outcome.ok(machine());
-    }
+                }
+                return Outcome.ok(machine());
+                }
+
+                /** Isolates the page, and then drops it if it can be unmapped and written, or else puts it back. */
+                private void swapOutPage(MmId mm, Va va, Pfn page) {
+                Op isolate = machine().folio(page).cached() ? new Reclaim.Isolate(page) : new Reclaim.AddToSwap(page, nextFreeSlot());
+                if (!take(isolate)) {
+                return;
+                }
+                if (unmapAndWrite(mm, va, page)) {
+                take(new Reclaim.Drop(page, /* busy= */ false));
+                } else {
+                take(new Reclaim.Putback(page));
+                }
+                }
 
     /** Returns whether reclaim may drop the page. */
     private boolean unmapAndWrite(MmId mm, Va va, Pfn page) {
@@ -65,6 +72,7 @@ final class BulkSwap extends BulkSteps {
         if (!take(new Reclaim.Writeback(page, Op.Alloc.OK)) || machine().free(page)) {
             return false;
         }
+        // A synchronous device has no writeback to end. An asynchronous one has unlocked the page, so lock it again.
         return !take(new Reclaim.EndWriteback(page)) || take(new Reclaim.Isolate(page));
     }
 
@@ -76,12 +84,12 @@ final class BulkSwap extends BulkSteps {
             if (pte(mm, va) instanceof Pte.Swap entry) {
                 boolean cached = machine().cachedAt(entry.slot()) != null;
                 boolean mapped = take(new SwapIn.Lookup(mm, va))
-                        && (cached || take(new SwapIn.Read(mm, freeFrame(), /* bypass= */ false)))
+                        && (cached || take(new SwapIn.Read(mm, nextFreeFrame(), /* bypass= */ false)))
                         && take(new SwapIn.Map(mm));
                 if (!mapped) {
                     return outcome();
                 }
-                freeSwap(entry.slot());
+                freeSlotIfUnused(entry.slot());
             }
         }
         return Outcome.ok(machine());
@@ -97,32 +105,32 @@ final class BulkSwap extends BulkSteps {
             for (Va va : bounds.vaIds()) {
                 if (pte(mm, va) instanceof Pte.Swap entry
                         && bounds.swapDeviceOf(entry.slot()).equals(call.device())) {
-                    read(entry.slot());
+                    readIntoSwapCache(entry.slot());
                     take(new Unuse(mm, va));
-                    freeSwap(entry.slot());
+                    freeSlotIfUnused(entry.slot());
                 }
             }
         }
         for (Offset offset : bounds.offsetIds()) {
             SlotId slot = machine().file().swapped(offset);
             if (slot != null && bounds.swapDeviceOf(slot).equals(call.device())) {
-                read(slot);
+                readIntoSwapCache(slot);
                 take(new Shmem.Unuse(offset));
             }
         }
-        bounds.slotsOf(call.device()).forEach(this::freeSwap);
+        bounds.slotsOf(call.device()).forEach(this::freeSlotIfUnused);
         take(new Swapoff.Finish(call.device()));
         return outcome();
     }
 
-    private void read(SlotId slot) {
-        Pfn frame = machine().cachedAt(slot) == null ? freeFrame() : null;
+    private void readIntoSwapCache(SlotId slot) {
+        Pfn frame = machine().cachedAt(slot) == null ? nextFreeFrame() : null;
         if (frame != null) {
             take(new Readahead(slot, frame));
         }
     }
 
-    private void freeSwap(SlotId slot) {
+    private void freeSlotIfUnused(SlotId slot) {
         Pfn cached = machine().cachedAt(slot);
         if (cached != null && machine().users(slot) == 0) {
             take(new FreeSwap(cached));
@@ -133,11 +141,11 @@ final class BulkSwap extends BulkSteps {
         return machine().alive(mm) ? machine().mm(mm).ptes().get(va) : null;
     }
 
-    private @Nullable Pfn freeFrame() {
+    private @Nullable Pfn nextFreeFrame() {
         return nextFree(machine().bounds().pfns(), machine()::free);
     }
 
-    private @Nullable SlotId freeSlot() {
+    private @Nullable SlotId nextFreeSlot() {
         return nextFree(
                 machine().bounds().slotIds(), slot -> machine().slot(slot).state() == SlotState.FREE);
     }

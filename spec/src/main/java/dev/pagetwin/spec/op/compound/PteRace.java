@@ -20,16 +20,23 @@ import java.util.function.Function;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * An access of another CPU, and its moment within a step. {@link Raced} has the rules.
+ * An access to a PTE by another CPU while a step runs, and the moment at which it happens. {@link Raced} has the rules.
+ * For example, {@code store:A:v1:write2} is a store to page v1 of process A, just before the step writes that PTE for
+ * the second time.
  *
- * <p>A load or store comes just before the step's read or write of this PTE with the given number. Accesses to other
- * PTEs need not be counted, since they commute with it. A lockless reader runs just before that write to the PTE's
- * block; or the whole step runs just before that read of the reader. If the moment never comes, the two run one after
- * the other.
+ * <ul>
+ *   <li>For a load or store, the step's reads or writes of this PTE are counted. Those of other PTEs do not matter.
+ *   <li>For a lockless reader with {@code beforeWrite}, the step's writes to the PTE's contpte block are counted, and
+ *       the reader runs just before that one.
+ *   <li>For a lockless reader without it, the reader's own reads are counted, and the whole step runs just before that
+ *       one.
+ * </ul>
+ *
+ * <p>If the count is never reached, the two run one after the other.
  *
  * @param va the PTE that hardware updates, or that the reader wants
- * @param beforeWrite whether writes are counted, or reads. An exchange is a write
- * @param number from 1
+ * @param beforeWrite whether writes are counted, or reads. An atomic exchange is a write
+ * @param number the read or write before which the race happens, counted from 1
  */
 public record PteRace(RacingAccess access, MmId mm, Va va, boolean beforeWrite, int number) implements Race {
     /**
@@ -59,12 +66,13 @@ public record PteRace(RacingAccess access, MmId mm, Va va, boolean beforeWrite, 
 
     /** The addresses of the aligned block of {@code CONT_PTES} pages around one, as far as they exist. */
     public static List<Va> blockAround(Bounds bounds, Va va) {
-        int first = va.index() & -bounds.contPtes();
+        int first = va.index() / bounds.contPtes() * bounds.contPtes();
         return bounds.vaIds().subList(first, Math.min(bounds.vas(), first + bounds.contPtes()));
     }
 
     /**
-     * The allowed outcomes if hardware has updated the PTE: at least one.
+     * The outcomes that are allowed if hardware has updated the PTE: the access and then the step, or the step and then
+     * the access. An order is possible only if the PTE is present for the access. If neither is, the step runs alone.
      *
      * @param contiguous whether the PTE had {@code PTE_CONT} at that moment
      * @param step takes the step alone, with a design's choices
@@ -74,11 +82,11 @@ public record PteRace(RacingAccess access, MmId mm, Va va, boolean beforeWrite, 
         if (isMapped(before)) {
             outcomes.add(step.apply(accessed(before, contiguous)));
         }
-        Outcome first = step.apply(before);
-        if (isMapped(first.machine())) {
-            outcomes.add(new Outcome(first.result(), accessed(first.machine(), contiguous)));
+        Outcome stepAlone = step.apply(before);
+        if (isMapped(stepAlone.machine())) {
+        outcomes.add(new Outcome(stepAlone.result(), accessed(stepAlone.machine(), contiguous)));
         }
-        return outcomes.isEmpty() ? List.of(first) : outcomes;
+        return outcomes.isEmpty() ? List.of(stepAlone) : outcomes;
     }
 
     /** Whether the PTE of the access is present. */
@@ -86,7 +94,10 @@ public record PteRace(RacingAccess access, MmId mm, Va va, boolean beforeWrite, 
         return m.alive(mm) && m.mm(mm).present(va) != null;
     }
 
-    /** The state after the access alone, which needs a present PTE. */
+    /**
+     * The state after the access alone, which needs a present PTE. With {@code PTE_CONT}, it counts as an access to
+     * each page of the folio in the block.
+     */
     public Machine accessed(Machine m, boolean contiguous) {
         Pfn folio = m.head(m.mm(mm).presentAt(va).page());
         Machine out = m;
@@ -118,7 +129,6 @@ public record PteRace(RacingAccess access, MmId mm, Va va, boolean beforeWrite, 
     }
 
     private static boolean isDirty(@Nullable Pte pte) {
-        return pte instanceof Pte.Present present && present.dirty()
-                || pte instanceof Pte.Migration entry && entry.dirty();
+        return (pte instanceof Pte.Present present && present.dirty()) || (pte instanceof Pte.Migration entry && entry.dirty());
     }
 }

@@ -13,8 +13,9 @@ import dev.pagetwin.spec.state.Va;
 import java.util.List;
 
 /**
- * Setting and clearing the access flag. A folio's PTEs in one address space are all old or none is, because hardware
- * may set the flag in any PTE of a contpte block.
+ * Sets and clears the access flag of PTEs. Hardware may set the flag in any PTE of a contpte block, whichever page was
+ * accessed. So once one PTE of a folio is young, the model no longer claims that the others are old: their age becomes
+ * {@code UNKNOWN}. In one address space, either all PTEs of a folio are {@code OLD}, or none is.
  */
 public final class AccessFlags {
     private AccessFlags() {}

@@ -16,7 +16,11 @@ import java.util.List;
 import java.util.function.ToIntFunction;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** Helpers that act on a whole folio, given any of its pages. */
+/**
+ * Helpers of the operations that act on a whole folio, given any of its pages: counting, allocating, copying, and
+ * saving tags. A state is immutable, so a method with an effect returns the next state. A method that returns a
+ * {@link Rejection} is a precondition, and returns null if it holds.
+ */
 public final class Folios {
     private Folios() {}
 
@@ -161,17 +165,23 @@ public final class Folios {
         return Release.put(withDataInSlots(m.withFolio(page, m.folio(page).withSlot(null)), m, page), page);
     }
 
-    private static Machine withDataInSlots(Machine without, Machine m, Pfn page) {
-        Machine out = without;
-        List<Pfn> pages = m.pagesOf(page);
-        for (Pfn subpage : pages) {
-            SlotId slot = slot(m, subpage);
-            out = out.withSlot(slot, m.slot(slot).withData(m.page(subpage).data()));
-        }
-        return Release.putSwapFolio(out, slot(m, pages.get(0)), pages.size());
+    /**
+     * Gives the folio's data to its slots, and frees those that have no swap entry.
+     *
+     * @param after the state in which the folio has left the swap cache
+     * @param before the state in which it still has its data and slots
+     */
+    private static Machine withDataInSlots(Machine after, Machine before, Pfn page) {
+    Machine out = after;
+    List<Pfn> pages = before.pagesOf(page);
+    for (Pfn subpage : pages) {
+    SlotId slot = slot(before, subpage);
+    out = out.withSlot(slot, before.slot(slot).withData(before.page(subpage).data()));
+    }
+    return Release.putSwapFolio(out, slot(before, pages.get(0)), pages.size());
     }
 
-    /** Whether this is where the tags of the page are saved. */
+    /** Whether the page has tags, and the profile saves tags at this point of swap-out: at unmap or at writeback. */
     public static boolean savesTagsAt(Machine m, SaveAt site, Pfn page) {
         return m.bounds().profile().save() == site && m.page(page).tagged();
     }
@@ -194,8 +204,8 @@ public final class Folios {
      */
     public static Machine freeTagsSavedBefore(Machine m, Pfn failed) {
         Machine out = m;
-        for (Pfn earlier :
-                m.pagesOf(failed).subList(0, failed.index() - m.head(failed).index())) {
+        int indexInFolio = failed.index() - m.head(failed).index();
+        for (Pfn earlier : m.pagesOf(failed).subList(0, indexInFolio)) {
             out = out.withTagStore(out.tagStore().invalidate(slot(m, earlier)));
         }
         return out;

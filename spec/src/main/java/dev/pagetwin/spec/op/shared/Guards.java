@@ -14,7 +14,10 @@ import dev.pagetwin.spec.state.Va;
 import dev.pagetwin.spec.state.Vma;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** Preconditions shared by several operations. Each returns the rejection, or null if it holds. */
+/**
+ * Preconditions that several operations share. Each method returns null if its precondition holds in the state
+ * {@code m}, and otherwise the reason for rejecting the step. The comment of each states the precondition.
+ */
 public final class Guards {
     private Guards() {}
 
@@ -87,10 +90,10 @@ public final class Guards {
 
     /** The slots for a folio of this order are free, on the enabled device of highest priority that has room. */
     public static @Nullable Rejection canAllocSlots(Machine m, @Nullable SlotId slot, int order) {
-        boolean on = slot == null
+        boolean isSwapOn = slot == null
                 ? m.devices().any(state -> state == SwapDeviceState.ON)
                 : m.deviceStateOf(slot) == SwapDeviceState.ON;
-        Rejection rejection = on ? Folios.canAllocate(m, slot, order) : Rejection.SWAP_NOT_ON;
+        Rejection rejection = isSwapOn ? Folios.canAllocate(m, slot, order) : Rejection.SWAP_NOT_ON;
         if (rejection != null) {
             return rejection;
         }
@@ -134,8 +137,8 @@ public final class Guards {
         if (m.pteLocked(mm, va)) {
             return Rejection.PTE_LOCKED;
         }
-        boolean open = write ? entry.prot().writable() : entry.prot().readable();
-        return open ? null : Rejection.NOT_ACCESSIBLE;
+        boolean isPermitted = write ? entry.prot().writable() : entry.prot().readable();
+        return isPermitted ? null : Rejection.NOT_ACCESSIBLE;
     }
 
     /** A present PTE, not a PMD mapping, can be unmapped; the caller holds the folio lock. */

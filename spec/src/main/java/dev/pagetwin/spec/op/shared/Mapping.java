@@ -14,7 +14,12 @@ import dev.pagetwin.spec.state.Va;
 import dev.pagetwin.spec.state.Vma;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** Installing and removing present PTEs, with the effects on tags and exclusivity. */
+/**
+ * Installs and removes present PTEs, with the effects on tags and on {@code PageAnonExclusive}. Each method with an
+ * effect returns the next state. A PTE <em>exposes</em> tags if it is tagged and accessible. It may do so only once its
+ * page has tag storage and valid tags. Without storage it is installed as {@code PROT_NONE}, and the next fault
+ * reserves some.
+ */
 public final class Mapping {
     private Mapping() {}
 
@@ -27,9 +32,9 @@ public final class Mapping {
             return AccessFlags.makeOldPtesUnknown(m.withPte(mm, va, entry.waiting()), mm, va);
         }
         Page page = m.page(entry.page());
-        boolean clear = entry.exposesTags() && !page.tagged();
+        boolean needsZeroTags = entry.exposesTags() && !page.tagged();
         Machine out =
-                clear ? m.withPage(entry.page(), page.withTags(m.zeroContent().tags())) : m;
+                needsZeroTags ? m.withPage(entry.page(), page.withTags(m.zeroContent().tags())) : m;
         return AccessFlags.makeOldPtesUnknown(out.withPte(mm, va, entry), mm, va);
     }
 
@@ -51,8 +56,8 @@ public final class Mapping {
     }
 
     /**
-     * An unmap that fails after it has cleared the PTE: the folio gets the dirty bit, and a contpte block may fold
-     * again.
+     * The effect of an unmap that clears the PTE, fails, and puts the PTE back. The folio gets the dirty bit. Putting
+     * it back may fold a contpte block again, which spreads the access flag over the folio.
      */
     public static Machine clearAndRestore(Machine m, MmId mm, Va va) {
         Pte.Present entry = m.mm(mm).presentAt(va);
@@ -120,8 +125,8 @@ public final class Mapping {
         if (!m.alive(mm)) {
             return Rejection.NO_SUCH_MM;
         }
-        boolean huge = m.mm(mm).pmdMapped(va);
-        return huge && m.mm(mm).migration(va) != null ? Rejection.PMD_MAPPED : readyToRemap(m, mm, va);
+        boolean isPmdMapped = m.mm(mm).pmdMapped(va);
+        return isPmdMapped && m.mm(mm).migration(va) != null ? Rejection.PMD_MAPPED : readyToRemap(m, mm, va);
     }
 
     /** Preconditions for removing a migration entry, at PTE or PMD level. */

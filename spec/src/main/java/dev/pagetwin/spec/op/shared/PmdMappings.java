@@ -11,7 +11,10 @@ import dev.pagetwin.spec.state.Va;
 import java.util.Objects;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** Finds, splits and replaces PMD mappings. */
+/**
+ * Finds, splits and replaces PMD mappings. The state stores a PMD mapping as one PTE for each page, plus a
+ * <em>leaf</em> that marks the first address. So a split only has to remove the leaf.
+ */
 public final class PmdMappings {
 
     private PmdMappings() {}
@@ -50,9 +53,9 @@ public final class PmdMappings {
         }
         Machine out = m;
         for (Va end : new Va[] {first, last}) {
-            boolean across = m.mm(mm).pagesAt(end).stream()
+            boolean crossesBoundary = m.mm(mm).pagesAt(end).stream()
                     .anyMatch(va -> va.index() < first.index() || va.index() > last.index());
-            if (across) {
+            if (crossesBoundary) {
                 out = split(out, mm, end);
             }
         }

@@ -17,13 +17,20 @@ import java.util.Objects;
 import java.util.function.Predicate;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** Consecutive PTEs that map consecutive pages of one folio. */
+/**
+ * Helpers for PTE batches ({@code folio_pte_batch}). A batch is a run of consecutive PTEs in one VMA that map
+ * consecutive pages of one folio with the same attributes. It is represented by the list of its addresses.
+ */
 public final class PteBatch {
     private PteBatch() {}
 
     /**
-     * The batch that starts at {@code from}. Young and dirty bits are ignored. The write bit must match if
-     * {@code write} is set ({@code FPB_RESPECT_WRITE}), so that no surviving PTE gains it.
+     * Returns the longest batch that starts at {@code from} and ends by {@code last}. Young and dirty bits may differ
+     * in it.
+     *
+     * @param from the first address; the batch is empty if this is null, or has no present PTE
+     * @param write whether the write bit must match too ({@code FPB_RESPECT_WRITE}), so that no PTE can gain it
+     * @param wanted the batch ends before the first page that fails this test
      */
     public static List<Va> matching(
             Machine m, MmId mm, @Nullable Va from, Va last, boolean write, Predicate<Pfn> wanted) {
@@ -52,6 +59,7 @@ public final class PteBatch {
         return batch;
     }
 
+    /** The PTE without the bits that may differ within a batch. */
     private static Pte.Present comparableBits(Pte.Present entry, boolean write) {
         return write || !entry.prot().writable()
                 ? entry.unmarked()
@@ -85,7 +93,10 @@ public final class PteBatch {
         return out;
     }
 
-    /** Applies a single-PTE step to each PTE of the batch. */
+    /**
+     * Spreads the young and dirty bits over the batch, and then takes a step once for each PTE. That step must be one
+     * that handles the next PTE of the call in progress.
+     */
     public static Outcome applyToEach(Machine m, MmId mm, List<Va> batch, Op singleStep) {
         Machine out = gatherYoungAndDirty(m, mm, batch);
         for (int i = 0; i < batch.size(); i++) {
@@ -100,10 +111,10 @@ public final class PteBatch {
             return m.mm(mm).present(va) == null ? List.of() : m.mm(mm).pagesAt(va);
         }
         List<Va> batch = matching(m, mm, va, Guards.last(m.bounds()), write, page -> true);
-        return batch.size() > 1
-                        && batch.size()
-                                == m.folio(m.mm(mm).presentAt(va).page()).pages()
-                ? batch
-                : List.of();
+        if (batch.size() <= 1) {
+        return List.of();
+        }
+        int folioPages = m.folio(m.mm(mm).presentAt(va).page()).pages();
+        return batch.size() == folioPages ? batch : List.of();
     }
 }

@@ -7,7 +7,10 @@ import dev.pagetwin.spec.state.Slot;
 import dev.pagetwin.spec.state.SlotId;
 import java.util.stream.IntStream;
 
-/** Freeing of pages and swap slots after their last user. */
+/**
+ * Frees pages and swap slots after their last user. The state stores no counters: references and swap counts are
+ * derived from the PTEs and calls. So a caller first removes its PTE or reference, and then calls one of these methods.
+ */
 public final class Release {
     private Release() {}
 
@@ -24,21 +27,21 @@ public final class Release {
         return swapFree(m, slot, !m.bounds().profile().slotCache() || m.swapoffRunning());
     }
 
-    private static Machine swapFree(Machine m, SlotId slot, boolean direct) {
+    private static Machine swapFree(Machine m, SlotId slot, boolean skipsSlotCache) {
         if (m.users(slot) > 0 || m.cachedAt(slot) != null || m.claimed(slot)) {
             return m;
         }
         // Linux invalidates only when the slot leaves the swap slot cache. Nothing may read the tags until then.
         Machine out = m.withTagStore(m.tagStore().invalidate(slot));
-        return out.withSlot(slot, direct ? Slot.FREE : Slot.IN_SLOT_CACHE);
+        return out.withSlot(slot, skipsSlotCache ? Slot.FREE : Slot.IN_SLOT_CACHE);
     }
 
     /** {@code put_swap_folio}: a large folio's slots skip the swap slot cache if all are unreferenced. */
     static Machine putSwapFolio(Machine m, SlotId first, int pages) {
-        boolean together = pages > 1 && IntStream.range(0, pages).allMatch(i -> m.users(first.plus(i)) == 0);
+        boolean freesWholeFolio = pages > 1 && IntStream.range(0, pages).allMatch(i -> m.users(first.plus(i)) == 0);
         Machine out = m;
         for (int i = 0; i < pages; i++) {
-            out = together ? swapFree(out, first.plus(i), /* direct= */ true) : swapFree(out, first.plus(i));
+            out = freesWholeFolio ? swapFree(out, first.plus(i), /* skipsSlotCache= */ true) : swapFree(out, first.plus(i));
         }
         return out;
     }

@@ -7,7 +7,11 @@ import dev.pagetwin.spec.state.Pfn;
 import dev.pagetwin.spec.state.Pte;
 import java.util.Objects;
 
-/** Tag storage helpers for page allocation and PTE installation. */
+/**
+ * Helpers for dynamic tag storage in page allocation and PTE installation. The tags of a page live in a fixed
+ * <em>block</em> of memory, which may hold ordinary data until it is reserved for tags. If {@code m.managed()} is
+ * false, every page always has its tag storage.
+ */
 public final class TagStorageUse {
     private TagStorageUse() {}
 
@@ -23,7 +27,7 @@ public final class TagStorageUse {
     private static boolean canReserveNow(Machine m, Pfn page) {
         return m.bounds().profile().claim() != Claim.ALWAYS
                 && m.blocks(page).stream()
-                        .allMatch(block -> holdsTags(m, block) || !m.claimed(block) && m.empty(block));
+                        .allMatch(block -> holdsTags(m, block) || (!m.claimed(block) && m.empty(block)));
     }
 
     private static boolean holdsTags(Machine m, Pfn block) {
