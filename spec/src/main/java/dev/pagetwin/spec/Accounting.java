@@ -1,11 +1,11 @@
 package dev.pagetwin.spec;
 
-import org.checkerframework.checker.nullness.qual.Nullable;
 import dev.pagetwin.spec.state.IdMap;
 import dev.pagetwin.spec.state.Pfn;
 import dev.pagetwin.spec.state.SlotId;
 import java.util.List;
 import java.util.Objects;
+import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * Reference counters and leaked saved tags. The specification derives the counters from the state; an implementation
@@ -27,15 +27,15 @@ public record Accounting(
     /** The expected counters of a machine, with no leaks. */
     public static Accounting of(Machine m) {
         return new Accounting(
-        IdMap.of(m.bounds().pfns(), m::references),
-        IdMap.of(m.bounds().pfns(), m::mappings),
-        IdMap.of(m.bounds().slotIds(), m::users),
-        IdMap.of(frames(m), frame -> storageUsers(m, frame)),
-        List.of());
-        }
+                IdMap.of(m.bounds().pfns(), m::references),
+                IdMap.of(m.bounds().pfns(), m::mappings),
+                IdMap.of(m.bounds().slotIds(), m::users),
+                IdMap.of(frames(m), frame -> storageUsers(m, frame)),
+                List.of());
+    }
 
-        /** The number of users of the tag storage block that begins at this frame, or null if none begins there. */
-        private static @Nullable Integer storageUsers(Machine m, Pfn frame) {
+    /** The number of users of the tag storage block that begins at this frame, or null if none begins there. */
+    private static @Nullable Integer storageUsers(Machine m, Pfn frame) {
         return Objects.equals(frame, m.blockAround(frame)) ? m.users(frame).size() : null;
     }
 

@@ -1,10 +1,9 @@
 package dev.pagetwin.spec;
 
-import java.util.Arrays;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /** Coverage and violations of a property: how often its precondition held, and where the property failed. */
 public final class Checks {

@@ -179,9 +179,9 @@ public interface Derived extends CallQueries, TagStorageQueries, SwapDeviceQueri
 
     /** Whether the slot belongs to one of the pages of the folio that the fault has read. */
     private boolean readsSlot(Call.SwappingIn fault, SlotId slot) {
-    Pfn page = fault.page();
-    int distance = slot.index() - fault.slot().index();
-    return page != null && pagesOf(page).stream().anyMatch(subpage -> subpage.index() - page.index() == distance);
+        Pfn page = fault.page();
+        int distance = slot.index() - fault.slot().index();
+        return page != null && pagesOf(page).stream().anyMatch(subpage -> subpage.index() - page.index() == distance);
     }
 
     /** The shmem offset mapped at the address, or null: from the VMA or, if that is gone, from the page. */

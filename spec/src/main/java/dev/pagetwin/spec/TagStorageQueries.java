@@ -142,12 +142,13 @@ public interface TagStorageQueries {
     default boolean unavailableForData(Pfn frame) {
         Pfn block = blockAround(frame);
         if (block == null) {
-        return false;
+            return false;
         }
         return switch (bounds().profile().claim()) {
-        case ALWAYS -> true;
-        case WHEN_TAGGED -> anyTaggedVma() || claimed(block) || !users(block).isEmpty();
-        case ON_DEMAND -> claimed(block) || !users(block).isEmpty();
+            case ALWAYS -> true;
+            case WHEN_TAGGED ->
+                anyTaggedVma() || claimed(block) || !users(block).isEmpty();
+            case ON_DEMAND -> claimed(block) || !users(block).isEmpty();
         };
     }
 

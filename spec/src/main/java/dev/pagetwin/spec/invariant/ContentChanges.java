@@ -78,7 +78,12 @@ final class ContentChanges {
             Page page = after.mappedContent(memoryAccess.mm(), memoryAccess.va());
             boolean isInMemory =
                     memoryAccess.isTagAccess() ? page.tags().equals(expected.tags()) : page.data() == expected.data();
-            checks.expect(isInMemory && after.stored(memoryAccess.mm(), memoryAccess.va()).equals(expected), memoryAccess.mm(), memoryAccess.va());
+            checks.expect(
+                    isInMemory
+                            && after.stored(memoryAccess.mm(), memoryAccess.va())
+                                    .equals(expected),
+                    memoryAccess.mm(),
+                    memoryAccess.va());
         }
     }
 
@@ -103,7 +108,7 @@ final class ContentChanges {
                     Content expected = isInherited ? after.stored(id, va) : after.zeroContent();
                     MmId child = fork.child();
                     checks.expect(after.alive(child) && readsAlike(expected, after.stored(child, va)), child, va);
-                    }
+                }
             }
         }
     }
@@ -114,7 +119,9 @@ final class ContentChanges {
     private void checkSharedChange(Offset offset, Content content) {
         if (!content.equals(before.file().ghost().at(offset))) {
             MemoryAccess memoryAccess = access;
-            boolean isStored = memoryAccess != null && memoryAccess.isStore() && Objects.equals(offset, before.offset(memoryAccess.mm(), memoryAccess.va()));
+            boolean isStored = memoryAccess != null
+                    && memoryAccess.isStore()
+                    && Objects.equals(offset, before.offset(memoryAccess.mm(), memoryAccess.va()));
             Pfn page = before.file().resident(offset);
             boolean isDmaTarget = step.op() instanceof Dma dma && page != null && page.equals(pinnedPage(dma));
             boolean isPunched = step.op() instanceof Punch punch && punch.off().equals(offset);
@@ -132,9 +139,10 @@ final class ContentChanges {
                 Content oldContent = privateContent(old, va);
                 Content content = privateContent(now, va);
                 if (!readsAlike(oldContent, content)) {
-                    boolean hasCause = isWritten(id, va) || isCarriedOver(id, va) || (content.isZero() && isGivenUp(id, va));
+                    boolean hasCause =
+                            isWritten(id, va) || isCarriedOver(id, va) || (content.isZero() && isGivenUp(id, va));
                     checks.expect(hasCause, id, va);
-                    } else if (content.discardable() && !oldContent.discardable()) {
+                } else if (content.discardable() && !oldContent.discardable()) {
                     checks.expect(isAdvisedFree(id, va) || isCarriedOver(id, va), id, va);
                 }
             }
@@ -146,7 +154,10 @@ final class ContentChanges {
             return Objects.equals(pinnedPage(dma), before.mm(id).page(va));
         }
         MemoryAccess memoryAccess = access;
-        return memoryAccess != null && memoryAccess.isStore() && memoryAccess.mm().equals(id) && memoryAccess.va().equals(va);
+        return memoryAccess != null
+                && memoryAccess.isStore()
+                && memoryAccess.mm().equals(id)
+                && memoryAccess.va().equals(va);
     }
 
     /**
@@ -172,8 +183,11 @@ final class ContentChanges {
         }
         Call call = step.call(id);
         boolean isZapped = call instanceof Call.Zapping zap && va.isBetween(zap.first(), zap.last());
-        boolean isUnmappedByMremap = call instanceof Call.Moving move && move.next() == null && MoveRanges.isUnmapped(move, va);
-        boolean isReplaced = step.op() instanceof ReplaceFolio replace && replace.mm().equals(id) && va.isIn(replace.va(), 1 << replace.order());
+        boolean isUnmappedByMremap =
+                call instanceof Call.Moving move && move.next() == null && MoveRanges.isUnmapped(move, va);
+        boolean isReplaced = step.op() instanceof ReplaceFolio replace
+                && replace.mm().equals(id)
+                && va.isIn(replace.va(), 1 << replace.order());
         return isZapped || isUnmappedByMremap || isReplaced;
     }
 

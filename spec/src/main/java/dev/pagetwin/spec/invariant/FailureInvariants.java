@@ -84,7 +84,8 @@ final class FailureInvariants {
         if (page != null) {
             boolean isHeld = busy || isHeld(step.before(), page);
             if (step.failed()) {
-                checks.expect(isHeld || ReclaimInvariants.dirtyPages(step.after()).get(page.index()), mm, va);
+                checks.expect(
+                        isHeld || ReclaimInvariants.dirtyPages(step.after()).get(page.index()), mm, va);
             } else {
                 checks.expect(!isHeld, mm, va);
             }
@@ -216,7 +217,8 @@ final class FailureInvariants {
             }
             Va va = Va.of(index);
             Pte.Swap expected = new Pte.Swap(fault.slot().plus(distance), entry.exclusive());
-            if (!Objects.equals(mm.swap(va), expected) || !Objects.equals(mm.vmas().get(va), mm.vmas().get(fault.va()))) {
+            if (!Objects.equals(mm.swap(va), expected)
+                    || !Objects.equals(mm.vmas().get(va), mm.vmas().get(fault.va()))) {
                 return false;
             }
         }

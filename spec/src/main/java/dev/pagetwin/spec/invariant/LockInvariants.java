@@ -79,7 +79,7 @@ final class LockInvariants {
             return;
         }
         boolean passesLockOn = (old.lock() == FolioLock.PAGEOUT && step.op() instanceof Pageout.Writepage)
-         || (old.lock() == FolioLock.MIGRATION && step.op() instanceof SoftOffline);
+                || (old.lock() == FolioLock.MIGRATION && step.op() instanceof SoftOffline);
         boolean isHoldersStep = step.op() instanceof Reclaim.Writeback || step.op() instanceof Migrate.Move;
         boolean isUndisturbed = Objects.equals(old.slot(), now.slot())
                 && (now.dirty() || !old.dirty())

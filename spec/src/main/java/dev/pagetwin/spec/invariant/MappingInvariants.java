@@ -25,7 +25,8 @@ final class MappingInvariants {
                     .checkedBy((m, accounting, checks) -> m.mms()
                             .forEach((id, mm) -> mm.leaves()
                                     .forEach((va, leaf) -> checks.expect(
-                                            isHeadOfFolio(m, mm.page(va), leaf.order()) && ptesAreConsecutive(mm, va, leaf.pages()),
+                                            isHeadOfFolio(m, mm.page(va), leaf.order())
+                                                    && ptesAreConsecutive(mm, va, leaf.pages()),
                                             id,
                                             va)))),
 

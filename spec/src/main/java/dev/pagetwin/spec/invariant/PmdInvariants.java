@@ -83,6 +83,8 @@ final class PmdInvariants {
         if (call instanceof Call.Moving move && va.isIn(move.from(), move.len())) {
             return MoveRanges.isUnmapped(move, va) ? PendingChange.ZAPPED : PendingChange.MOVED;
         }
-        return call instanceof Call.Moving move && MoveRanges.isUnmapped(move, va) ? PendingChange.REPLACED : PendingChange.KEPT;
+        return call instanceof Call.Moving move && MoveRanges.isUnmapped(move, va)
+                ? PendingChange.REPLACED
+                : PendingChange.KEPT;
     }
 }

@@ -1,7 +1,5 @@
 package dev.pagetwin.spec.invariant;
 
-import dev.pagetwin.spec.state.MmId;
-import dev.pagetwin.spec.state.Mm;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Checks;
 import dev.pagetwin.spec.KernelCheck;
@@ -13,6 +11,8 @@ import dev.pagetwin.spec.op.shmem.Punch;
 import dev.pagetwin.spec.op.swap.Reclaim;
 import dev.pagetwin.spec.state.Call;
 import dev.pagetwin.spec.state.Folio;
+import dev.pagetwin.spec.state.Mm;
+import dev.pagetwin.spec.state.MmId;
 import dev.pagetwin.spec.state.Pfn;
 import dev.pagetwin.spec.state.Pte;
 import dev.pagetwin.spec.state.SlotId;
@@ -35,7 +35,8 @@ final class ReclaimInvariants {
             Invariant.named("MlockedPageStays")
                     .says("A page in a VM_LOCKED VMA stays mapped until the program moves it or punches it out.")
                     .onKernels(KernelCheck.NEEDS_STEPS)
-                    .checkedOnSteps((step, checks) -> step.forChangedMms((id, old, now) -> checkMlocked(step, id, old, now, checks))),
+                    .checkedOnSteps((step, checks) ->
+                            step.forChangedMms((id, old, now) -> checkMlocked(step, id, old, now, checks))),
 
             // swapoff makes one pass, and a slot in the swap slot cache still has its last owner's saved tags.
             Invariant.named("NewSlotWasAvailable")
@@ -47,13 +48,13 @@ final class ReclaimInvariants {
     private ReclaimInvariants() {}
 
     private static void checkMlocked(TakenStep step, MmId id, Mm old, Mm now, Checks checks) {
-    old.vmas().forEach((va, vma) -> {
-    if (vma.locked() && old.present(va) != null) {
-    boolean stays = now.ptes().has(va) && now.swap(va) == null;
-    boolean isMoved = old.call() instanceof Call.Moving && now.swap(va) == null;
-    checks.expect(stays || isMoved || step.op() instanceof Punch, id, va);
-    }
-    });
+        old.vmas().forEach((va, vma) -> {
+            if (vma.locked() && old.present(va) != null) {
+                boolean stays = now.ptes().has(va) && now.swap(va) == null;
+                boolean isMoved = old.call() instanceof Call.Moving && now.swap(va) == null;
+                checks.expect(stays || isMoved || step.op() instanceof Punch, id, va);
+            }
+        });
     }
 
     /** The pages whose folio is dirty: by its flag, by a PTE, or by a tracer that is about to set the flag. */
@@ -87,7 +88,8 @@ final class ReclaimInvariants {
     private static void checkDirtyPages(TakenStep step, Checks checks) {
         Machine before = step.before();
         Machine after = step.after();
-        if (before == after || (!before.folios().any(Folio::cached) && !after.folios().any(Folio::cached))) {
+        if (before == after
+                || (!before.folios().any(Folio::cached) && !after.folios().any(Folio::cached))) {
             return;
         }
         for (Pfn page : before.bounds().pfns()) {
@@ -102,11 +104,12 @@ final class ReclaimInvariants {
                 // A swap cache page may be freed only if swap has its content, or if nobody needs that content.
                 boolean losesNothing = !isNewerThanSwap(before, page) || after.users(slot) == 0;
                 checks.expect(!before.folio(page).writeback() && losesNothing, page);
-                } else if (isNewerThanSwap(before, page)
+            } else if (isNewerThanSwap(before, page)
                     || before.page(page).data() != after.page(page).data()) {
                 // The page differs from its copy in swap. Unless it is given up or written now, it must stay dirty.
                 Pfn currentPage = after.migrationTarget(page);
-                boolean isGivenUp = after.users(slot) == 0 && (after.slotOf(currentPage) == null || !isMapped(after, page));
+                boolean isGivenUp =
+                        after.users(slot) == 0 && (after.slotOf(currentPage) == null || !isMapped(after, page));
                 checks.expect(isGivenUp || isNewerThanSwap(after, currentPage) || writesBack(step, page), page);
             }
         }

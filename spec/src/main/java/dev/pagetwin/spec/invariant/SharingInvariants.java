@@ -96,9 +96,10 @@ final class SharingInvariants {
         Machine m = step.before();
         Pfn page = step.pageBefore(mm, va);
         if (page != null && !m.folio(page).locked() && !m.folio(page).lazyFree()) {
-            boolean mustBecomeLazyFree =
-                    m.folio(page).large() == large && (!hasOtherOwner(m, mm, page) || isProtectedByOthersDirtyPtes(m, mm, page));
-            checks.expect(!step.after().free(page) && step.after().folio(page).lazyFree() == mustBecomeLazyFree, mm, va);
+            boolean mustBecomeLazyFree = m.folio(page).large() == large
+                    && (!hasOtherOwner(m, mm, page) || isProtectedByOthersDirtyPtes(m, mm, page));
+            checks.expect(
+                    !step.after().free(page) && step.after().folio(page).lazyFree() == mustBecomeLazyFree, mm, va);
         }
     }
 

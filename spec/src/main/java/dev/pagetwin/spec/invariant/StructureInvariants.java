@@ -128,7 +128,8 @@ final class StructureInvariants {
             boolean isMapped = accounting.mappings().at(page) > 0;
             boolean isInTwoFolios = i > 0 && m.folios().has(page);
             boolean hasNoOwner = !isMapped && !m.installs(page);
-            boolean isWronglyExclusive = m.page(page).exclusive() && (hasNoOwner || folio.ksm() || m.file().holds(page));
+            boolean isWronglyExclusive = m.page(page).exclusive()
+                    && (hasNoOwner || folio.ksm() || m.file().holds(page));
             if (isInTwoFolios || (isCopied && isMapped) || isWronglyExclusive) {
                 return false;
             }

@@ -41,9 +41,10 @@ final class TagInvariants {
     private TagInvariants() {}
 
     private static int countCallsClearingTags(Machine m, Pfn page) {
-        return m.mms().count(mm -> mm.call() instanceof Call.Protecting mprotect
-         && mprotect.clearing()
-         && mm.ptes().get(mprotect.next()) instanceof Pte.Present entry
-         && entry.page().equals(page));
+        return m.mms()
+                .count(mm -> mm.call() instanceof Call.Protecting mprotect
+                        && mprotect.clearing()
+                        && mm.ptes().get(mprotect.next()) instanceof Pte.Present entry
+                        && entry.page().equals(page));
     }
 }

@@ -1,11 +1,11 @@
 package dev.pagetwin.spec.invariant;
 
-import dev.pagetwin.spec.state.Pfn;
-import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.KernelCheck;
+import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.id.Prot;
 import dev.pagetwin.spec.invariant.Invariant.Attribute;
 import dev.pagetwin.spec.state.Call;
+import dev.pagetwin.spec.state.Pfn;
 import dev.pagetwin.spec.state.Pte;
 import java.util.List;
 
@@ -49,8 +49,13 @@ final class TagStorageInvariants {
                         m.mms()
                                 .forEach((mm, space) -> space.ptes().forEach((va, pte) -> {
                                     if (pte instanceof Pte.Present entry && entry.waits()) {
-                                        boolean vmaIsTaggedOrGone = !space.vmas().has(va) || space.vmas().at(va).mte();
-                                        checks.expect(entry.prot() == Prot.NONE && entry.tagged() && vmaIsTaggedOrGone, mm, va);
+                                        boolean vmaIsTaggedOrGone =
+                                                !space.vmas().has(va)
+                                                        || space.vmas().at(va).mte();
+                                        checks.expect(
+                                                entry.prot() == Prot.NONE && entry.tagged() && vmaIsTaggedOrGone,
+                                                mm,
+                                                va);
                                     }
                                 }));
                     }),
@@ -112,10 +117,12 @@ final class TagStorageInvariants {
                     .checkedBy((m, accounting, checks) -> {
                         m.mms().forEach((mm, space) -> {
                             if (space.call() instanceof Call.Reserving call) {
-                                boolean needsThisBlock = m.pagesOf(call.page()).stream().allMatch(m::taggable)
-                                        && m.blocks(call.page()).contains(call.next())
-                                        && !m.hasStorage(call.page());
-                                boolean isOnlyReservation = m.mms().count(other -> other.call() instanceof Call.Reserving) == 1;
+                                boolean needsThisBlock =
+                                        m.pagesOf(call.page()).stream().allMatch(m::taggable)
+                                                && m.blocks(call.page()).contains(call.next())
+                                                && !m.hasStorage(call.page());
+                                boolean isOnlyReservation =
+                                        m.mms().count(other -> other.call() instanceof Call.Reserving) == 1;
                                 checks.expect(needsThisBlock && isOnlyReservation, mm);
                             }
                         });
@@ -125,7 +132,7 @@ final class TagStorageInvariants {
 
     /** Whether all pages of the folio have tag storage reserved, or none has. */
     private static boolean hasUniformStorage(Machine m, Pfn head) {
-    boolean headIsReserved = m.page(head).reserved();
-    return m.pagesOf(head).stream().allMatch(page -> m.page(page).reserved() == headIsReserved);
+        boolean headIsReserved = m.page(head).reserved();
+        return m.pagesOf(head).stream().allMatch(page -> m.page(page).reserved() == headIsReserved);
     }
 }

@@ -107,7 +107,8 @@ final class VmaInvariants {
                     Vma expected =
                             old == null || now.exiting() ? null : old.vmas().get(va);
                     if (ownRequest != null && va.isIn(ownRequest.first(), ownRequest.len())) {
-                        expected = ownRequest.change()
+                        expected = ownRequest
+                                .change()
                                 .apply(expected, va.index() - ownRequest.first().index());
                         checks.expect(Objects.equals(expected, now.vmas().get(va)), id, va);
                     } else if (!Objects.equals(expected, now.vmas().get(va))) {

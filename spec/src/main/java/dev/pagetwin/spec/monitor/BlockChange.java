@@ -45,7 +45,8 @@ public enum BlockChange {
             if (event instanceof BlockAfterStep block) {
                 List<Translation> oldPtes = oldTranslations(block, events);
                 BlockChange change = classify(oldPtes, block);
-                filledWithoutCont |= oldPtes.isEmpty() && change == null && !block.valid().isEmpty();
+                filledWithoutCont |=
+                        oldPtes.isEmpty() && change == null && !block.valid().isEmpty();
                 if (change != null) {
                     found.merge(change, 1L, Long::sum);
                 }

@@ -85,7 +85,8 @@ final class ModelTlbs {
                         end,
                         Invalidated.ANY,
                         /* lastLevel= */ true,
-                        /* local= */ false, THE_CPU));
+                        /* local= */ false,
+                        THE_CPU));
                 events.add(DSB);
             }
         }
@@ -94,7 +95,13 @@ final class ModelTlbs {
 
     static Stored stored(PteWritten written, int contPtes) {
         Entry entry = new Entry(written.mm().index(), written.va().index(), written.pages(), contPtes);
-        return new Stored(entry, descriptor(written.was()), descriptor(written.now()), /* atomic= */ true, /* cpus= */ 1 << THE_CPU, THE_THREAD);
+        return new Stored(
+                entry,
+                descriptor(written.was()),
+                descriptor(written.now()),
+                /* atomic= */ true,
+                /* cpus= */ 1 << THE_CPU,
+                THE_THREAD);
     }
 
     static @Nullable Descriptor descriptor(@Nullable Translation pte) {
@@ -111,6 +118,7 @@ final class ModelTlbs {
                         pte.writes(),
                         pte.dirty(),
                         /* young= */ true,
-                        /* special= */ false, /* attributes= */ 0);
+                        /* special= */ false,
+                        /* attributes= */ 0);
     }
 }

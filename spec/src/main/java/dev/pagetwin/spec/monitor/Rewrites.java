@@ -30,7 +30,8 @@ final class Rewrites {
 
     void apply(MmuEvent event) {
         if (event instanceof Stored store) {
-            sections.computeIfAbsent(store.thread(), unused -> new CriticalSection()).store(store);
+            sections.computeIfAbsent(store.thread(), unused -> new CriticalSection())
+                    .store(store);
         } else if (event instanceof MmuEvent.CleanFolio clean) {
             CriticalSection section = sections.get(clean.thread());
             Breach lost = section == null ? null : section.pendingBreaches.remove(clean.frame());

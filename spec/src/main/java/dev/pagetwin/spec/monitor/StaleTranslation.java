@@ -100,11 +100,11 @@ final class StaleTranslation {
         }
         cpusPastFirstDsb |= bitOf(dsb.cpu());
         return dsb.full() && (cpusPastTlbi & bitOf(dsb.cpu())) != 0;
-        }
+    }
 
-        private static int bitOf(int cpu) {
-            return 1 << cpu;
-        }
+    private static int bitOf(int cpu) {
+        return 1 << cpu;
+    }
 
     /**
      * Whether a TLB could hold this translation and the new one for the same address. A table descriptor conflicts only

@@ -61,31 +61,34 @@ final class TagExposure {
             unordered = new HashSet<>();
         } else if (event instanceof Returned returned) {
             forgetThread(returned.thread());
-            }
-            }
+        }
+    }
 
-            private void fillTags(TagsFilled tags) {
-            newTags.put(tags.frame(), tags);
-            unordered.add(tags.frame());
-            rememberFrame(tags.thread(), tags.frame());
-            newData.remove(tags.frame());
-            Stored earlierStore = exposed.remove(tags.frame());
-            if (earlierStore != null && tags.wholePage() && earlierStore.thread() == tags.thread() && !isExemptZeroPage(earlierStore.now())) {
+    private void fillTags(TagsFilled tags) {
+        newTags.put(tags.frame(), tags);
+        unordered.add(tags.frame());
+        rememberFrame(tags.thread(), tags.frame());
+        newData.remove(tags.frame());
+        Stored earlierStore = exposed.remove(tags.frame());
+        if (earlierStore != null
+                && tags.wholePage()
+                && earlierStore.thread() == tags.thread()
+                && !isExemptZeroPage(earlierStore.now())) {
             checks.add(new Breach(MmuRule.TAGS_BEFORE_MAPPING, earlierStore, null, null, tags));
-            }
-            }
+        }
+    }
 
-            /** Removes the events of a thread from the maps. Another thread may have replaced some of them. */
-            private void forgetThread(long thread) {
-            for (Long frame : framesByThread.getOrDefault(thread, Set.of())) {
+    /** Removes the events of a thread from the maps. Another thread may have replaced some of them. */
+    private void forgetThread(long thread) {
+        for (Long frame : framesByThread.getOrDefault(thread, Set.of())) {
             newData.computeIfPresent(frame, (unused, fill) -> fill.thread() == thread ? null : fill);
             newTags.computeIfPresent(frame, (unused, tags) -> tags.thread() == thread ? null : tags);
             exposed.computeIfPresent(frame, (unused, store) -> store.thread() == thread ? null : store);
-            }
-            framesByThread.remove(thread);
-            }
+        }
+        framesByThread.remove(thread);
+    }
 
-            private void rememberFrame(long thread, long frame) {
+    private void rememberFrame(long thread, long frame) {
         framesByThread.computeIfAbsent(thread, unused -> new HashSet<>()).add(frame);
     }
 
@@ -102,19 +105,19 @@ final class TagExposure {
             return;
         }
         if (was != null && wasExposing) {
-        for (long i = 0; i < store.entry().pages(); i++) {
-        exposed.remove(was.frame() + i);
-        }
+            for (long i = 0; i < store.entry().pages(); i++) {
+                exposed.remove(was.frame() + i);
+            }
         }
         if (now != null && isExposing) {
-        for (long i = 0; i < store.entry().pages(); i++) {
-        expose(now.frame() + i, store);
+            for (long i = 0; i < store.entry().pages(); i++) {
+                expose(now.frame() + i, store);
+            }
         }
-        }
-        }
+    }
 
-        /** Checks both rules for one frame whose tags the store exposes. */
-        private void expose(long frame, Stored store) {
+    /** Checks both rules for one frame whose tags the store exposes. */
+    private void expose(long frame, Stored store) {
         Filled fill = newData.remove(frame);
         TagsFilled tags = newTags.remove(frame);
         boolean hasNewData = fill != null && fill.thread() == store.thread();
@@ -122,8 +125,8 @@ final class TagExposure {
         MmuRule tagsFirst = MmuRule.TAGS_BEFORE_MAPPING;
         checks.expect(tagsFirst, hasNewData && !hasNewTags ? new Breach(tagsFirst, store, null, null, fill) : null);
         if (hasNewTags) {
-        MmuRule barrier = MmuRule.BARRIER_AFTER_TAGS;
-        checks.expect(barrier, unordered.contains(frame) ? new Breach(barrier, store, null, null, tags) : null);
+            MmuRule barrier = MmuRule.BARRIER_AFTER_TAGS;
+            checks.expect(barrier, unordered.contains(frame) ? new Breach(barrier, store, null, null, tags) : null);
         }
         exposed.put(frame, store);
         rememberFrame(store.thread(), frame);

@@ -6,8 +6,6 @@ import dev.pagetwin.spec.monitor.MmuEvent.Filled;
 import dev.pagetwin.spec.monitor.MmuEvent.Invalidated;
 import dev.pagetwin.spec.monitor.MmuEvent.Returned;
 import dev.pagetwin.spec.monitor.MmuEvent.Stored;
-import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;

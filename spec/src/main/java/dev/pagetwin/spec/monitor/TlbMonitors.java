@@ -21,10 +21,12 @@ final class TlbMonitors {
     static final Monitor BLOCK_FLUSHED_BEFORE_SET =
             forNewPtes(MmuRule.BLOCK_FLUSHED_BEFORE_SET, Translation::contiguous);
 
-    static final Monitor DIRTY_FOR_HARDWARE = new Monitor(MmuRule.DIRTY_FOR_HARDWARE, TlbMonitors::checkDirtyForHardware);
+    static final Monitor DIRTY_FOR_HARDWARE =
+            new Monitor(MmuRule.DIRTY_FOR_HARDWARE, TlbMonitors::checkDirtyForHardware);
 
     /** A flush that is deferred to the caller counts as part of the step. */
-    static final Monitor NO_STALE_TRANSLATION = new Monitor(MmuRule.NO_STALE_TRANSLATION, TlbMonitors::checkNoStaleTranslation);
+    static final Monitor NO_STALE_TRANSLATION =
+            new Monitor(MmuRule.NO_STALE_TRANSLATION, TlbMonitors::checkNoStaleTranslation);
 
     /**
      * An access that hits the TLB does not set the access flag, so a PTE that was made old must be flushed. On arm64,
@@ -40,74 +42,74 @@ final class TlbMonitors {
             KernelCheck.none("MGLRU, DAMON and idle page tracking omit this flush on purpose"),
             TlbMonitors::checkAgedPtesAreFlushed);
 
-            private TlbMonitors() {}
+    private TlbMonitors() {}
 
-            private static void checkDirtyForHardware(Monitor.Context before, List<HardwareEvent> events, Checks checks) {
-                for (HardwareEvent event : events) {
-                    if (event instanceof PteWritten written) {
-                        Translation now = written.now();
-                        if (now != null && now.writable() && now.dirty()) {
-                            // writable() is the permission in software, and writes() the one that hardware sees.
-                            checks.expect(now.writes(), written.va());
-                        }
-                    }
+    private static void checkDirtyForHardware(Monitor.Context before, List<HardwareEvent> events, Checks checks) {
+        for (HardwareEvent event : events) {
+            if (event instanceof PteWritten written) {
+                Translation now = written.now();
+                if (now != null && now.writable() && now.dirty()) {
+                    // writable() is the permission in software, and writes() the one that hardware sees.
+                    checks.expect(now.writes(), written.va());
                 }
             }
+        }
+    }
 
-            /** Makes one check for each entry that the step has written, however often it wrote that entry. */
-            private static void checkNoStaleTranslation(Monitor.Context before, List<HardwareEvent> events, Checks checks) {
-                int contPtes = before.bounds().contPtes();
-                List<Breach> breaches = ModelTlbs.breaches(MmuRule.NO_STALE_TRANSLATION, events, before.bounds());
-                Set<Entry> checked = new HashSet<>();
-                for (HardwareEvent event : events) {
-                    if (event instanceof PteWritten written) {
-                        Entry entry = ModelTlbs.stored(written, contPtes).entry();
-                        if (checked.add(entry)) {
-                            checks.expect(!isLeftStale(entry, breaches), written.va());
-                        }
-                    }
+    /** Makes one check for each entry that the step has written, however often it wrote that entry. */
+    private static void checkNoStaleTranslation(Monitor.Context before, List<HardwareEvent> events, Checks checks) {
+        int contPtes = before.bounds().contPtes();
+        List<Breach> breaches = ModelTlbs.breaches(MmuRule.NO_STALE_TRANSLATION, events, before.bounds());
+        Set<Entry> checked = new HashSet<>();
+        for (HardwareEvent event : events) {
+            if (event instanceof PteWritten written) {
+                Entry entry = ModelTlbs.stored(written, contPtes).entry();
+                if (checked.add(entry)) {
+                    checks.expect(!isLeftStale(entry, breaches), written.va());
                 }
             }
+        }
+    }
 
-            private static boolean isLeftStale(Entry entry, List<Breach> breaches) {
-                for (Breach breach : breaches) {
-                    if (breach.store().entry().equals(entry)) {
-                        return true;
-                    }
+    private static boolean isLeftStale(Entry entry, List<Breach> breaches) {
+        for (Breach breach : breaches) {
+            if (breach.store().entry().equals(entry)) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    private static void checkAgedPtesAreFlushed(Monitor.Context before, List<HardwareEvent> events, Checks checks) {
+        int contPtes = before.bounds().contPtes();
+        for (int i = 0; i < events.size(); i++) {
+            if (events.get(i) instanceof PteWritten written) {
+                List<HardwareEvent> rest = events.subList(i, events.size());
+                if (agesEntry(written, rest)) {
+                    checks.expect(flushesBlockOf(written, contPtes, rest), written.va());
                 }
-                return false;
             }
+        }
+    }
 
-            private static void checkAgedPtesAreFlushed(Monitor.Context before, List<HardwareEvent> events, Checks checks) {
-                int contPtes = before.bounds().contPtes();
-                for (int i = 0; i < events.size(); i++) {
-                    if (events.get(i) instanceof PteWritten written) {
-                        List<HardwareEvent> rest = events.subList(i, events.size());
-                        if (agesEntry(written, rest)) {
-                            checks.expect(flushesBlockOf(written, contPtes, rest), written.va());
-                        }
-                    }
-                }
-            }
+    /** Whether one of the events flushes a PTE of the written PTE's contpte block, on the other CPUs too. */
+    private static boolean flushesBlockOf(PteWritten written, int contPtes, List<HardwareEvent> events) {
+        int blockStart = written.va().index() / contPtes * contPtes;
+        return events.stream()
+                .anyMatch(event -> event instanceof HardwareEvent.Flushed flush
+                        && flush.agents().contains(Agent.OTHER_CPU)
+                        && flush.overlaps(written.mm(), blockStart, contPtes));
+    }
 
-            /** Whether one of the events flushes a PTE of the written PTE's contpte block, on the other CPUs too. */
-            private static boolean flushesBlockOf(PteWritten written, int contPtes, List<HardwareEvent> events) {
-                int blockStart = written.va().index() / contPtes * contPtes;
-                return events.stream()
-                        .anyMatch(event -> event instanceof HardwareEvent.Flushed flush
-                                && flush.agents().contains(Agent.OTHER_CPU)
-                                && flush.overlaps(written.mm(), blockStart, contPtes));
+    /** Whether one of the violations consists in this write coming before a flush. */
+    private static boolean cameTooEarly(PteWritten written, int contPtes, List<Breach> breaches) {
+        for (Breach breach : breaches) {
+            if (Objects.equals(ModelTlbs.stored(written, contPtes), breach.other())) {
+                return true;
             }
-
-            /** Whether one of the violations consists in this write coming before a flush. */
-            private static boolean cameTooEarly(PteWritten written, int contPtes, List<Breach> breaches) {
-                for (Breach breach : breaches) {
-                    if (Objects.equals(ModelTlbs.stored(written, contPtes), breach.other())) {
-                        return true;
-                    }
-                }
-                return false;
-            }
+        }
+        return false;
+    }
 
     /** Whether a write replaces a young entry, and the next valid one is old. {@code rest} begins with that write. */
     private static boolean agesEntry(PteWritten write, List<HardwareEvent> rest) {

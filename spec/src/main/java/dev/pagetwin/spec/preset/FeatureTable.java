@@ -34,6 +34,7 @@ final class FeatureTable {
     private static final String BASE = "BASE";
     /** A part without lines, which is present if a preset has three or more features. */
     private static final String MANY = "MANY";
+
     private static final Pattern SPACES = Pattern.compile(" +");
     private static final Set<String> OPTIONS = Set.of("async", "slot-cache", "save-at-unmap", "scrub");
     private static final Set<String> SIZES =
@@ -46,11 +47,11 @@ final class FeatureTable {
     private record Rule(String key, List<String> items, List<String> conditions) {
         boolean appliesTo(Set<String> present) {
             return conditions.stream().allMatch(condition -> holds(condition, present));
-            }
+        }
 
-            private static boolean holds(String condition, Set<String> present) {
+        private static boolean holds(String condition, Set<String> present) {
             if (condition.startsWith("!")) {
-            return !present.contains(condition.substring(1));
+                return !present.contains(condition.substring(1));
             }
             return Stream.of(condition.split("\\|")).anyMatch(present::contains);
         }
@@ -60,9 +61,11 @@ final class FeatureTable {
     private final List<Rule> rules = new ArrayList<>();
     /** For each pair of features that cannot be combined, the reason. */
     private final Map<Set<String>, String> conflicts = new HashMap<>();
+
     private final Set<String> defined = new HashSet<>(Set.of(MANY));
     /** The names that lines refer to. Each must also be defined by a section. */
     private final Set<String> mentioned = new TreeSet<>();
+
     private final List<List<String>> triples = new ArrayList<>();
     /** The feature or part whose lines are being parsed. */
     private String section = BASE;
@@ -168,7 +171,8 @@ final class FeatureTable {
                 .map(name -> TableText.operation(name).path())
                 .filter(Preset.MORE::contains)
                 .collect(Collectors.toUnmodifiableSet());
-        Preset unrestricted = new Preset(String.join("+", names), String.join(" with ", names), bounds, paths, Set.of());
+        Preset unrestricted =
+                new Preset(String.join("+", names), String.join(" with ", names), bounds, paths, Set.of());
         // A kernel path is switched on as a whole, so its unwanted operations must be disabled one by one.
         Set<String> frozen = new HashSet<>();
         for (OpKind kind : Ops.KINDS) {
@@ -229,12 +233,14 @@ final class FeatureTable {
                 size.getOrDefault("mms", 1),
                 size.getOrDefault("vas", 1),
                 pages + tagPages,
-                size.getOrDefault("slots", 1), /* granules= */ 1,
+                size.getOrDefault("slots", 1),
+                /* granules= */ 1,
                 size.getOrDefault("tags", 1),
                 size.getOrDefault("data", 1),
                 profile,
                 size.getOrDefault("offsets", 0),
-                size.getOrDefault("order", 0), /* devices= */ 1,
+                size.getOrDefault("order", 0),
+                /* devices= */ 1,
                 size.getOrDefault("cont", 0),
                 regions);
     }

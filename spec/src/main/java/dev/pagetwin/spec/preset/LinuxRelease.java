@@ -74,7 +74,8 @@ public enum LinuxRelease {
     LinuxRelease(String text, String... lacking) {
         this.text = text;
         this.lacking = Set.of(lacking);
-        this.restrictedOperations = Stream.of(lacking).map(row -> row.split(" ")[0]).collect(Collectors.toSet());
+        this.restrictedOperations =
+                Stream.of(lacking).map(row -> row.split(" ")[0]).collect(Collectors.toSet());
     }
 
     LinuxRelease(String text, LinuxRelease later, String... alsoLacking) {
@@ -118,8 +119,8 @@ public enum LinuxRelease {
     private Preset restrict(Preset preset) {
         Profile generic = preset.bounds().profile();
         boolean hasSlotCache = generic.slotCache() && !lacking.contains("flush-slot");
-        Profile releaseProfile =
-                new Profile(generic.save(), hasSlotCache, generic.device(), generic.scrub(), generic.claim(), generic.cpu());
+        Profile releaseProfile = new Profile(
+                generic.save(), hasSlotCache, generic.device(), generic.scrub(), generic.claim(), generic.cpu());
         Set<String> frozen = new HashSet<>(preset.frozen());
         frozen.addAll(lacking);
         return new Preset(

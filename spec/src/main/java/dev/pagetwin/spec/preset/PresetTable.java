@@ -100,7 +100,13 @@ final class PresetTable {
         return switch (key) {
             case "about" -> new Preset(preset.name(), value, preset.bounds(), preset.paths(), preset.frozen());
             case "on" -> new Preset(preset.name(), preset.theme(), preset.bounds(), paths(value), preset.frozen());
-            case "off" -> new Preset(preset.name(), preset.theme(), preset.bounds(), preset.paths(), disabled(value, preset.bounds()));
+            case "off" ->
+                new Preset(
+                        preset.name(),
+                        preset.theme(),
+                        preset.bounds(),
+                        preset.paths(),
+                        disabled(value, preset.bounds()));
             default -> throw new IllegalArgumentException("found " + key + ", expected about, on or off");
         };
     }
@@ -118,8 +124,8 @@ final class PresetTable {
         Profile profile = TableText.require(PROFILES.get(profileName), "unknown swap profile " + profileName);
         Bounds bounds = new Bounds(mms, vas, pages, slots, granules, tags, data, profile);
         for (int i = PROFILE_COLUMN + 1; i < row.length; i++) {
-        String[] keyAndValue = row[i].split("=");
-        bounds = withOptionalBound(bounds, keyAndValue[0], keyAndValue[1]);
+            String[] keyAndValue = row[i].split("=");
+            bounds = withOptionalBound(bounds, keyAndValue[0], keyAndValue[1]);
         }
         return bounds;
     }
@@ -131,7 +137,8 @@ final class PresetTable {
             case "devices" -> bounds.withDevices(Integer.parseInt(value));
             case "cont" -> bounds.withCont(Integer.parseInt(value));
             case "regions" ->
-                bounds.withRegions(TableText.require(RegionText.parse(value, RATIO, bounds.pages()), "malformed regions"));
+                bounds.withRegions(
+                        TableText.require(RegionText.parse(value, RATIO, bounds.pages()), "malformed regions"));
             case "claim" -> {
                 Claim claim = Claim.valueOf(value.toUpperCase(Locale.ROOT).replace('-', '_'));
                 yield bounds.withProfile(bounds.profile().withClaim(claim));

@@ -86,7 +86,9 @@ public final class Presets {
         if (cpu != null) {
             return generic.runsOnAnyCpu() ? generic.onlyOn(cpu) : null;
         }
-        return generic.name().contains("@linux") ? null : LinuxRelease.restrict(generic, name.substring(suffixStart + 1));
+        return generic.name().contains("@linux")
+                ? null
+                : LinuxRelease.restrict(generic, name.substring(suffixStart + 1));
     }
 
     private static @Nullable Preset withoutSuffix(String name) {
@@ -122,12 +124,14 @@ public final class Presets {
     public static List<Preset> family(String name) {
         Preset exact = named(name);
         if (exact != null) {
-        return List.of(exact);
+            return List.of(exact);
         }
         // A suffix such as @linux-6.12 is applied to each member. Members that cannot have it are left out.
         String family = name.replaceFirst("@.*", "");
         String suffix = name.substring(family.length());
-        return members(family).stream().flatMap(member -> Stream.ofNullable(named(member.name() + suffix))).toList();
+        return members(family).stream()
+                .flatMap(member -> Stream.ofNullable(named(member.name() + suffix)))
+                .toList();
     }
 
     /** The members of a family, even if one of them has the name of the family; empty for an unknown name. */

@@ -150,7 +150,8 @@ record UserPage(Machine m, MmId mm, Va va) {
 
     /** Whether mprotect changes the PTE next, or has changed the VMA, which mmap always makes read-write. */
     boolean isProtected() {
-        boolean changesNext = space().call() instanceof Call.Protecting call && call.next().equals(va);
+        boolean changesNext =
+                space().call() instanceof Call.Protecting call && call.next().equals(va);
         return changesNext || vmaIs(vma -> vma.prot() != Prot.RW);
     }
 
@@ -160,8 +161,11 @@ record UserPage(Machine m, MmId mm, Va va) {
      */
     boolean isZappedNext() {
         Offset offset = offset();
-        boolean zapsNext = space().call() instanceof Call.Zapping call && call.first().equals(va) && !space().exiting();
-        return zapsNext || (offset != null && new Punch(offset).guard(m) == null) || (vmaIs(Vma::locked) && !m.mmapLocked(mm));
+        boolean zapsNext =
+                space().call() instanceof Call.Zapping call && call.first().equals(va) && !space().exiting();
+        return zapsNext
+                || (offset != null && new Punch(offset).guard(m) == null)
+                || (vmaIs(Vma::locked) && !m.mmapLocked(mm));
     }
 
     boolean isInSwapoff() {

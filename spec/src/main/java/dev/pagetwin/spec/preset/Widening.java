@@ -123,7 +123,8 @@ public enum Widening {
     private static boolean worksOnSecondPage(OpKind kind, Preset original) {
         // If mmap cannot make a tagged VMA, the second page needs mprotect to get one.
         boolean onlyMprotectTags = original.frozen().contains("mmap mte=yes");
-        return PATHS_OF_SECOND_PAGE.contains(kind.path()) || (onlyMprotectTags && kind.path().equals("mprotect"));
+        return PATHS_OF_SECOND_PAGE.contains(kind.path())
+                || (onlyMprotectTags && kind.path().equals("mprotect"));
     }
 
     /** Whether a state has reached the {@link #goal}. */

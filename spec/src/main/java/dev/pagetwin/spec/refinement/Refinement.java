@@ -64,7 +64,8 @@ public final class Refinement {
             return specified;
         }
         Op withoutRace = Raced.without(op);
-        boolean isInjected = withoutRace instanceof SavesTags save && (save.tagalloc().injects() || Raced.hasLockRace(op));
+        boolean isInjected =
+                withoutRace instanceof SavesTags save && (save.tagalloc().injects() || Raced.hasLockRace(op));
         boolean isAllowed = !designResult.equals(NO_MEMORY) || isInjected || storeMayBeFull(withoutRace, before);
         return isAllowed ? chosen(op, designResult).step(before) : specified;
     }
@@ -93,7 +94,7 @@ public final class Refinement {
         // A shmem page gets its slot in this step. Any other page has one already.
         int ownSlots = op instanceof Pageout.Writepage ? 0 : 1;
         if (m.slots().count(slot -> slot.state() != SlotState.FREE) > ownSlots) {
-        return true;
+            return true;
         }
         return op instanceof Reclaim.Unmap && m.bounds().slotIds().stream().anyMatch(slot -> m.users(slot) > 0);
     }

@@ -135,7 +135,7 @@ public record Mm(
         int count = 0;
         for (Object pte : ptes.byIndex()) {
             if (pte instanceof Pte.Present entry && (entry.page().index() >> order) == (page.index() >> order)) {
-            count++;
+                count++;
             }
         }
         return count;
@@ -146,7 +146,7 @@ public record Mm(
         int count = 0;
         for (Object pte : ptes.byIndex()) {
             if (pte instanceof Pte.Swap entry && entry.slot().equals(slot)) {
-            count++;
+                count++;
             }
         }
         return count;

@@ -60,7 +60,8 @@ public record Region(int memStart, int memPages, int tagStart, int tagPages, int
             int end = Math.max(region.memStart + region.memPages, region.tagStart + region.tagPages);
             require(end <= pages, "ends at page %d, expected none above %d", end, pages);
             for (Region other : regions) {
-                boolean dataIsApart = region.memStart + region.memPages <= other.memStart || other.memStart + other.memPages <= region.memStart;
+                boolean dataIsApart = region.memStart + region.memPages <= other.memStart
+                        || other.memStart + other.memPages <= region.memStart;
                 boolean apart = region == other || (dataIsApart && outside(region, other.tagStart, other.tagPages));
                 require(apart, "overlaps the one from page %d on, expected none that does", other.memStart);
                 require(

@@ -39,14 +39,15 @@ public final class RegionText {
             if (!found.matches()) {
                 return null;
             }
-            regions.add(new Region(number(found, 1), number(found, 2), number(found, 3), number(found, 4), number(found, 5), ratio));
+            regions.add(new Region(
+                    number(found, 1), number(found, 2), number(found, 3), number(found, 4), number(found, 5), ratio));
         }
         Region.requireApart(regions, pages);
         // Only the canonical form is accepted, without leading zeros.
         return print(regions).equals(text) ? regions : null;
-        }
+    }
 
-        private static int number(Matcher found, int group) {
+    private static int number(Matcher found, int group) {
         String digits = found.group(group);
         return digits == null ? 0 : Integer.parseInt(digits);
     }

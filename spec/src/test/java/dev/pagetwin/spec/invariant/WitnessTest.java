@@ -871,7 +871,9 @@ class WitnessTest {
     @Test
     void aViolationNamesItsIds() {
         Machine bad = OWNER.machine().withPage(P0, OWNER.machine().page(P0).withData(4));
-        assertThat(reached("ProgramReadsItsData", bad).broken()).map(Object::toString).containsExactly("A v0");
+        assertThat(reached("ProgramReadsItsData", bad).broken())
+                .map(Object::toString)
+                .containsExactly("A v0");
     }
 
     @Test

@@ -101,8 +101,8 @@ public final class Age {
         public Outcome step(Machine m) {
             Pfn page = m.mm(mm).presentAt(va).page();
             Machine out = races ? new Store(mm, va, m.page(page).data()).step(m).machine() : m;
-            boolean sole = Folios.mappings(m, page) == m.folio(page).pages();
-            return Outcome.ok(sole ? AccessFlags.markFolioOld(out, mm, page) : out);
+            boolean isMappedOnlyHere = Folios.mappings(m, page) == m.folio(page).pages();
+            return Outcome.ok(isMappedOnlyHere ? AccessFlags.markFolioOld(out, mm, page) : out);
         }
     }
 }

@@ -57,12 +57,13 @@ public record Fault(MmId mm, Va va, boolean write, @Nullable Pfn page) implement
     public static Machine mapZeroed(Machine m, MmId mm, Va va, Pfn page, boolean write) {
         Vma vma = m.mm(mm).vmas().at(va);
         Machine out = TagStorageUse.allocateFolio(m, page, Folio.NEW, vma.mte());
-        Pte.Present entry = new Pte.Present(page, write ? Prot.RW : Prot.RO, vma.mte(), write);
+        Pte.Present entry = new Pte.Present(page, write ? Prot.RW : Prot.RO, vma.mte(), /* dirty= */ write);
         return zeroed(out, page, vma.mte()).withPte(mm, va, TagStorageUse.withStorageCheck(out, entry));
     }
 
     /** Zeroes a new exclusive page, and its tags if it needs tags and has tag storage. */
     public static Machine zeroed(Machine m, Pfn page, boolean mte) {
+        // With the option scrub, as on SPARC, every zeroed page gets zero tags.
         boolean zeroTags = (mte || m.bounds().profile().scrub()) && m.hasStorage(page);
         Page zeroed = zeroTags ? m.blank().withTags(m.zeroContent().tags()) : m.blank();
         return m.withPage(page, zeroed.withExclusive(true));

@@ -46,7 +46,8 @@ final class ArgValues {
                         .boxed()
                         .toList();
             case "granule" -> IntStream.range(0, bounds.granules()).boxed().toList();
-            case "objects" -> IntStream.rangeClosed(1, bounds.granules()).boxed().toList();
+            case "objects" ->
+                IntStream.rangeClosed(1, bounds.granules()).boxed().toList();
             case "tag" -> IntStream.range(0, bounds.tags()).boxed().toList();
             case "data" -> IntStream.range(0, bounds.data()).boxed().toList();
             default -> throw new IllegalStateException("no domain for " + name);

@@ -101,7 +101,8 @@ public final class Finishing {
             return m.claim() != null;
         }
         boolean givesUp = step instanceof Swapoff.Interrupt
-                || (step instanceof SwapIn.Read read && read.page() == null) || (step instanceof ForkCopy copy && copy.page() == null);
+                || (step instanceof SwapIn.Read read && read.page() == null)
+                || (step instanceof ForkCopy copy && copy.page() == null);
         return !givesUp || isOutOfMemory(m);
     }
 

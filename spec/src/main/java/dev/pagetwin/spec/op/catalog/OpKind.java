@@ -127,7 +127,8 @@ public final class OpKind {
         try {
             Constructor<? extends Op> cached = constructor;
             if (cached == null) {
-                cached = type.getDeclaredConstructor(args.stream().map(Arg::type).toArray(Class<?>[]::new));
+                cached =
+                        type.getDeclaredConstructor(args.stream().map(Arg::type).toArray(Class<?>[]::new));
                 // Otherwise each call walks the stack to find its caller.
                 cached.setAccessible(true);
                 constructor = cached;

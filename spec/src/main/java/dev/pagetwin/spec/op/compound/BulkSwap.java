@@ -42,23 +42,25 @@ final class BulkSwap extends BulkSteps {
             if (pte(call.mm(), va) instanceof Pte.Present entry
                     && !machine().folio(entry.page()).large()) {
                 swapOutPage(call.mm(), va, entry.page());
-                }
-                }
-                return Outcome.ok(machine());
-                }
+            }
+        }
+        return Outcome.ok(machine());
+    }
 
-                /** Isolates the page, and then drops it if it can be unmapped and written, or else puts it back. */
-                private void swapOutPage(MmId mm, Va va, Pfn page) {
-                Op isolate = machine().folio(page).cached() ? new Reclaim.Isolate(page) : new Reclaim.AddToSwap(page, nextFreeSlot());
-                if (!take(isolate)) {
-                return;
-                }
-                if (unmapAndWrite(mm, va, page)) {
-                take(new Reclaim.Drop(page, /* busy= */ false));
-                } else {
-                take(new Reclaim.Putback(page));
-                }
-                }
+    /** Isolates the page, and then drops it if it can be unmapped and written, or else puts it back. */
+    private void swapOutPage(MmId mm, Va va, Pfn page) {
+        Op isolate = machine().folio(page).cached()
+                ? new Reclaim.Isolate(page)
+                : new Reclaim.AddToSwap(page, nextFreeSlot());
+        if (!take(isolate)) {
+            return;
+        }
+        if (unmapAndWrite(mm, va, page)) {
+            take(new Reclaim.Drop(page, /* busy= */ false));
+        } else {
+            take(new Reclaim.Putback(page));
+        }
+    }
 
     /** Returns whether reclaim may drop the page. */
     private boolean unmapAndWrite(MmId mm, Va va, Pfn page) {

@@ -84,7 +84,7 @@ public record PteRace(RacingAccess access, MmId mm, Va va, boolean beforeWrite, 
         }
         Outcome stepAlone = step.apply(before);
         if (isMapped(stepAlone.machine())) {
-        outcomes.add(new Outcome(stepAlone.result(), accessed(stepAlone.machine(), contiguous)));
+            outcomes.add(new Outcome(stepAlone.result(), accessed(stepAlone.machine(), contiguous)));
         }
         return outcomes.isEmpty() ? List.of(stepAlone) : outcomes;
     }
@@ -129,6 +129,7 @@ public record PteRace(RacingAccess access, MmId mm, Va va, boolean beforeWrite, 
     }
 
     private static boolean isDirty(@Nullable Pte pte) {
-        return (pte instanceof Pte.Present present && present.dirty()) || (pte instanceof Pte.Migration entry && entry.dirty());
+        return (pte instanceof Pte.Present present && present.dirty())
+                || (pte instanceof Pte.Migration entry && entry.dirty());
     }
 }

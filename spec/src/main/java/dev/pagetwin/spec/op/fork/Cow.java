@@ -107,7 +107,7 @@ public final class Cow {
             }
             Vma vma = m.mm(mm).vmas().at(call.va());
             Prot prot = call.unshare() ? vma.prot().min(Prot.RO) : Prot.RW;
-            Pte.Present copy = new Pte.Present(call.to(), prot, vma.mte(), !call.unshare());
+            Pte.Present copy = new Pte.Present(call.to(), prot, vma.mte(), /* dirty= */ !call.unshare());
             out = Mapping.mapNewPage(out, mm, call.va(), copy);
             return Outcome.ok(Release.putAfterUnmap(out, call.from()));
         }
@@ -137,9 +137,10 @@ public final class Cow {
      * swap cache reference that can be dropped. Never true for KSM pages; for large folios see {@code LargeReuse}.
      */
     static boolean hasSingleOwner(Machine m, Pfn page) {
-        int cache = m.folio(page).cached() ? 1 : 0;
-        boolean alone = !m.folio(page).large() && !m.folio(page).ksm() && m.references(page) == 1 + cache;
-        return alone && (cache == 0 || Release.canFreeSwap(m, page));
+        int cacheReferences = m.folio(page).cached() ? 1 : 0;
+        boolean isOnlyMapping =
+                !m.folio(page).large() && !m.folio(page).ksm() && m.references(page) == 1 + cacheReferences;
+        return isOnlyMapping && (cacheReferences == 0 || Release.canFreeSwap(m, page));
     }
 
     /** A page that is proven to have one owner is taken out of the swap cache, and is exclusive from now on. */
@@ -158,8 +159,8 @@ public final class Cow {
             return Outcome.failed(Errno.ENOMEM, m);
         }
         Pfn from = m.mm(mm).presentAt(va).page();
-        return Outcome.ok(TagStorageUse.allocateFolio(
-                        m, to, Folio.NEW, m.mm(mm).vmas().at(va).mte())
+        boolean tagged = m.mm(mm).vmas().at(va).mte();
+        return Outcome.ok(TagStorageUse.allocateFolio(m, to, Folio.NEW, tagged)
                 .withPage(to, Folios.copy(m.page(from)))
                 .withCall(mm, new Copying(va, from, to, unshare)));
     }

@@ -78,21 +78,22 @@ public record Fork(MmId mm, MmId child) implements Op {
     /** Fails with ENOMEM and tears down the child. */
     static Outcome abort(Machine m, MmId mm) {
         MmId child = m.call(mm, Forking.class).child();
-        Machine over = m.withCall(mm, null);
-        return Outcome.failed(Errno.ENOMEM, Zap.begin(over, child, Va.of(0), Guards.last(m.bounds()), ZapReason.EXIT));
+        Machine ended = m.withCall(mm, null);
+        return Outcome.failed(Errno.ENOMEM, Zap.begin(ended, child, Va.of(0), Guards.last(m.bounds()), ZapReason.EXIT));
     }
 
-    /** Advances to the next PTE. */
+    /** Advances the call past the PTE that it has just handled. */
     static Machine proceed(Machine m, MmId mm, Forking call) {
         return proceed(m, mm, call.child(), call.next().index() + 1);
     }
 
-    /** Copies the parent's expected content to the child. */
+    /** Copies the parent's expected content (its ghost: what it must read at the address) to the child. */
     static Machine copyExpectedContent(Machine m, MmId mm, MmId child, Va va) {
         Content stored = m.mm(mm).ghost().at(va);
-        return m.withGhost(child, va, g -> stored);
+        return m.withGhost(child, va, unused -> stored);
     }
 
+    /** Advances the call to the next PTE to copy, from address {@code from} on, or ends it if there is none. */
     private static Machine proceed(Machine m, MmId mm, MmId child, int from) {
         for (Va va : m.mm(mm).ptes().keys()) {
             if (va.index() >= from && m.mm(mm).vmas().at(va).copied()) {
@@ -124,8 +125,8 @@ public record Fork(MmId mm, MmId child) implements Op {
                 return CANNOT_FAIL;
             }
             Pte.Present entry = m.mm(mm).present(call.next());
-            boolean huge = m.mm(mm).pmdMapped(call.next());
-            return !huge && entry != null && Mapping.staysExclusive(m, entry.page()) ? PINNED : null;
+            boolean isPmdMapped = m.mm(mm).pmdMapped(call.next());
+            return !isPmdMapped && entry != null && Mapping.staysExclusive(m, entry.page()) ? PINNED : null;
         }
 
         @Override
@@ -140,6 +141,7 @@ public record Fork(MmId mm, MmId child) implements Op {
                 return Outcome.ok(proceed(m, mm, call.child(), va.index() + 1));
             }
             if (pte instanceof Pte.Present p && Mapping.staysExclusive(m, p.page())) {
+                // The guard lets a pinned page pass only in a PMD mapping. After the split, ForkCopy copies each page.
                 return Outcome.ok(PmdMappings.split(m, mm, va));
             }
             Machine out = m;
@@ -154,6 +156,7 @@ public record Fork(MmId mm, MmId child) implements Op {
             return Outcome.ok(proceed(out, mm, call.child(), va.index() + pages.size()));
         }
 
+        /** Gives parent and child the same shared PTE. */
         private Machine copyToChild(Machine m, MmId child, Va va) {
             Pte pte = m.mm(mm).ptes().at(va);
             Pte copy = shared(pte);

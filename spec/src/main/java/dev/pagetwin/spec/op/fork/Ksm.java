@@ -83,8 +83,11 @@ public final class Ksm {
             if (own.equals(page)) {
                 return MERGED;
             }
-            if (m.mappings(page) == 0 || m.file().holds(page)) {
-                return m.mappings(page) == 0 ? NOT_MAPPED : FILE_BACKED;
+            if (m.mappings(page) == 0) {
+                return NOT_MAPPED;
+            }
+            if (m.file().holds(page)) {
+                return FILE_BACKED;
             }
             if (m.folio(page).large()) {
                 return LARGE;
@@ -92,13 +95,14 @@ public final class Ksm {
             if (m.folio(own).locked() || m.folio(page).locked()) {
                 return FOLIO_LOCKED;
             }
+            // Only Protect makes a KSM page, so any other page may still change.
             if (!m.folio(own).ksm() || !m.folio(page).ksm()) {
                 return WRITABLE;
             }
-            return equal(m.page(own), m.page(page)) ? null : DIFFERENT;
+            return areIdentical(m.page(own), m.page(page)) ? null : DIFFERENT;
         }
 
-        private static boolean equal(Page first, Page other) {
+        private static boolean areIdentical(Page first, Page other) {
             return first.data() == other.data() && !first.tagged() && !other.tagged();
         }
 

@@ -30,7 +30,7 @@ public final class Unshare {
     public record Reuse(MmId mm, Va va) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
-            Rejection rejection = Unshare.guard(m, mm, va);
+            Rejection rejection = canUnshare(m, mm, va);
             if (rejection != null) {
                 return rejection;
             }
@@ -54,16 +54,12 @@ public final class Unshare {
     public record Copy(MmId mm, Va va, @Nullable Pfn page, boolean busy) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
-            Rejection rejection = Unshare.guard(m, mm, va);
+            Rejection rejection = canUnshare(m, mm, va);
             if (rejection != null) {
                 return rejection;
             }
-            return Cow.copyGuard(
-                    m,
-                    m.mm(mm).presentAt(va).page(),
-                    page,
-                    busy,
-                    m.mm(mm).vmas().at(va));
+            Pfn from = m.mm(mm).presentAt(va).page();
+            return Cow.copyGuard(m, from, page, busy, m.mm(mm).vmas().at(va));
         }
 
         @Override
@@ -72,7 +68,8 @@ public final class Unshare {
         }
     }
 
-    private static @Nullable Rejection guard(Machine m, MmId mm, Va va) {
+    /** Requires a read-only PTE of a private page that is not exclusive. */
+    private static @Nullable Rejection canUnshare(Machine m, MmId mm, Va va) {
         Rejection rejection = Guards.canBeginPrivateFault(m, mm, va);
         if (rejection != null) {
             return rejection;

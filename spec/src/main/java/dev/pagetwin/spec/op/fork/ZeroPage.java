@@ -101,8 +101,11 @@ public final class ZeroPage {
                 return rejection;
             }
             Folio folio = m.folio(entry.page());
-            if (folio.large() || folio.moved()) {
-                return folio.large() ? LARGE : MOVED;
+            if (folio.large()) {
+                return LARGE;
+            }
+            if (folio.moved()) {
+                return MOVED;
             }
             if (m.file().holds(entry.page())) {
                 return FILE_BACKED;

@@ -2,6 +2,7 @@ package dev.pagetwin.spec.op.large;
 
 import static dev.pagetwin.spec.id.Rejection.*;
 import static dev.pagetwin.spec.op.Actor.PROGRAM;
+import static dev.pagetwin.spec.op.vma.Zap.resetExpectedContent;
 
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.Outcome;
@@ -11,6 +12,7 @@ import dev.pagetwin.spec.id.ZapReason;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.Op.Alloc;
 import dev.pagetwin.spec.op.Operation;
+import dev.pagetwin.spec.op.fork.Fork.CopyPte;
 import dev.pagetwin.spec.op.shared.AccessFlags;
 import dev.pagetwin.spec.op.shared.Folios;
 import dev.pagetwin.spec.op.shared.Guards;
@@ -28,6 +30,7 @@ import dev.pagetwin.spec.state.Call.Protecting;
 import dev.pagetwin.spec.state.Call.Zapping;
 import dev.pagetwin.spec.state.Content;
 import dev.pagetwin.spec.state.Folio;
+import dev.pagetwin.spec.state.Mm;
 import dev.pagetwin.spec.state.MmId;
 import dev.pagetwin.spec.state.Pfn;
 import dev.pagetwin.spec.state.Pte;
@@ -37,8 +40,9 @@ import java.util.function.Predicate;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Batched operations on the PTEs of one large folio, under one page table lock ({@code folio_pte_batch}). A batch acts
- * like the single-PTE steps in sequence. Except in fork, one dirty PTE makes all resulting PTEs dirty.
+ * Steps that handle several PTEs of one large folio at once, under one page table lock ({@code folio_pte_batch}). A
+ * batch acts like the single-PTE steps in sequence, so most records reuse the guard and the step of those. Except in
+ * fork, one dirty PTE makes all resulting PTEs dirty. A batch of fewer than two PTEs is rejected as {@code NOT_LARGE}.
  */
 public final class Batch {
     private Batch() {}
@@ -51,14 +55,14 @@ public final class Batch {
     public record Fork(MmId mm) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
-            Rejection rejection = new dev.pagetwin.spec.op.fork.Fork.CopyPte(mm, Alloc.OK).guard(m);
+            Rejection rejection = new CopyPte(mm, Alloc.OK).guard(m);
             return rejection == null && nextBatch(m).size() < 2 ? NOT_LARGE : rejection;
         }
 
         private List<Va> nextBatch(Machine m) {
             Va next = m.call(mm, Forking.class).next();
-            Predicate<Pfn> shared = page -> !Mapping.staysExclusive(m, page);
-            List<Va> batch = PteBatch.matching(m, mm, next, Guards.last(m.bounds()), /* write= */ false, shared);
+            Predicate<Pfn> canBeShared = page -> !Mapping.staysExclusive(m, page);
+            List<Va> batch = PteBatch.matching(m, mm, next, Guards.last(m.bounds()), /* write= */ false, canBeShared);
             return batch.stream()
                     .takeWhile(va -> m.mm(mm).presentAt(va).dirty()
                             == m.mm(mm).presentAt(next).dirty())
@@ -70,9 +74,7 @@ public final class Batch {
             List<Va> batch = nextBatch(m);
             Machine out = m;
             for (Va va : batch) {
-                out = new dev.pagetwin.spec.op.fork.Fork.CopyPte(mm, Alloc.OK)
-                        .step(out)
-                        .machine();
+                out = new CopyPte(mm, Alloc.OK).step(out).machine();
             }
             return Outcome.ok(out);
         }
@@ -139,8 +141,9 @@ public final class Batch {
         private List<Va> nextBatch(Machine m) {
             Protecting call = m.call(mm, Protecting.class);
             Pte.Present target = Mprotect.newPte(m, mm, call.next());
-            Predicate<Pfn> ready = page -> target == null || !TagStorageUse.needsTagInit(m, target.withPage(page));
-            return PteBatch.matching(m, mm, call.next(), call.last(), /* write= */ true, ready);
+            Predicate<Pfn> needsNoTagInit =
+                    page -> target == null || !TagStorageUse.needsTagInit(m, target.withPage(page));
+            return PteBatch.matching(m, mm, call.next(), call.last(), /* write= */ true, needsNoTagInit);
         }
 
         @Override
@@ -181,17 +184,17 @@ public final class Batch {
 
         private boolean canBecomeLazyFree(Machine m, Pfn page) {
             Folio folio = m.folio(page);
-            boolean held = folio.cached() && (folio.locked() || !Release.canFreeSwap(m, page));
-            boolean once = Folios.mappings(m, page) + m.mappingsWithoutRef(page) == folio.pages();
-            boolean mayGo = once || LazyFree.sparesOtherProcesses(m, mm, page);
-            return mayGo && !held && !(folio.dirty() && folio.locked());
+            boolean mustStayInSwapCache = folio.cached() && (folio.locked() || !Release.canFreeSwap(m, page));
+            boolean isMappedOnce = m.mappingsOfFolio(page) == folio.pages();
+            boolean harmsNobodyElse = isMappedOnce || LazyFree.sparesOtherProcesses(m, mm, page);
+            return harmsNobodyElse && !mustStayInSwapCache && !(folio.dirty() && folio.locked());
         }
 
         private Machine markLazyFree(Machine m, List<Va> batch, Pfn page) {
             Machine out = Release.deleteFromSwapCache(m, page);
             Folio folio = out.folio(page).withDirty(false).withLazyFree(true);
-            return AccessFlags.markFolioOld(
-                    PteBatch.withDirty(out.withFolio(m.head(page), folio), mm, batch, /* dirty= */ false), mm, page);
+            out = PteBatch.withDirty(out.withFolio(m.head(page), folio), mm, batch, /* dirty= */ false);
+            return AccessFlags.markFolioOld(out, mm, page);
         }
     }
 
@@ -231,10 +234,8 @@ public final class Batch {
             for (Va address : batch) {
                 Pfn unmapped = m.mm(mm).presentAt(address).page();
                 ZapReason reason = m.mm(mm).vmas().has(address) ? ZapReason.DONTNEED : ZapReason.MUNMAP;
-                out = out.withMm(
-                        mm,
-                        dev.pagetwin.spec.op.vma.Zap.resetExpectedContent(out, out.mm(mm), address, reason)
-                                .withoutPte(address));
+                Mm space = resetExpectedContent(out, out.mm(mm), address, reason);
+                out = out.withMm(mm, space.withoutPte(address));
                 if (out.mappings(unmapped) == 0) {
                     out = out.withExclusive(unmapped, false);
                 }

@@ -55,6 +55,7 @@ public record Collapse(MmId mm, Va va, int order, @Nullable Pfn page, boolean bu
         if (m.mm(mm).pmdMapped(va)) {
             return PMD_MAPPED;
         }
+        // With dynamic tag storage, the model does not collapse tagged VMAs.
         if (m.managed() && m.mm(mm).vmas().at(va).mte()) {
             return NOT_TAGGABLE;
         }
@@ -108,15 +109,12 @@ public record Collapse(MmId mm, Va va, int order, @Nullable Pfn page, boolean bu
         return out;
     }
 
-    private static @Nullable Collapsing collapsing(Machine m, MmId mm) {
-        return m.alive(mm) && m.mm(mm).call() instanceof Collapsing c ? c : null;
-    }
-
-    private static @Nullable Rejection guard(Machine m, MmId mm) {
+    /** Requires a collapse in progress in the address space. */
+    private static @Nullable Rejection inCollapse(Machine m, MmId mm) {
         if (!m.alive(mm)) {
             return NO_SUCH_MM;
         }
-        return collapsing(m, mm) == null ? NO_SUCH_CALL : null;
+        return m.mm(mm).call() instanceof Collapsing ? null : NO_SUCH_CALL;
     }
 
     /**
@@ -126,7 +124,7 @@ public record Collapse(MmId mm, Va va, int order, @Nullable Pfn page, boolean bu
     public record Copy(MmId mm) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
-            Rejection rejection = Collapse.guard(m, mm);
+            Rejection rejection = inCollapse(m, mm);
             if (rejection != null) {
                 return rejection;
             }
@@ -136,6 +134,7 @@ public record Collapse(MmId mm, Va va, int order, @Nullable Pfn page, boolean bu
         @Override
         public Outcome step(Machine m) {
             Collapsing call = m.call(mm, Collapsing.class);
+            // With the option scrub, as on SPARC, every zeroed page gets zero tags.
             Page zeroed = m.bounds().profile().scrub()
                     ? m.blank().withTags(m.zeroContent().tags())
                     : m.blank();
@@ -154,7 +153,7 @@ public record Collapse(MmId mm, Va va, int order, @Nullable Pfn page, boolean bu
     public record Install(MmId mm) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
-            Rejection rejection = Collapse.guard(m, mm);
+            Rejection rejection = inCollapse(m, mm);
             if (rejection != null) {
                 return rejection;
             }
@@ -186,7 +185,7 @@ public record Collapse(MmId mm, Va va, int order, @Nullable Pfn page, boolean bu
     public record Abort(MmId mm) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
-            return Collapse.guard(m, mm);
+            return inCollapse(m, mm);
         }
 
         @Override

@@ -25,7 +25,11 @@ import dev.pagetwin.spec.state.Vma;
 import java.util.Objects;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** Large folio swap-in ({@code do_swap_page}), after {@code swap-in.lookup}. */
+/**
+ * The steps that swap in a large folio ({@code do_swap_page}), after {@code swap-in.lookup} has begun the fault. The
+ * faulting page may be anywhere in the folio. The other pages, their slots and their addresses all lie at the same
+ * distance from the faulting ones. {@code call.held()} is the faulting page, on which the fault holds a reference.
+ */
 public final class LargeSwapIn {
     private LargeSwapIn() {}
 
@@ -48,24 +52,37 @@ public final class LargeSwapIn {
             }
             SwappingIn call = m.call(mm, SwappingIn.class);
             rejection = alignedPrivateRange(m, call);
-            SlotId first = call.slot().plus(-indexInFolio(call));
-            for (int i = 0; rejection == null && i < 1 << order; i++) {
-                // The model has no large shmem folios, so a slot of shmem must not enter the swap cache in one.
-                boolean isShmem = !bypass && m.file().users(first.plus(i)) > 0;
-                rejection = isShmem ? FILE_BACKED : SwapIn.canReadSlot(m, first.plus(i));
+            if (rejection == null) {
+                rejection = canReadSlots(m, call);
             }
-            if (rejection == null && bypass && !SwapIn.bypassesSwapCache(m, call.slot())) {
+            if (rejection != null) {
+                return rejection;
+            }
+            if (bypass && !SwapIn.bypassesSwapCache(m, call.slot())) {
                 return NO_BYPASS;
             }
-            return rejection == null
-                    ? Folios.canAllocate(
-                            m, page, order, m.mm(mm).vmas().at(call.va()).mte())
-                    : rejection;
+            boolean tagged = m.mm(mm).vmas().at(call.va()).mte();
+            return Folios.canAllocate(m, page, order, tagged);
+        }
+
+        private @Nullable Rejection canReadSlots(Machine m, SwappingIn call) {
+            SlotId first = call.slot().plus(-indexInFolio(call));
+            for (int i = 0; i < 1 << order; i++) {
+                // The model has no large shmem folios, so a slot of shmem must not enter the swap cache in one.
+                if (!bypass && m.file().users(first.plus(i)) > 0) {
+                    return FILE_BACKED;
+                }
+                Rejection rejection = SwapIn.canReadSlot(m, first.plus(i));
+                if (rejection != null) {
+                    return rejection;
+                }
+            }
+            return null;
         }
 
         /** How many slots of the range come before the fault's. */
         private int indexInFolio(SwappingIn call) {
-            return call.slot().index() & (1 << order) - 1;
+            return call.slot().index() % (1 << order);
         }
 
         /** The addresses that belong to the slots are an aligned range, too, and of one private VMA. */
@@ -89,10 +106,10 @@ public final class LargeSwapIn {
         @Override
         public Outcome step(Machine m) {
             SwappingIn call = m.call(mm, SwappingIn.class);
-            int before = indexInFolio(call);
+            int faultIndex = indexInFolio(call);
             boolean mte = m.mm(mm).vmas().at(call.va()).mte();
-            Machine read = SwapIn.read(m, call.slot().plus(-before), page, order, mte, bypass);
-            return Outcome.ok(read.withCall(mm, new SwappingIn(call.va(), call.slot(), page.plus(before), bypass)));
+            Machine read = SwapIn.read(m, call.slot().plus(-faultIndex), page, order, mte, bypass);
+            return Outcome.ok(read.withCall(mm, new SwappingIn(call.va(), call.slot(), page.plus(faultIndex), bypass)));
         }
     }
 
@@ -137,19 +154,21 @@ public final class LargeSwapIn {
             }
             boolean inUse = Folios.mappings(m, page) > 0 || folio.dirty() || folio.writeback();
             Pte.Swap entry = m.mm(mm).swap(call.va());
-            boolean ours =
+            boolean entryMatchesPage =
                     entry != null && entry.slot().equals(call.slot()) && Objects.equals(call.slot(), m.slotOf(page));
-            return inUse || !ours
-                    ? new SwapIn.Map(mm).step(m)
-                    : Outcome.failed(Errno.EAGAIN, Folios.removeFromSwapCacheAndPut(m.withCall(mm, null), page));
+            if (inUse || !entryMatchesPage) {
+                // The step for a single page maps the faulting page, or fails with EAGAIN if its entry has changed.
+                return new SwapIn.Map(mm).step(m);
+            }
+            return Outcome.failed(Errno.EAGAIN, Folios.removeFromSwapCacheAndPut(m.withCall(mm, null), page));
         }
 
         /** Whether the swap entries still match the folio: consecutive slots, all or none exclusive. */
         private boolean swapEntriesMatch(Machine m, SwappingIn call) {
             Pte.Swap entry = m.mm(mm).swap(call.va());
             Vma vma = m.mm(mm).vmas().at(call.va());
-            boolean held = call.bypass() || Objects.equals(call.slot(), m.slotOf(call.held()));
-            return held
+            boolean pageStillHasSlot = call.bypass() || Objects.equals(call.slot(), m.slotOf(call.held()));
+            return pageStillHasSlot
                     && entry != null
                     && m.pagesOf(call.held()).stream().allMatch(subpage -> {
                         int distance = subpage.index() - call.held().index();

@@ -26,8 +26,9 @@ import dev.pagetwin.spec.state.Va;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * PMD-mapped THPs, which have the largest order in the bounds. zap, fork, mprotect and mremap handle the mapping in one
- * step; per-page operations split it first. All its pages are exclusive or none is: the kernel marks the head.
+ * The steps for PMD-mapped THPs, which have the largest order in the bounds. zap, fork, mprotect and mremap handle such
+ * a mapping in one step; per-page operations split it first. All its pages are exclusive or none is, since the kernel
+ * marks only the head. The state stores the mapping as one PTE for each page, plus a {@link Leaf} at its first address.
  */
 public final class Pmd {
     private Pmd() {}
@@ -51,10 +52,10 @@ public final class Pmd {
         public Outcome step(Machine m) {
             int order = m.bounds().order();
             Outcome out = new Large.Fault(mm, va, order, page).step(m);
-            return page == null ? out : Outcome.ok(mapped(out.machine(), new Leaf(order)));
+            return page == null ? out : Outcome.ok(withPmdMapping(out.machine(), new Leaf(order)));
         }
 
-        private Machine mapped(Machine m, Leaf leaf) {
+        private Machine withPmdMapping(Machine m, Leaf leaf) {
             return m.withMm(mm, m.mm(mm).withLeaf(va, leaf));
         }
     }
@@ -123,9 +124,9 @@ public final class Pmd {
                 return rejection;
             }
             for (Va address : m.mm(mm).pagesAt(va)) {
-                Rejection page = Mapping.readyToRemap(m, mm, address);
-                if (page != null) {
-                    return page;
+                rejection = Mapping.readyToRemap(m, mm, address);
+                if (rejection != null) {
+                    return rejection;
                 }
             }
             return null;

@@ -28,6 +28,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 public record ReplaceFolio(MmId mm, Va va, int order, Pfn page) implements Op {
     @Override
     public @Nullable Rejection guard(Machine m) {
+        // The range must be fit for the fault, except that it has PTEs to discard.
         Rejection rejection = new Large.Fault(mm, va, order, null).guard(m);
         if (rejection != Rejection.POPULATED) {
             return rejection == null ? Rejection.NOT_PRESENT : rejection;

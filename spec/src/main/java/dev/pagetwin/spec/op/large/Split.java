@@ -66,7 +66,8 @@ public record Split(Pfn page, boolean busy, int into, boolean uneven) implements
         }
         Machine out = m;
         for (Pfn subpage : m.pagesOf(page)) {
-            int order = order(subpage);
+            int order = newOrderOf(subpage);
+            // Only the head page of each new folio gets an entry.
             if (Bounds.aligned(subpage.index(), order, m.bounds().pages())) {
                 Folio piece =
                         new Folio(order, folio.lock(), null, folio.dirty(), /* writeback= */ false, m.slotOf(subpage));
@@ -77,8 +78,9 @@ public record Split(Pfn page, boolean busy, int into, boolean uneven) implements
     }
 
     /** The order of the page's new folio; in an uneven split it depends on the distance from the target. */
-    private int order(Pfn subpage) {
-        int apart = Integer.SIZE - 1 - Integer.numberOfLeadingZeros(subpage.index() ^ page.index());
-        return uneven && apart > Math.max(into, 1) ? apart : into;
+    private int newOrderOf(Pfn subpage) {
+        // The highest bit in which the two frames differ is the order of the half that parts them.
+        int halfOrder = Integer.SIZE - 1 - Integer.numberOfLeadingZeros(subpage.index() ^ page.index());
+        return uneven && halfOrder > Math.max(into, 1) ? halfOrder : into;
     }
 }

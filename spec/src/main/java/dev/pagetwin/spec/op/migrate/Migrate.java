@@ -25,8 +25,10 @@ import java.util.Objects;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Page migration ({@code migrate_pages_batch}): unmap, copy, move the mapping, remap. As in 6.12 the copy comes first;
- * if the move then fails, it is retried with the same destination or aborted.
+ * The steps of page migration ({@code migrate_pages_batch}): isolate, unmap, copy, move the mapping, remap, finish. As
+ * in Linux 6.12 the copy comes before the move. Until the move, the copy is <em>uncommitted</em>: a move that fails is
+ * retried with the same destination, or undone. {@code m.kept(page)} counts the references of the page cache, the swap
+ * cache and isolation.
  */
 public final class Migrate {
     private Migrate() {}
@@ -146,10 +148,10 @@ public final class Migrate {
                 return Outcome.failed(Errno.EAGAIN, m);
             }
             Pfn to = folio.destination();
-            Folio moved = m.folio(to).inPlaceOf(folio);
-            Folio left = folio.withDirty(false).withSlot(null).withTo(new Destination(to, /* moved= */ true));
-            return Outcome.ok(m.withFolio(to, moved)
-                    .withFolio(page, left)
+            Folio destination = m.folio(to).inPlaceOf(folio);
+            Folio source = folio.withDirty(false).withSlot(null).withTo(new Destination(to, /* moved= */ true));
+            return Outcome.ok(m.withFolio(to, destination)
+                    .withFolio(page, source)
                     .withFile(m.file().replaced(page, to)));
         }
     }

@@ -3,6 +3,7 @@ package dev.pagetwin.spec.op.shared;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.Profile.SaveAt;
+import dev.pagetwin.spec.id.FolioLock;
 import dev.pagetwin.spec.id.Rejection;
 import dev.pagetwin.spec.id.SlotState;
 import dev.pagetwin.spec.id.SwapDeviceState;
@@ -68,6 +69,11 @@ public final class Folios {
     /** The expected reference count of an isolated, unmapped folio, including the swap cache's references. */
     public static int expectedReferences(Folio folio) {
         return 1 + (folio.cached() ? folio.pages() : 0);
+    }
+
+    /** {@code folio_unlock}, for a folio that stays allocated. */
+    public static Machine unlock(Machine m, Pfn page) {
+        return m.withFolio(page, m.folio(page).withLock(FolioLock.NONE));
     }
 
     // ---- allocation
@@ -172,13 +178,14 @@ public final class Folios {
      * @param before the state in which it still has its data and slots
      */
     private static Machine withDataInSlots(Machine after, Machine before, Pfn page) {
-    Machine out = after;
-    List<Pfn> pages = before.pagesOf(page);
-    for (Pfn subpage : pages) {
-    SlotId slot = slot(before, subpage);
-    out = out.withSlot(slot, before.slot(slot).withData(before.page(subpage).data()));
-    }
-    return Release.putSwapFolio(out, slot(before, pages.get(0)), pages.size());
+        Machine out = after;
+        List<Pfn> pages = before.pagesOf(page);
+        for (Pfn subpage : pages) {
+            SlotId slot = slot(before, subpage);
+            out = out.withSlot(
+                    slot, before.slot(slot).withData(before.page(subpage).data()));
+        }
+        return Release.putSwapFolio(out, slot(before, pages.get(0)), pages.size());
     }
 
     /** Whether the page has tags, and the profile saves tags at this point of swap-out: at unmap or at writeback. */

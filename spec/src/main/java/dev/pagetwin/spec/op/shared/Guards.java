@@ -125,6 +125,15 @@ public final class Guards {
         return m.folio(page).lock() == owner ? null : Rejection.NOT_ISOLATED;
     }
 
+    /** The page is {@link #isolated}, and no PTE maps its folio any more. */
+    public static @Nullable Rejection isolatedAndUnmapped(Machine m, Pfn page, FolioLock owner) {
+        Rejection rejection = isolated(m, page, owner);
+        if (rejection != null) {
+            return rejection;
+        }
+        return Folios.mappings(m, page) > 0 ? Rejection.STILL_MAPPED : null;
+    }
+
     /** The PTE permits the access. */
     public static @Nullable Rejection canAccess(Machine m, MmId mm, Va va, boolean write) {
         if (!m.alive(mm)) {

@@ -33,8 +33,9 @@ public final class Mapping {
         }
         Page page = m.page(entry.page());
         boolean needsZeroTags = entry.exposesTags() && !page.tagged();
-        Machine out =
-                needsZeroTags ? m.withPage(entry.page(), page.withTags(m.zeroContent().tags())) : m;
+        Machine out = needsZeroTags
+                ? m.withPage(entry.page(), page.withTags(m.zeroContent().tags()))
+                : m;
         return AccessFlags.makeOldPtesUnknown(out.withPte(mm, va, entry), mm, va);
     }
 

@@ -112,7 +112,7 @@ public final class PteBatch {
         }
         List<Va> batch = matching(m, mm, va, Guards.last(m.bounds()), write, page -> true);
         if (batch.size() <= 1) {
-        return List.of();
+            return List.of();
         }
         int folioPages = m.folio(m.mm(mm).presentAt(va).page()).pages();
         return batch.size() == folioPages ? batch : List.of();

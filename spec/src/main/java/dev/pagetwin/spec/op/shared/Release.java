@@ -41,7 +41,9 @@ public final class Release {
         boolean freesWholeFolio = pages > 1 && IntStream.range(0, pages).allMatch(i -> m.users(first.plus(i)) == 0);
         Machine out = m;
         for (int i = 0; i < pages; i++) {
-            out = freesWholeFolio ? swapFree(out, first.plus(i), /* skipsSlotCache= */ true) : swapFree(out, first.plus(i));
+            out = freesWholeFolio
+                    ? swapFree(out, first.plus(i), /* skipsSlotCache= */ true)
+                    : swapFree(out, first.plus(i));
         }
         return out;
     }

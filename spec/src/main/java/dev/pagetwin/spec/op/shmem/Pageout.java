@@ -30,8 +30,12 @@ import dev.pagetwin.spec.state.Va;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Reclaim of a shmem page ({@code shrink_folio_list}): unmap it, then move it from the page cache to the swap cache,
- * where {@link Reclaim} takes over. A page that was never written may be dropped instead.
+ * The steps by which reclaim takes a shmem page ({@code shrink_folio_list}): unmap it, and then move it from the page
+ * cache to the swap cache, where {@link Reclaim} takes over. A page that was never written may be dropped instead.
+ *
+ * <p>In each step, {@code guard} returns null if it can be taken in state {@code m}, and {@code step} returns the
+ * result and the next state. A <em>design</em> is the mechanism that saves the tags, and {@code tagalloc} injects
+ * failures into its allocations.
  */
 public final class Pageout {
     private Pageout() {}
@@ -116,10 +120,10 @@ public final class Pageout {
         public Outcome step(Machine m) {
             Offset off = m.file().offsetOf(page);
             if (slot == null || off == null) {
-                return Outcome.failed(Errno.ENOSPC, unlocked(m, page));
+                return Outcome.failed(Errno.ENOSPC, Folios.unlock(m, page));
             }
             if (tagalloc.failsAmong(1)) {
-                return Outcome.failed(Errno.ENOMEM, unlocked(m, page));
+                return Outcome.failed(Errno.ENOMEM, Folios.unlock(m, page));
             }
             Folio folio = m.folio(page).withSlot(slot).withDirty(true).withLock(FolioLock.RECLAIM);
             Machine out = m.withFolio(page, folio)
@@ -147,10 +151,11 @@ public final class Pageout {
         @Override
         public Outcome step(Machine m) {
             if (m.references(page) > m.kept(page)) {
-                return Outcome.failed(Errno.EBUSY, unlocked(m, page));
+                return Outcome.failed(Errno.EBUSY, Folios.unlock(m, page));
             }
             Offset off = Guards.guaranteed(m.file().offsetOf(page));
-            return Outcome.ok(Release.put(unlocked(m, page).withFile(m.file().without(off)), page));
+            return Outcome.ok(
+                    Release.put(Folios.unlock(m, page).withFile(m.file().without(off)), page));
         }
     }
 
@@ -164,7 +169,7 @@ public final class Pageout {
 
         @Override
         public Outcome step(Machine m) {
-            return Outcome.ok(unlocked(m, page));
+            return Outcome.ok(Folios.unlock(m, page));
         }
     }
 
@@ -178,9 +183,5 @@ public final class Pageout {
             return rejection;
         }
         return m.mappings(page) > 0 ? STILL_MAPPED : null;
-    }
-
-    private static Machine unlocked(Machine m, Pfn page) {
-        return m.withFolio(page, m.folio(page).withLock(FolioLock.NONE));
     }
 }

@@ -81,6 +81,7 @@ public final class Shmem {
             if (page == null) {
                 return Outcome.failed(Errno.ENOMEM, m);
             }
+            // With the option scrub, as on SPARC, every zeroed page gets zero tags.
             boolean scrub = m.bounds().profile().scrub();
             Page zeroed = scrub ? m.blank().withTags(m.zeroContent().tags()) : m.blank();
             return Outcome.ok(m.withFolio(page, Folio.NEW)
@@ -114,19 +115,19 @@ public final class Shmem {
             if (page == null) {
                 return NOT_RESIDENT;
             }
-            return m.folio(page).locked() ? FOLIO_LOCKED : Mapping.waitsForTags(m, entry(m, page));
+            return m.folio(page).locked() ? FOLIO_LOCKED : Mapping.waitsForTags(m, newPte(m, page));
         }
 
-        private Pte.Present entry(Machine m, Pfn page) {
+        private Pte.Present newPte(Machine m, Pfn page) {
             Vma vma = m.mm(mm).vmas().at(va);
-            return new Pte.Present(page, vma.prot(), vma.mte(), write);
+            return new Pte.Present(page, vma.prot(), vma.mte(), /* dirty= */ write);
         }
 
         @Override
         public Outcome step(Machine m) {
             Pfn page = Guards.guaranteed(m.file().resident(ShmemFaults.offset(m, mm, va)));
             Machine out = write ? m.withFolio(page, m.folio(page).withDirty(true)) : m;
-            return Outcome.ok(Mapping.setPte(out, mm, va, entry(m, page)));
+            return Outcome.ok(Mapping.setPte(out, mm, va, newPte(m, page)));
         }
     }
 
@@ -149,7 +150,7 @@ public final class Shmem {
         @Override
         public Outcome step(Machine m) {
             SlotId slot = Guards.guaranteed(m.file().swapped(ShmemFaults.offset(m, mm, va)));
-            return Outcome.ok(m.withCall(mm, new SwappingIn(va, slot, m.cachedAt(slot), false)));
+            return Outcome.ok(m.withCall(mm, new SwappingIn(va, slot, m.cachedAt(slot), /* bypass= */ false)));
         }
     }
 
@@ -165,9 +166,9 @@ public final class Shmem {
             if (!m.alive(mm)) {
                 return NO_SUCH_MM;
             }
-            boolean ours = m.mm(mm).call() instanceof SwappingIn call
+            boolean isShmemFault = m.mm(mm).call() instanceof SwappingIn call
                     && m.mm(mm).vmas().at(call.va()).shared();
-            return ours
+            return isShmemFault
                     ? Guards.canLockCachedPage(m, m.call(mm, SwappingIn.class).page())
                     : NO_SUCH_CALL;
         }
@@ -177,9 +178,9 @@ public final class Shmem {
             SwappingIn call = m.call(mm, SwappingIn.class);
             Pfn page = call.held();
             Offset off = ShmemFaults.offset(m, mm, call.va());
-            boolean held = Objects.equals(call.slot(), m.folio(page).slot());
+            boolean pageStillHasSlot = Objects.equals(call.slot(), m.folio(page).slot());
             Machine out = m.withCall(mm, null);
-            return held && Objects.equals(call.slot(), m.file().swapped(off))
+            return pageStillHasSlot && Objects.equals(call.slot(), m.file().swapped(off))
                     ? Outcome.ok(ShmemFaults.moveToPageCache(out, off, page, call.slot()))
                     : Outcome.failed(Errno.EAGAIN, Release.put(out, page));
         }

@@ -59,16 +59,21 @@ public final class LazyFree {
             if (!(pte instanceof Pte.Present entry)) {
                 return Outcome.ok(m);
             }
-            return Outcome.ok((canBecomeLazyFree(m, entry.page()) ? markLazyFree(m, entry) : m)
-                    .withGhost(mm, va, Content::lazilyFreed));
+            Machine out = canBecomeLazyFree(m, entry.page()) ? markLazyFree(m, entry) : m;
+            // Even if the kernel skips the page, the program has given it up, and must accept zeroes from now on.
+            return Outcome.ok(out.withGhost(mm, va, Content::lazilyFreed));
         }
 
         private boolean canBecomeLazyFree(Machine m, Pfn page) {
             Folio folio = m.folio(page);
             boolean needsLock = folio.cached() || folio.dirty();
-            boolean stays = folio.cached() && !Release.canFreeSwap(m, page);
-            boolean mayGo = m.mappings(page) == 1 || sparesOtherProcesses(m, mm, page);
-            return !folio.large() && !folio.ksm() && mayGo && !stays && !(needsLock && folio.locked());
+            boolean mustStayInSwapCache = folio.cached() && !Release.canFreeSwap(m, page);
+            boolean harmsNobodyElse = m.mappings(page) == 1 || sparesOtherProcesses(m, mm, page);
+            return !folio.large()
+                    && !folio.ksm()
+                    && harmsNobodyElse
+                    && !mustStayInSwapCache
+                    && !(needsLock && folio.locked());
         }
 
         private Machine markLazyFree(Machine m, Pte.Present entry) {
@@ -104,10 +109,11 @@ public final class LazyFree {
             boolean dirty = folio.dirty() || entry.dirty();
             if (busy || dirty || m.references(page) > Folios.mappings(m, page)) {
                 Folio kept = folio.withDirty(dirty).withLazyFree(false);
-                // The PTE is cleared and put back, which may fold a contpte block.
+                // The PTE is cleared and put back. That may fold a contpte block, whose PTEs share one access flag.
                 Machine restored = folio.large() ? AccessFlags.makeOldPtesUnknown(m, mm, va) : m;
                 return Outcome.failed(Errno.EBUSY, restored.withFolio(page, kept));
             }
+            // The VMA is missing if an munmap is in progress that has not reached this PTE.
             ZapReason reason = m.mm(mm).vmas().has(va) ? ZapReason.DONTNEED : ZapReason.MUNMAP;
             Machine out = m.withMm(
                     mm, Zap.resetExpectedContent(m, m.mm(mm), va, reason).withoutPte(va));

@@ -21,6 +21,6 @@ public record Readahead(SlotId slot, Pfn page) implements Op {
 
     @Override
     public Outcome step(Machine m) {
-        return Outcome.ok(SwapIn.read(m, slot, page, 0, /* tagged= */ false, /* bypass= */ false));
+        return Outcome.ok(SwapIn.read(m, slot, page, /* order= */ 0, /* tagged= */ false, /* bypass= */ false));
     }
 }

@@ -26,7 +26,12 @@ import dev.pagetwin.spec.state.Va;
 import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** Swap-out ({@code shrink_folio_list}): add to the swap cache, unmap, write back, free. */
+/**
+ * The steps of swap-out ({@code shrink_folio_list}): add a folio to the swap cache, unmap it, write it back, free it.
+ * In each, {@code guard} returns null if the step can be taken in state {@code m}, and {@code step} returns the result
+ * and the next state. An {@code Alloc} argument injects allocation failures, and is rejected with {@code CANNOT_FAIL}
+ * where the step allocates nothing. A <em>design</em> is the mechanism that saves the tags.
+ */
 public final class Reclaim {
     private Reclaim() {}
 
@@ -47,8 +52,11 @@ public final class Reclaim {
             if (folio.locked()) {
                 return FOLIO_LOCKED;
             }
-            if (folio.cached() || folio.lazyFree()) {
-                return folio.cached() ? CACHED : LAZY_FREE;
+            if (folio.cached()) {
+                return CACHED;
+            }
+            if (folio.lazyFree()) {
+                return LAZY_FREE;
             }
             if (m.file().holds(page)) {
                 return FILE_BACKED;
@@ -111,6 +119,7 @@ public final class Reclaim {
             if (rejection != null) {
                 return rejection;
             }
+            // SPARC (scrub) gives every page tags, and saves them only for a tagged PTE.
             boolean savesForPte = entry.tagged() || !m.bounds().profile().scrub();
             boolean saves = Folios.savesTagsAt(m, SaveAt.UNMAP, entry.page()) && savesForPte && !dup.injects();
             return tagalloc.injects() && !saves ? CANNOT_FAIL : null;
@@ -148,12 +157,9 @@ public final class Reclaim {
 
         @Override
         public @Nullable Rejection guard(Machine m) {
-            Rejection rejection = isolated(m, page);
+            Rejection rejection = Guards.isolatedAndUnmapped(m, page, FolioLock.RECLAIM);
             if (rejection != null) {
                 return rejection;
-            }
-            if (Folios.mappings(m, page) > 0) {
-                return STILL_MAPPED;
             }
             if (!m.folio(page).dirty()) {
                 return CLEAN;
@@ -164,12 +170,12 @@ public final class Reclaim {
         @Override
         public Outcome step(Machine m) {
             if (Folios.swapCount(m, page) == 0) {
-                return Outcome.ok(Release.deleteFromSwapCache(unlocked(m, page), page));
+                return Outcome.ok(Release.deleteFromSwapCache(Folios.unlock(m, page), page));
             }
             List<Pfn> tagged = Folios.taggedPages(m, page);
             if (tagalloc.failsAmong(tagged.size())) {
                 Machine undone = Folios.freeTagsSavedBefore(m, tagged.get(tagalloc.nth() - 1));
-                return Outcome.failed(Errno.ENOMEM, unlocked(undone, page));
+                return Outcome.failed(Errno.ENOMEM, Folios.unlock(undone, page));
             }
             boolean asynchronous = m.bounds().profile().device() == Device.ASYNC;
             Folio written = m.folio(page).withDirty(false).withWriteback(asynchronous);
@@ -208,12 +214,9 @@ public final class Reclaim {
     public record Drop(Pfn page, boolean busy) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
-            Rejection rejection = isolated(m, page);
+            Rejection rejection = Guards.isolatedAndUnmapped(m, page, FolioLock.RECLAIM);
             if (rejection != null) {
                 return rejection;
-            }
-            if (Folios.mappings(m, page) > 0) {
-                return STILL_MAPPED;
             }
             return m.folio(page).dirty() ? DIRTY : null;
         }
@@ -221,7 +224,7 @@ public final class Reclaim {
         @Override
         public Outcome step(Machine m) {
             if (busy || m.references(page) > Folios.expectedReferences(m.folio(page))) {
-                return Outcome.failed(Errno.EBUSY, unlocked(m, page));
+                return Outcome.failed(Errno.EBUSY, Folios.unlock(m, page));
             }
             return Outcome.ok(Folios.removeFromSwapCache(m, page));
         }
@@ -232,20 +235,12 @@ public final class Reclaim {
     public record Putback(Pfn page) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
-            return isolated(m, page);
+            return Guards.isolated(m, page, FolioLock.RECLAIM);
         }
 
         @Override
         public Outcome step(Machine m) {
-            return Outcome.ok(unlocked(m, page));
+            return Outcome.ok(Folios.unlock(m, page));
         }
-    }
-
-    private static @Nullable Rejection isolated(Machine m, Pfn page) {
-        return Guards.isolated(m, page, FolioLock.RECLAIM);
-    }
-
-    private static Machine unlocked(Machine m, Pfn page) {
-        return m.withFolio(page, m.folio(page).withLock(FolioLock.NONE));
     }
 }

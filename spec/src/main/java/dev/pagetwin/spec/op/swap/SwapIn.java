@@ -23,6 +23,7 @@ import dev.pagetwin.spec.state.Pte;
 import dev.pagetwin.spec.state.Slot;
 import dev.pagetwin.spec.state.SlotId;
 import dev.pagetwin.spec.state.Va;
+import dev.pagetwin.spec.state.Vma;
 import java.util.Objects;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
@@ -76,12 +77,11 @@ public final class SwapIn {
             if (unreadable != null) {
                 return unreadable;
             }
-            if (bypass
-                    && (!bypassesSwapCache(m, call.slot())
-                            || m.mm(mm).vmas().at(call.va()).shared())) {
+            Vma vma = m.mm(mm).vmas().at(call.va());
+            if (bypass && (!bypassesSwapCache(m, call.slot()) || vma.shared())) {
                 return NO_BYPASS;
             }
-            return Guards.canAllocate(m, page, m.mm(mm).vmas().at(call.va()).mte());
+            return Guards.canAllocate(m, page, vma.mte());
         }
 
         @Override
@@ -90,8 +90,8 @@ public final class SwapIn {
             if (page == null) {
                 return Outcome.failed(Errno.ENOMEM, m.withCall(mm, null));
             }
-            Machine read = SwapIn.read(
-                    m, call.slot(), page, 0, m.mm(mm).vmas().at(call.va()).mte(), bypass);
+            boolean tagged = m.mm(mm).vmas().at(call.va()).mte();
+            Machine read = SwapIn.read(m, call.slot(), page, /* order= */ 0, tagged, bypass);
             return Outcome.ok(read.withCall(mm, new SwappingIn(call.va(), call.slot(), page, bypass)));
         }
     }
@@ -121,10 +121,10 @@ public final class SwapIn {
         public Outcome step(Machine m) {
             SwappingIn call = m.call(mm, SwappingIn.class);
             Pfn page = call.held();
-            boolean held = call.bypass() || Objects.equals(call.slot(), m.slotOf(page));
+            boolean pageStillHasSlot = call.bypass() || Objects.equals(call.slot(), m.slotOf(page));
             Pte.Swap entry = m.mm(mm).swap(call.va());
             Machine out = m.withCall(mm, null);
-            if (!held || entry == null || !entry.slot().equals(call.slot())) {
+            if (!pageStillHasSlot || entry == null || !entry.slot().equals(call.slot())) {
                 out = Release.put(out, page);
                 return Outcome.failed(Errno.EAGAIN, call.bypass() ? Release.swapFree(out, call.slot()) : out);
             }
@@ -210,6 +210,7 @@ public final class SwapIn {
             Slot slot = m.slot(first.plus(i));
             out = out.withPage(page.plus(i), m.blank().withData(slot.data()));
             if (!bypass) {
+                // While a slot has a swap cache page, the model keeps the data only in that page.
                 out = out.withSlot(first.plus(i), slot.withData(0));
             }
         }

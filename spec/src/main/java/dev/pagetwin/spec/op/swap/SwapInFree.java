@@ -45,8 +45,11 @@ public final class SwapInFree {
                 return NOT_CACHED;
             }
             Folio folio = m.folio(call.held());
-            if (folio.large() || folio.writeback()) {
-                return folio.large() ? LARGE : UNDER_WRITEBACK;
+            if (folio.large()) {
+                return LARGE;
+            }
+            if (folio.writeback()) {
+                return UNDER_WRITEBACK;
             }
             Pte.Swap expected = new Pte.Swap(call.slot(), /* exclusive= */ true);
             return Objects.equals(expected, m.mm(mm).swap(call.va())) ? null : NOT_EXCLUSIVE;

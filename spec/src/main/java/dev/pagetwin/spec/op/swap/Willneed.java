@@ -50,6 +50,6 @@ public record Willneed(MmId mm, Va va, Pfn page) implements Op {
     @Override
     public Outcome step(Machine m) {
         SlotId slot = Guards.guaranteed(slotAt(m, mm, va));
-        return Outcome.ok(SwapIn.read(m, slot, page, 0, false, false));
+        return Outcome.ok(SwapIn.read(m, slot, page, /* order= */ 0, /* tagged= */ false, /* bypass= */ false));
     }
 }

@@ -25,8 +25,16 @@ import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Dynamic tag storage, which holds data until it is needed for tags. A tagged PTE whose page has no storage is
- * fault-on-access: the fault reserves storage (migrating data out), migrates the folio, or raises a signal.
+ * The steps of dynamic tag storage. Hardware keeps the tags of a page in a fixed <em>block</em> of memory, which the
+ * kernel lends to ordinary data while no page needs it for tags. A tagged PTE whose page has no storage is
+ * <em>fault-on-access</em> ({@code PROT_NONE}). The fault then proceeds in one of three ways:
+ *
+ * <ul>
+ *   <li>{@link Reserve} begins to reserve the folio's blocks, and {@link Claim} takes each once its data has migrated
+ *       away. {@link Map} then makes the PTE accessible.
+ *   <li>A block stays busy, so {@link Fail} has the folio itself migrated.
+ *   <li>The page cannot have tags at all, so {@link Evacuate} has it migrated.
+ * </ul>
  */
 public final class Storage {
     /** Attempts to reserve a busy block ({@code -EBUSY} from {@code cma_alloc_range}). */
@@ -57,11 +65,9 @@ public final class Storage {
         @Override
         public Outcome step(Machine m) {
             Pte.Present entry = m.mm(mm).presentAt(va);
-            return Outcome.ok(Mapping.setPte(
-                    m,
-                    mm,
-                    va,
-                    Mprotect.withVmaAttributes(m, entry, m.mm(mm).vmas().at(va))));
+            Pte.Present target =
+                    Mprotect.withVmaAttributes(m, entry, m.mm(mm).vmas().at(va));
+            return Outcome.ok(Mapping.setPte(m, mm, va, target));
         }
     }
 
@@ -104,8 +110,8 @@ public final class Storage {
         @Override
         public Outcome step(Machine m) {
             Pfn page = m.mm(mm).presentAt(va).page();
-            return Outcome.ok(
-                    m.withCall(mm, new Reserving(va, page, m.blocks(page).get(0), 0)));
+            Pfn firstBlock = m.blocks(page).get(0);
+            return Outcome.ok(m.withCall(mm, new Reserving(va, page, firstBlock, /* tries= */ 0)));
         }
     }
 
@@ -130,7 +136,7 @@ public final class Storage {
             List<Pfn> blocks = m.blocks(call.page());
             int next = blocks.indexOf(call.next()) + 1;
             if (next < blocks.size()) {
-                return Outcome.ok(m.withCall(mm, call.at(blocks.get(next), 0)));
+                return Outcome.ok(m.withCall(mm, call.at(blocks.get(next), /* failures= */ 0)));
             }
             Machine out = m.withStorage(call.page()).withCall(mm, null);
             return Outcome.ok(
@@ -163,8 +169,8 @@ public final class Storage {
             if (rejection != null) {
                 return rejection;
             }
-            boolean moves = m.empty(m.call(mm, Reserving.class).next());
-            return why == Why.BUSY && moves ? CANNOT_FAIL : null;
+            boolean blockIsEmpty = m.empty(m.call(mm, Reserving.class).next());
+            return why == Why.BUSY && blockIsEmpty ? CANNOT_FAIL : null;
         }
 
         @Override

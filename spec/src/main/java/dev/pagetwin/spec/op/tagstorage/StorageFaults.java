@@ -41,10 +41,13 @@ final class StorageFaults {
         return m.mm(mm).call() instanceof Reserving ? null : NO_SUCH_CALL;
     }
 
-    /** Isolates the folio for migration (EBUSY). Fails with EFAULT if it is pinned, or else with EAGAIN. */
+    /**
+     * Isolates the folio for migration, and fails with EBUSY. If that is impossible, fails with EFAULT for a pinned
+     * folio and with EAGAIN for any other.
+     */
     static Outcome isolatedForMigration(Machine m, Pfn page) {
-        Rejection stays = new Migrate.Isolate(page).guard(m);
-        if (stays == null && Folios.pins(m, page) == 0) {
+        Rejection isolateRejection = new Migrate.Isolate(page).guard(m);
+        if (isolateRejection == null && Folios.pins(m, page) == 0) {
             return Outcome.failed(Errno.EBUSY, new Migrate.Isolate(page).step(m).machine());
         }
         return Outcome.failed(Folios.pins(m, page) > 0 ? Errno.EFAULT : Errno.EAGAIN, m);

@@ -64,6 +64,10 @@ public final class TaggedAlloc {
         }
     }
 
+    /**
+     * Requires that a write fault can allocate this folio, that the folio would get no tag storage at once, and that no
+     * other reservation is in progress.
+     */
     private static @Nullable Rejection mustWait(Machine m, MmId mm, Va va, int order, Pfn page) {
         Rejection rejection = new dev.pagetwin.spec.op.large.Large.Fault(mm, va, order, null).guard(m);
         if (rejection != null) {
@@ -81,7 +85,7 @@ public final class TaggedAlloc {
     }
 
     private static Outcome reserve(Machine m, MmId mm, Va va, int order, Pfn page) {
-        Reserving call = new Reserving(va, page, m.block(page), 0, /* allocating= */ true);
+        Reserving call = new Reserving(va, page, m.block(page), /* tries= */ 0, /* allocating= */ true);
         return Outcome.ok(m.withFolio(page, Folio.of(order)).withCall(mm, call));
     }
 }

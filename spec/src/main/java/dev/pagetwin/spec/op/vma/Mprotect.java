@@ -42,18 +42,18 @@ public record Mprotect(MmId mm, Va va, int len, Prot prot, boolean mte) implemen
 
     @Override
     public Outcome step(Machine m) {
-        Machine split = PmdMappings.splitAcross(m, mm, va, Guards.last(va, len));
-        Mm space = split.mm(mm);
+        Machine afterSplit = PmdMappings.splitAcross(m, mm, va, Guards.last(va, len));
+        Mm space = afterSplit.mm(mm);
         for (int i = 0; i < len; i++) {
             Va page = Va.of(va.index() + i);
             boolean tagged = mte || space.vmas().at(page).mte();
             space = space.withVmas(space.vmas().with(page, space.vmas().at(page).protectedAs(prot, tagged)));
         }
-        return Outcome.ok(proceed(split.withMm(mm, space), mm, va.index(), Guards.last(va, len)));
+        return Outcome.ok(advance(afterSplit.withMm(mm, space), mm, va.index(), Guards.last(va, len)));
     }
 
     /** Advances to the next populated PTE that is not a swap entry, or ends the call. */
-    private static Machine proceed(Machine m, MmId mm, int from, Va last) {
+    private static Machine advance(Machine m, MmId mm, int from, Va last) {
         for (int i = from; i <= last.index(); i++) {
             Pte pte = m.mm(mm).ptes().get(Va.of(i));
             if (pte != null && !(pte instanceof Pte.Swap)) {
@@ -65,14 +65,16 @@ public record Mprotect(MmId mm, Va va, int len, Prot prot, boolean mte) implemen
 
     /** The PTE under the VMA's new attributes ({@code can_change_pte_writable}). */
     public static Pte.Present withVmaAttributes(Machine m, Pte.Present entry, Vma vma) {
-        Prot most = m.page(entry.page()).exclusive() ? Prot.RW : Prot.RO;
-        return new Pte.Present(entry.page(), vma.pteProt(most), vma.mte(), entry.dirty(), entry.age());
+        Prot maxProt = m.page(entry.page()).exclusive() ? Prot.RW : Prot.RO;
+        return new Pte.Present(entry.page(), vma.pteProt(maxProt), vma.mte(), entry.dirty(), entry.age());
     }
 
+    /** The mprotect in progress in the address space, or null. */
     private static @Nullable Protecting protecting(Machine m, MmId mm) {
         return m.alive(mm) && m.mm(mm).call() instanceof Protecting p ? p : null;
     }
 
+    /** The PTE that mprotect will install at the address, or null if the PTE there is not present. */
     public static Pte.@Nullable Present newPte(Machine m, MmId mm, Va va) {
         Pte.Present entry = m.mm(mm).present(va);
         return entry == null
@@ -144,9 +146,9 @@ public record Mprotect(MmId mm, Va va, int len, Prot prot, boolean mte) implemen
                 }
             }
             Pte.Present target = newPte(m, mm, call.next());
-            boolean alone = !m.mm(mm).pmdMapped(call.next());
-            boolean expose = target != null && TagStorageUse.needsTagInit(m, target);
-            return alone && expose ? TAGS_NOT_CLEARED : null;
+            boolean isSinglePte = !m.mm(mm).pmdMapped(call.next());
+            boolean needsTagInit = target != null && TagStorageUse.needsTagInit(m, target);
+            return isSinglePte && needsTagInit ? TAGS_NOT_CLEARED : null;
         }
 
         @Override
@@ -158,7 +160,7 @@ public record Mprotect(MmId mm, Va va, int len, Prot prot, boolean mte) implemen
                 Pte.Present target = newPte(m, mm, va);
                 out = target == null ? changeOtherEntry(out, va) : Mapping.setPte(out, mm, va, target);
             }
-            return Outcome.ok(proceed(out, mm, call.next().index() + pages.size(), call.last()));
+            return Outcome.ok(advance(out, mm, call.next().index() + pages.size(), call.last()));
         }
 
         /** Handles a migration entry, a zero page PTE, or a PTE that reclaim has unmapped. */

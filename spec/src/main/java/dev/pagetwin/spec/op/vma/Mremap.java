@@ -63,10 +63,10 @@ public record Mremap(
                 return SPANS_VMAS;
             }
         }
-        return to == null ? growGuard(m) : null;
+        return to == null ? canGrowInPlace(m) : null;
     }
 
-    private @Nullable Rejection growGuard(Machine m) {
+    private @Nullable Rejection canGrowInPlace(Machine m) {
         for (int i = len; i < size; i++) {
             if (m.mm(mm).vmas().has(va.plus(i))) {
                 return ALREADY_MAPPED;
@@ -82,19 +82,19 @@ public record Mremap(
     @Override
     public Outcome step(Machine m) {
         if (to != null) {
-            return Outcome.ok(begin(m, new Moving(va, len, to, size)));
+            return Outcome.ok(beginMove(m, new Moving(va, len, to, size)));
         }
         if (size < len) {
             return Outcome.ok(Zap.begin(m, mm, va.plus(size), Guards.last(va, len), ZapReason.MUNMAP));
         }
-        return Outcome.ok(
-                withVmas(m, mm, va.plus(len), size - len, m.mm(mm).vmas().at(va), len));
+        Vma vma = m.mm(mm).vmas().at(va);
+        return Outcome.ok(withVmas(m, mm, va.plus(len), size - len, vma, len));
     }
 
-    /** Removes the VMAs of the destination and the tail; their PTEs are cleared next. */
-    private Machine begin(Machine m, Moving call) {
-        Machine split = split(m, call);
-        Mm space = split.mm(mm);
+    /** Removes the VMAs of the destination and the tail. Their expected content (ghost) goes with their PTEs. */
+    private Machine beginMove(Machine m, Moving call) {
+        Machine afterSplit = splitPmds(m, call);
+        Mm space = afterSplit.mm(mm);
         for (Va page : m.bounds().vaIds()) {
             if (call.clears(page)) {
                 space = space.withVmas(space.vmas().without(page));
@@ -103,18 +103,17 @@ public record Mremap(
                 }
             }
         }
-        return startIfClear(split.withMm(mm, space), mm, call);
+        return startIfClear(afterSplit.withMm(mm, space), mm, call);
     }
 
     /** Splits PMD mappings that cross a range boundary or would be misaligned at the destination. */
-    private Machine split(Machine m, Moving call) {
+    private Machine splitPmds(Machine m, Moving call) {
         Machine out = PmdMappings.splitAcross(m, mm, call.to(), Guards.last(call.to(), size));
-        out = PmdMappings.splitAcross(
-                PmdMappings.splitAcross(out, mm, va, Guards.last(va, len)), mm, va, call.lastMoved());
-        for (Va page = va; page.index() <= call.lastMoved().index(); page = page.plus(1)) {
-            boolean fits =
-                    Bounds.aligned(call.to().index() - va.index(), m.bounds().order(), Integer.MAX_VALUE);
-            if (!fits) {
+        out = PmdMappings.splitAcross(out, mm, va, Guards.last(va, len));
+        out = PmdMappings.splitAcross(out, mm, va, call.lastMoved());
+        int distance = call.to().index() - va.index();
+        if (!Bounds.aligned(distance, m.bounds().order(), Integer.MAX_VALUE)) {
+            for (Va page = va; page.index() <= call.lastMoved().index(); page = page.plus(1)) {
                 out = PmdMappings.split(out, mm, page);
             }
         }
@@ -123,14 +122,14 @@ public record Mremap(
 
     /** Once the destination is clear, creates the new VMA ({@code copy_vma}) and starts moving PTEs. */
     private static Machine startIfClear(Machine m, MmId mm, Moving call) {
-        if (toClear(m, mm, call) != null) {
+        if (nextPteToClear(m, mm, call) != null) {
             return m.withCall(mm, call);
         }
         Machine out = withVmas(m, mm, call.to(), call.size(), m.mm(mm).vmas().at(call.from()), 0);
-        return proceed(out, mm, call, call.from());
+        return advance(out, mm, call, call.from());
     }
 
-    /** Maps {@code count} unpopulated pages that continue the VMA from its page {@code from}. */
+    /** Maps {@code count} empty pages at {@code first}. They continue the VMA, beginning {@code from} pages into it. */
     private static Machine withVmas(Machine m, MmId mm, Va first, int count, Vma vma, int from) {
         Mm space = m.mm(mm);
         for (int i = 0; i < count; i++) {
@@ -143,7 +142,7 @@ public record Mremap(
         return m.withMm(mm, space);
     }
 
-    private static @Nullable Va toClear(Machine m, MmId mm, Moving call) {
+    private static @Nullable Va nextPteToClear(Machine m, MmId mm, Moving call) {
         for (Va page : m.mm(mm).ptes().keys()) {
             if (call.clears(page)) {
                 return page;
@@ -153,7 +152,7 @@ public record Mremap(
     }
 
     /** Advances to the next PTE to move, or removes the old VMA and ends the call. */
-    private static Machine proceed(Machine m, MmId mm, Moving call, Va from) {
+    private static Machine advance(Machine m, MmId mm, Moving call, Va from) {
         Mm space = m.mm(mm);
         Va next = space.firstPopulated(from, call.lastMoved());
         if (next != null) {
@@ -167,7 +166,7 @@ public record Mremap(
         return m.withMm(mm, space.withCall(null));
     }
 
-    private static @Nullable Moving moving(Machine m, MmId mm) {
+    private static @Nullable Moving moveInProgress(Machine m, MmId mm) {
         return m.mm(mm).call() instanceof Moving call ? call : null;
     }
 
@@ -179,14 +178,14 @@ public record Mremap(
             if (!m.alive(mm)) {
                 return NO_SUCH_MM;
             }
-            Moving call = moving(m, mm);
+            Moving call = moveInProgress(m, mm);
             return call == null || call.next() != null ? NO_SUCH_CALL : null;
         }
 
         @Override
         public Outcome step(Machine m) {
             Moving call = m.call(mm, Moving.class);
-            Va page = toClear(m, mm, call);
+            Va page = nextPteToClear(m, mm, call);
             Machine out = page == null ? m : Zap.zapPteOrPmd(m, mm, page, ZapReason.MUNMAP);
             return Outcome.ok(startIfClear(out, mm, call));
         }
@@ -205,7 +204,7 @@ public record Mremap(
             if (!m.alive(mm)) {
                 return NO_SUCH_MM;
             }
-            Moving call = moving(m, mm);
+            Moving call = moveInProgress(m, mm);
             if (call == null || call.next() == null) {
                 return NO_SUCH_CALL;
             }
@@ -217,7 +216,7 @@ public record Mremap(
             Moving call = m.call(mm, Moving.class);
             if (table.injects()) {
                 Moving rollback = call.reversed();
-                return Outcome.failed(Errno.ENOMEM, proceed(m, mm, rollback, rollback.from()));
+                return Outcome.failed(Errno.ENOMEM, advance(m, mm, rollback, rollback.from()));
             }
             Va from = Guards.guaranteed(call.next());
             Mm space = m.mm(mm);
@@ -225,12 +224,13 @@ public record Mremap(
             Mm moved = leaf == null ? space : space.withoutLeaf(from).withLeaf(call.target(from), leaf);
             List<Va> pages = space.pagesAt(from);
             for (Va page : pages) {
-                moved = moved(m, moved, page, call.target(page));
+                moved = movePte(m, moved, page, call.target(page));
             }
-            return Outcome.ok(proceed(m.withMm(mm, moved), mm, call, from.plus(pages.size())));
+            return Outcome.ok(advance(m.withMm(mm, moved), mm, call, from.plus(pages.size())));
         }
 
-        private static Mm moved(Machine m, Mm space, Va from, Va to) {
+        /** Moves one PTE, and the content that the process expects there. */
+        private static Mm movePte(Machine m, Mm space, Va from, Va to) {
             Pte pte = space.ptes().get(from);
             if (pte == null) {
                 return space;

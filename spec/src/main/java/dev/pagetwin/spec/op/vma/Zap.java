@@ -65,7 +65,7 @@ public record Zap(MmId mm) implements Op {
         return pte instanceof Pte.Swap s ? freeSwapAndCache(out, s.slot()) : out;
     }
 
-    /** Only a shmem folio takes over the dirty bit. A write to an anonymous page is given up with its PTE. */
+    /** Drops the reference of a cleared PTE. Only a shmem folio takes over its dirty bit, as in Linux. */
     private static Machine zapPresent(Machine m, Pte.Present entry) {
         Pfn page = entry.page();
         boolean dirtiesFolio = entry.dirty() && m.file().holds(page);
@@ -97,17 +97,23 @@ public record Zap(MmId mm) implements Op {
         return finishIfDone(split.withMm(mm, space.withCall(call)), mm, call);
     }
 
-    /** Zeroes or removes the expected content of a zapped private page. shmem keeps its content. */
+    /**
+     * Updates the expected content (ghost) of a zapped page, which is what the process must read there. A private page
+     * reads as zero after {@code MADV_DONTNEED}, and has none once it is unmapped. shmem keeps its content.
+     */
     public static Mm resetExpectedContent(Machine m, Mm space, Va va, ZapReason reason) {
         Vma vma = space.vmas().get(va);
         if (vma != null && vma.shared()) {
             return space;
         }
-        boolean stays = reason == ZapReason.DONTNEED;
+        boolean vmaStays = reason == ZapReason.DONTNEED;
         return space.withGhost(
-                stays ? space.ghost().with(va, m.zeroContent()) : space.ghost().without(va));
+                vmaStays
+                        ? space.ghost().with(va, m.zeroContent())
+                        : space.ghost().without(va));
     }
 
+    /** Ends the call if no PTE is left in its range. At exit, that removes the address space. */
     private static Machine finishIfDone(Machine m, MmId mm, Zapping call) {
         if (m.mm(mm).firstPopulated(call.first(), call.last()) != null) {
             return m;

@@ -72,8 +72,8 @@ public class CoreMistakesTest {
                 // A failed save leaves the page clean.
                 Arguments.of(
                         "op/swap/Reclaim",
-                        "unlocked(undone,",
-                        "unlocked(undone.withFolio(page, undone.folio(page).withDirty(false)),",
+                        "Folios.unlock(undone,",
+                        "Folios.unlock(undone.withFolio(page, undone.folio(page).withDirty(false)),",
                         "swap+zap"),
                 // fork skips a PTE.
                 Arguments.of("op/fork/Fork", "va.index() >= from", "va.index() > from", "swap+fork+zap"),
@@ -94,7 +94,7 @@ public class CoreMistakesTest {
                 // No slot is ever freed.
                 Arguments.of(
                         "op/shared/Release",
-                        "out.withSlot(slot, direct ? Slot.FREE : Slot.IN_SLOT_CACHE)",
+                        "out.withSlot(slot, skipsSlotCache ? Slot.FREE : Slot.IN_SLOT_CACHE)",
                         "out",
                         "swap+zap"),
                 // swapoff ends while a slot is in use.
